@@ -63,7 +63,7 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
   "the published protocol shares no logic with the product": [
     /^lab\/course\//,
     /^(?!src\/)/,
-    /^src\/(lib|protocol|market\/(definition|values))\//,
+    /^src\/(lib|protocol|api\/dialects|market\/(definition|values))\//,
   ],
   "shoppers use only the public API": [
     /^lab\/shopper\//,

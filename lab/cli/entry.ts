@@ -15,13 +15,14 @@ export const loadConsole = (): Promise<typeof consoleLab> => import("../console/
 
 /** Starts one process of the published protocol. */
 export async function startCourse(config: CourseConfig, host: ProcessHost): Promise<RunningProcess> {
+  const course = await import("../course/processes.ts");
   switch (config.role) {
     case "order":
-      return (await import("../course/order.ts")).startCourseOrder(config, host);
+      return course.startCourseOrder(config, host);
     case "catalog":
-      return (await import("../course/catalog.ts")).startCourseCatalog(config, host);
+      return course.startCourseCatalog(config);
     case "frontend":
-      return (await import("../course/frontend.ts")).startCourseFrontend(config, host);
+      return course.startCourseFrontend(config, host);
     default:
       return unreachable(config);
   }

@@ -4,13 +4,12 @@
  */
 import { assert } from "../../src/lib/assert.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
-import type { CourseCatalogConfig } from "../../src/protocol/course.ts";
-import type { ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
-import { type CourseFiles, filesIn, readLines } from "./files.ts";
-import { listen } from "./link.ts";
+import { requestLimits } from "../../src/market/values/request-limits.ts";
+import { type CourseFiles, readLines } from "./files.ts";
 import {
   type CourseItem,
   type Handler,
+  type ItemUpdate,
   type Link,
   NoAnswer,
   type OrderRequest,
@@ -61,6 +60,8 @@ export class Catalog {
         return { kind: "items", items: [...this.#items.values()] };
       case "trade":
         return await this.#trade(request.wish);
+      case "update":
+        return await this.#update(request.name, request.update);
       default:
         throw new NoAnswer(`a catalog does not ${request.kind}`);
     }
@@ -75,6 +76,7 @@ export class Catalog {
     }
   }
 
+  /** Checks and changes the stock in one step, as flask's catalog does. */
   async #trade({ name, side, quantity }: OrderRequest): Promise<Reply> {
     const { sides, maxQuantity = Number.POSITIVE_INFINITY } = this.#rules;
     const item = this.#items.get(name);
@@ -90,7 +92,19 @@ export class Catalog {
     return { kind: "item", item: changed };
   }
 
-  /** Front-ends are told after the change, and lost invalidations are not noticed. */
+  async #update(name: string, { delta, priceMinor }: ItemUpdate): Promise<Reply> {
+    const { maxQuantity = requestLimits.stockMax } = this.#rules;
+    const item = this.#items.get(name);
+    if (item === undefined) return refused("item-not-found");
+    const quantity = item.quantity + delta;
+    if (quantity < 0) return refused("insufficient-stock", item.quantity);
+    if (quantity > maxQuantity) return refused("max-quantity-exceeded", maxQuantity - item.quantity);
+    const changed = { ...item, quantity, priceMinor: priceMinor ?? item.priceMinor };
+    await this.#change(changed);
+    return { kind: "item", item: changed };
+  }
+
+  /** Tells the front-ends after the change, and waits for their answers. A lost invalidation is not sent again. */
   async #change(item: CourseItem): Promise<void> {
     assert(item.quantity >= 0, "stock is taken only where there is enough");
     this.#items.set(item.name, item);
@@ -102,29 +116,4 @@ export class Catalog {
 
 function refused(reason: RefusalReason, available?: number): Reply {
   return { kind: "refused", reason, ...(available !== undefined && { available }) };
-}
-
-/** Resolves when it listens; rejects with the operating system's error if the port is taken. */
-export async function startCourseCatalog(
-  config: CourseCatalogConfig,
-  _host: ProcessHost,
-  files: CourseFiles = filesIn(config.directory),
-): Promise<RunningProcess> {
-  // The supervisor has validated the market.
-  const rules = config.market as MarketDefinition;
-  const catalog = new Catalog(rules, files);
-  await catalog.load();
-  const listener = await listen(config.listen, config.cluster, ({ role }, back) => {
-    if (role === "frontend") catalog.cachingFrontends.add(back);
-    return { handle: catalog.handle, left: () => void catalog.cachingFrontends.delete(back) };
-  });
-  const ticking =
-    rules.restock && setInterval(() => void catalog.restock(), rules.restock.everyTicks * 1_000);
-  return {
-    status: () => ({ rssBytes: process.memoryUsage.rss() }),
-    stop: async () => {
-      clearInterval(ticking);
-      await listener.close();
-    },
-  };
 }

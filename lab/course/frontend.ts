@@ -1,13 +1,11 @@
 /**
  * The front-end of the published protocol. It chooses the order leader, caches items, and sends an order again if the
- * leader does not answer. Orders have no ids, so the second attempt is a second order.
+ * leader does not answer. Orders have no ids, so the second attempt is a second order. Asterix promises to hide a crash
+ * from the client, which needs that attempt; the toy store answers with an error instead.
  */
-import type { CourseFrontendConfig } from "../../src/protocol/course.ts";
-import type { ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
-import { closeHttp, openHttp, type Route } from "./http.ts";
-import { DialledLink, waitUntilReachable } from "./link.ts";
 import {
   type Handler,
+  type ItemUpdate,
   type Link,
   NoAnswer,
   type OrderRequest,
@@ -15,16 +13,7 @@ import {
   type Request,
   tryToAsk,
 } from "./messages.ts";
-import type { Answer } from "./rendering.ts";
-import {
-  failed,
-  type Labels,
-  readOrderRequest,
-  refusal,
-  renderItem,
-  renderOrder,
-  wrong,
-} from "./rendering.ts";
+import { type Answer, type Labels, refusal, renderItem, renderOrder, wrong } from "./rendering.ts";
 
 /** Maximum attempts for one order or one query. */
 const attemptsMax = 3;
@@ -45,6 +34,8 @@ export class FrontEnd {
   readonly #cache = new Map<string, Answer>();
   readonly counts = { entries: 0, hits: 0, misses: 0, evictions: 0, bypasses: 0, lapses: 0 };
   leader: number | undefined;
+  /** The choice of a leader that is in progress. */
+  #choosing: Promise<void> | undefined;
 
   constructor(parts: FrontEndParts) {
     this.#parts = parts;
@@ -53,21 +44,37 @@ export class FrontEnd {
   /** Requests from the catalog. If an invalidation is lost, the old item stays in the cache until it is evicted. */
   readonly handle: Handler = async (request: Request): Promise<Reply> => {
     if (request.kind !== "invalidate") throw new NoAnswer(`a front-end does not ${request.kind}`);
-    this.#cache.delete(request.name);
-    this.counts.entries = this.#cache.size;
+    this.forget(request.name);
     return { kind: "done" };
   };
 
+  /** Drops an item from the cache, and returns whether it was cached. */
+  forget(name: string): boolean {
+    const wasCached = this.#cache.delete(name);
+    this.counts.entries = this.#cache.size;
+    return wasCached;
+  }
+
   /**
-   * The replica with the highest id that answers a ping becomes leader, and all replicas are told. A paused one does
-   * not learn of it.
+   * The replica with the highest id that answers a ping becomes leader, and all replicas are told before it gets a
+   * request. A paused one learns of it too late. Concurrent callers share one choice.
    */
-  async chooseLeader(): Promise<void> {
+  chooseLeader(): Promise<void> {
+    this.#choosing ??= this.#choose().finally(() => {
+      this.#choosing = undefined;
+    });
+    return this.#choosing;
+  }
+
+  async #choose(): Promise<void> {
     this.leader = undefined;
-    for (const [id, link] of [...this.#parts.orders].sort(([a], [b]) => b - a)) {
+    const replicas = [...this.#parts.orders].sort(([a], [b]) => b - a);
+    for (const [id, link] of replicas) {
       if ((await tryToAsk(link, { kind: "ping" }, pingWithinMs)) === undefined) continue;
+      await Promise.all(
+        replicas.map(([, replica]) => tryToAsk(replica, { kind: "leader-is", id }, pingWithinMs)),
+      );
       this.leader = id;
-      for (const replica of this.#parts.orders.values()) void tryToAsk(replica, { kind: "leader-is", id });
       return;
     }
   }
@@ -93,16 +100,25 @@ export class FrontEnd {
     return { ...answer, cache: "miss" };
   }
 
-  async list(): Promise<Answer> {
+  async list(topic?: string): Promise<Answer> {
     const reply = await this.#parts.catalog.ask({ kind: "list" });
     if (reply.kind !== "items") throw new NoAnswer("the catalog lists nothing");
-    return { status: 200, body: { data: reply.items.map((item) => renderItem(item, this.#parts.labels)) } };
+    const items = reply.items.filter((item) => topic === undefined || item.topic === topic);
+    return { status: 200, body: { data: items.map((item) => renderItem(item, this.#parts.labels)) } };
+  }
+
+  async update(name: string, update: ItemUpdate): Promise<Answer> {
+    const reply = await this.#parts.catalog.ask({ kind: "update", name, update });
+    if (reply.kind === "refused")
+      return refusal(reply, update.delta < 0 ? "remove" : "add", { name, quantity: Math.abs(update.delta) });
+    if (reply.kind !== "item") throw new NoAnswer("the catalog returned no item");
+    return { status: 200, body: { data: renderItem(reply.item, this.#parts.labels) } };
   }
 
   async order(wish: OrderRequest): Promise<Answer> {
     const reply = await this.#askLeader({ kind: "trade", wish });
-    if (reply.kind === "refused") return refusal(reply, wish);
-    if (reply.kind !== "order") throw new NoAnswer("the leader knows nothing of a trade");
+    if (reply.kind === "refused") return refusal(reply, wish.side, wish);
+    if (reply.kind !== "order") throw new NoAnswer("the leader got no answer from the catalog");
     const { number } = reply.order;
     const order = renderOrder(reply.order, this.#parts.labels);
     return { status: 200, body: { data: { order_number: number, transaction_number: number, ...order } } };
@@ -116,14 +132,16 @@ export class FrontEnd {
 
   async #askLeader(request: Request): Promise<Reply> {
     for (let attempt = 1; ; attempt++) {
-      const link = this.leader === undefined ? undefined : this.#parts.orders.get(this.leader);
+      await this.#choosing;
+      const { leader } = this;
+      const link = leader === undefined ? undefined : this.#parts.orders.get(leader);
       try {
         if (link === undefined) throw new NoAnswer("no order replica answers");
         return await link.ask(request);
       } catch (error) {
         if (!(error instanceof NoAnswer) || attempt === attemptsMax) throw error;
         // The old leader may have carried out the request, or still be doing so: nothing checks that.
-        await this.chooseLeader();
+        if (this.leader === leader) await this.chooseLeader();
       }
     }
   }
@@ -137,76 +155,4 @@ export class FrontEnd {
     }
     this.counts.entries = this.#cache.size;
   }
-}
-
-/** The part of our public API that this protocol supports. */
-function routesOf(
-  frontEnd: FrontEnd,
-  config: CourseFrontendConfig,
-  host: ProcessHost,
-  labels: Labels,
-): Route {
-  const { resource } = labels;
-  return async (method, path, body) => {
-    const [first = "", second, ...rest] = path;
-    if (rest.length > 0) return wrong(404, "not-found", "There is nothing here.");
-    if (method === "POST" && first === "orders" && second === undefined) {
-      const wish = readOrderRequest(body);
-      return "status" in wish ? wish : await frontEnd.order(wish);
-    }
-    if (method !== "GET") return wrong(405, "method-not-allowed", "Only GET, and POST /orders.");
-    if (first === resource && second === undefined) return await frontEnd.list();
-    if (first === resource && second !== undefined) return await frontEnd.item(second);
-    if (first === "orders" && /^\d{1,15}$/.test(second ?? ""))
-      return await frontEnd.orderByNumber(Number(second));
-    if (first === "cluster") return { status: 200, body: { data: await host.cluster() } };
-    if (first === "livez" || first === "readyz") return { status: 200, body: { data: { ok: true } } };
-    const leader = config.orders.find(({ id }) => id === frontEnd.leader);
-    if (first !== "leader") return wrong(404, "not-found", "There is nothing here.");
-    if (leader === undefined) return failed("No order replica answers.");
-    return { status: 200, body: { data: { leader: leader.name, id: leader.id, port: leader.port } } };
-  };
-}
-
-/** The published start scripts started the replicas first; ours start all processes at once. */
-const replicasWithinMs = 5_000;
-
-/**
- * Resolves when it has chosen a leader and listens. Waits for the catalog without a limit, and for the replicas for a
- * few seconds. Rejects with the operating system's error if the port is taken.
- */
-export async function startCourseFrontend(
-  config: CourseFrontendConfig,
-  host: ProcessHost,
-): Promise<RunningProcess> {
-  const { cluster, name, id, cache } = config;
-  const hello = { cluster, role: "frontend", name, id } as const;
-  // The supervisor has validated the market.
-  const labels = config.market as Labels;
-  const catalog = new DialledLink(config.catalog, hello, (request) => frontEnd.handle(request));
-  const orders = new Map(config.orders.map((order) => [order.id, new DialledLink(order, hello)]));
-  const frontEnd = new FrontEnd({ labels, orders, catalog, cache });
-  const close = (): void => {
-    for (const link of [catalog, ...orders.values()]) link.close();
-  };
-  await waitUntilReachable(catalog);
-  await Promise.all([...orders.values()].map((link) => waitUntilReachable(link, replicasWithinMs)));
-  await frontEnd.chooseLeader();
-  const server = await openHttp(config.listen, routesOf(frontEnd, config, host, labels)).catch(
-    (error: unknown) => {
-      close();
-      throw error;
-    },
-  );
-  return {
-    status: () => ({
-      ...(frontEnd.leader !== undefined && { leader: frontEnd.leader }),
-      cache: frontEnd.counts,
-      rssBytes: process.memoryUsage.rss(),
-    }),
-    stop: async () => {
-      closeHttp(server);
-      close();
-    },
-  };
 }

@@ -116,8 +116,7 @@ function parse(text: string): unknown {
 
 /**
  * A link to a listening process. It reconnects whenever the connection is lost, and immediately if there is a request
- * to send, as the HTTP clients of the published systems did. So running processes are reached, and dead ones are
- * detected.
+ * to send. So running processes are reached, and dead ones are detected.
  */
 export class DialledLink implements Link {
   readonly #address: DialedAddress;
@@ -181,7 +180,7 @@ function refuseAll(request: Request): Promise<Reply> {
 
 const askAgainMs = 50;
 
-/** Resolves when the process answers a ping, or after `withinMs`. The published systems had start scripts for this. */
+/** Resolves when the process answers a ping, or after `withinMs`. */
 export async function waitUntilReachable(link: Link, withinMs = Number.POSITIVE_INFINITY): Promise<void> {
   const untilMs = performance.now() + withinMs;
   while (performance.now() < untilMs) {

@@ -25,12 +25,22 @@ export interface CourseOrder {
   readonly quantity: number;
   /** Of one unit. */
   readonly priceMinor: number;
+  readonly reference?: string;
 }
 
 export interface OrderRequest {
   readonly name: string;
   readonly side: Side;
   readonly quantity: number;
+  /** Stored with the order. The flask dialect keeps the client's spelling of the side in it. */
+  readonly reference?: string;
+}
+
+/** An edit of an item that is not an order. */
+export interface ItemUpdate {
+  /** Units to add to the stock; negative to remove some. */
+  readonly delta: number;
+  readonly priceMinor?: number;
 }
 
 export type Request =
@@ -38,6 +48,7 @@ export type Request =
   /** Front-end → catalog. */
   | { readonly kind: "look-up"; readonly name: string }
   | { readonly kind: "list" }
+  | { readonly kind: "update"; readonly name: string; readonly update: ItemUpdate }
   /** Front-end → leader, and the same again leader → catalog. */
   | { readonly kind: "trade"; readonly wish: OrderRequest }
   /** Front-end → leader. */
@@ -46,7 +57,7 @@ export type Request =
   | { readonly kind: "leader-is"; readonly id: number }
   /** Leader → followers: append this. */
   | { readonly kind: "record"; readonly order: CourseOrder }
-  /** Returning replica → leader: which orders come after this number? */
+  /** Returning replica → other replicas: which orders come after this number? */
   | { readonly kind: "missed"; readonly after: number }
   /** Catalog → front-end: drop the item from the cache. */
   | { readonly kind: "invalidate"; readonly name: string };
@@ -59,7 +70,7 @@ export type RefusalReason =
 
 export type Reply =
   | { readonly kind: "done" }
-  /** There is no such item or order, or the process does not lead. */
+  /** There is no such item or order, or the catalog did not answer the leader. */
   | { readonly kind: "none" }
   | { readonly kind: "item"; readonly item: CourseItem }
   | { readonly kind: "items"; readonly items: readonly CourseItem[] }
@@ -81,7 +92,7 @@ export interface Link {
   ask(request: Request, withinMs?: number): Promise<Reply>;
 }
 
-/** `undefined` if there is no answer: the published systems log that and continue. */
+/** Like `link.ask`, but resolves to `undefined` if there is no answer. */
 export async function tryToAsk(link: Link, request: Request, withinMs?: number): Promise<Reply | undefined> {
   try {
     return await link.ask(request, withinMs);

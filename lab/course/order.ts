@@ -1,17 +1,14 @@
 /**
  * An order replica of the published protocol: the other of the two places that an order changes. The replica that the
  * front-end has chosen as leader takes the stock from the catalog, assigns the next number, appends the order to its
- * own file, sends it to the other replicas and answers. It may die between any two of these steps, and nothing
- * repairs the partial result.
+ * own file, sends it to each other replica, waits for their answers, and then answers. Asterix's design assumes that
+ * the leader does not die before it has notified all replicas. If it does, nothing repairs the partial result.
  *
  * UNSAFE on purpose: docs/course/published-protocol.md describes the faults.
  */
-import { present } from "../../src/lib/assert.ts";
 import { formatHash, HashSum, hash128 } from "../../src/lib/hash128.ts";
-import type { CourseOrderConfig } from "../../src/protocol/course.ts";
-import type { ProcessEvent, ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
-import { type CourseFiles, filesIn, readLines } from "./files.ts";
-import { DialledLink, listen, waitUntilReachable } from "./link.ts";
+import type { ProcessEvent } from "../../src/protocol/process.ts";
+import { type CourseFiles, readLines } from "./files.ts";
 import {
   type CourseOrder,
   type Handler,
@@ -28,12 +25,14 @@ const orderFile = "orders.log";
 const missedMax = 10_000;
 /** Shorter than the front-end's timeout for the whole order. */
 const tradeWithinMs = 1_500;
+/** The followers share this time, so that silent ones do not make the front-end give up on a healthy leader. */
+const replicateWithinMs = 1_000;
 
 export interface ReplicaParts {
   readonly id: number;
   readonly files: CourseFiles;
   readonly catalog: Link;
-  /** The other replicas, by id. */
+  /** The other replicas by id, the highest first. */
   readonly peers: ReadonlyMap<number, Link>;
   emit(event: ProcessEvent): void;
 }
@@ -47,20 +46,35 @@ export class OrderReplica {
   /** The number of the last order written, whoever assigned it. */
   #lastNumber = -1;
   #leader: number | undefined;
+  readonly #caughtUp = Promise.withResolvers<void>();
+  /** The orders that were copied at startup, as JSON. The leader may still be about to send the newest ones. */
+  readonly #copied = new Set<string>();
+  /** The trades in progress, each with its order number once it has one. The simulator times its kills by them. */
+  readonly executing = new Map<OrderRequest, number | undefined>();
 
   constructor(parts: ReplicaParts) {
     this.#parts = parts;
   }
 
-  /** Load the file, then ask the leader for later orders. */
+  /**
+   * Load the file, then ask the other replicas for later orders. `handle` must already be reachable, so that no order
+   * is missed meanwhile. Asterix achieves that with a lock on the leader's file.
+   */
   async load(): Promise<void> {
     const { lines, torn } = readLines<CourseOrder>(await this.#parts.files.read(orderFile));
     for (const order of lines) this.#keep(order);
-    if (torn > 0) this.#parts.emit({ kind: "warning", message: `${torn} lines of ${orderFile} are torn` });
-    await Promise.all([...this.#parts.peers.values()].map((peer) => this.#copyFrom(peer)));
+    if (torn > 0) {
+      this.#parts.emit({ kind: "warning", message: `${torn} lines of ${orderFile} are torn` });
+      // The next order must not continue a torn line.
+      await this.#parts.files.append(orderFile, "");
+    }
+    await this.#catchUp();
+    this.#caughtUp.resolve();
   }
 
   readonly handle: Handler = async (request: Request): Promise<Reply> => {
+    // Replicas that start together would otherwise wait for each other.
+    if (request.kind !== "missed") await this.#caughtUp.promise;
     switch (request.kind) {
       case "ping":
         return { kind: "done" };
@@ -68,16 +82,17 @@ export class OrderReplica {
         this.#follow(request.id);
         return { kind: "done" };
       case "trade":
-        return await this.#trade(request.wish);
+        // A leader that restarted before the front-end noticed is still the leader.
+        this.#follow(this.#leader ?? this.#parts.id);
+        return await this.#trade(request.wish).finally(() => this.executing.delete(request.wish));
       case "record":
-        await this.#append(request.order);
+        if (!this.#copied.delete(JSON.stringify(request.order))) await this.#append(request.order);
         return { kind: "done" };
       case "query": {
         const order = this.#orders.find(({ number }) => number === request.number);
         return order === undefined ? { kind: "none" } : { kind: "order", order };
       }
       case "missed":
-        if (this.#leader !== this.#parts.id) return { kind: "none" };
         return { kind: "orders", orders: this.#after(request.after) };
       default:
         throw new NoAnswer(`an order replica does not ${request.kind}`);
@@ -100,24 +115,42 @@ export class OrderReplica {
   }
 
   async #trade(wish: OrderRequest): Promise<Reply> {
-    const traded = await this.#parts.catalog.ask({ kind: "trade", wish }, tradeWithinMs);
-    if (traded.kind !== "item") return traded;
+    this.executing.set(wish, undefined);
+    const traded = await tryToAsk(this.#parts.catalog, { kind: "trade", wish }, tradeWithinMs);
+    if (traded?.kind !== "item") return traded ?? { kind: "none" };
     // Until the append completes, the stock is taken but no order exists.
-    const { id, name, priceMinor } = traded.item;
-    const { side, quantity } = wish;
-    const order = { number: this.#lastNumber + 1, id, name, side, quantity, priceMinor };
+    const { id, priceMinor } = traded.item;
+    const order = { number: this.#lastNumber + 1, id, ...wish, priceMinor };
+    this.executing.set(wish, order.number);
     await this.#append(order);
-    // The client gets its answer although no other replica has the order yet.
-    for (const peer of this.#parts.peers.values()) void tryToAsk(peer, { kind: "record", order });
+    if (this.#leader === this.#parts.id) await this.#replicate(order);
     return { kind: "order", order };
   }
 
-  /** Copy the orders after the last own number, if the peer leads. Whether earlier orders match is not checked. */
-  async #copyFrom(peer: Link): Promise<void> {
-    for (;;) {
-      const missed = await tryToAsk(peer, { kind: "missed", after: this.#lastNumber });
-      if (missed?.kind !== "orders" || missed.orders.length === 0) return;
-      for (const order of missed.orders) await this.#append(order);
+  /**
+   * Notify one follower after the other, and wait for each answer, as asterix's output shows. A follower that does not
+   * answer is skipped, so a single replica can serve, and so can a leader that is cut off.
+   */
+  async #replicate(order: CourseOrder): Promise<void> {
+    const { peers } = this.#parts;
+    for (const peer of peers.values())
+      await tryToAsk(peer, { kind: "record", order }, replicateWithinMs / peers.size);
+  }
+
+  /** Copy the orders after the last own number. Whether earlier orders match is not checked. */
+  async #catchUp(): Promise<void> {
+    let after = this.#lastNumber;
+    for (const peer of this.#parts.peers.values()) {
+      let orders: readonly CourseOrder[];
+      do {
+        const reply = await tryToAsk(peer, { kind: "missed", after });
+        orders = reply?.kind === "orders" ? reply.orders : [];
+        for (const order of orders) {
+          after = Math.max(after, order.number);
+          this.#copied.add(JSON.stringify(order));
+          await this.#append(order);
+        }
+      } while (orders.length === missedMax);
     }
   }
 
@@ -138,42 +171,4 @@ export class OrderReplica {
     const state = id === this.#parts.id ? "leader" : "follower";
     this.#parts.emit({ kind: "state-changed", state, term: 0, leader: id });
   }
-}
-
-/**
- * Resolves when it has loaded its orders, copied later ones from a leader if there is one, and listens. Waits for the
- * catalog without a limit. Rejects with the operating system's error if the port is taken.
- */
-export async function startCourseOrder(
-  config: CourseOrderConfig,
-  host: ProcessHost,
-  files: CourseFiles = filesIn(config.directory),
-): Promise<RunningProcess> {
-  const { cluster, name, id, orders } = config;
-  const hello = { cluster, role: "order", name, id } as const;
-  const catalog = new DialledLink(config.catalog, hello);
-  const others = orders.filter((other) => other.id !== id).sort((a, b) => b.id - a.id);
-  const peers = new Map(others.map((other) => [other.id, new DialledLink(other, hello)]));
-  const links = [catalog, ...peers.values()];
-  const replica = new OrderReplica({ id, files, catalog, peers, emit: (event) => host.emit(event) });
-  await waitUntilReachable(catalog);
-  await replica.load();
-  const own = present(
-    orders.find((one) => one.id === id),
-    "its own address",
-  );
-  const listener = await listen(own, cluster, () => ({
-    handle: replica.handle,
-    left: () => undefined,
-  })).catch((error: unknown) => {
-    for (const link of links) link.close();
-    throw error;
-  });
-  return {
-    status: () => ({ ...replica.state, rssBytes: process.memoryUsage.rss() }),
-    stop: async () => {
-      await listener.close();
-      for (const link of links) link.close();
-    },
-  };
 }

@@ -2,13 +2,32 @@
 
 import { fromMinor } from "../../src/market/definition/currency.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
+import { textProblem } from "../../src/market/values/names.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
-import type { CourseItem, CourseOrder, OrderRequest, Reply } from "./messages.ts";
+import type { CourseItem, CourseOrder, ItemUpdate, OrderRequest, Reply } from "./messages.ts";
 
 export interface Answer {
   readonly status: number;
   readonly body: unknown;
   readonly cache?: "hit" | "miss" | "bypass";
+}
+
+/** An answer as it is sent. */
+export interface HttpReply {
+  readonly status: number;
+  readonly body: string;
+  /** The body's media type. */
+  readonly type: string;
+  /** A flat list of names and values. */
+  readonly headers?: readonly string[];
+}
+
+/** Answers a request. `body` is parsed JSON, or `undefined` if there was none or it is not JSON. */
+export type Route<Result> = (method: string, url: string, body: unknown) => Promise<Result>;
+
+export function toHttp({ status, body, cache }: Answer): Required<HttpReply> {
+  const headers = cache === undefined ? [] : ["x-cache", cache];
+  return { status, body: `${JSON.stringify(body)}\n`, type: "application/json", headers };
 }
 
 /** The parts of a market definition that replies need. */
@@ -18,12 +37,26 @@ export function renderItem(item: CourseItem, { currency }: Labels) {
   return { ...item, price: fromMinor(item.priceMinor, currency), currency };
 }
 
-export function renderOrder({ id, name, side, quantity, priceMinor }: CourseOrder, { currency }: Labels) {
+export function renderOrder(
+  { id, name, side, quantity, priceMinor, reference }: CourseOrder,
+  { currency }: Labels,
+) {
   const price = fromMinor(priceMinor, currency);
   const totalMinor = priceMinor * quantity;
   const total = fromMinor(totalMinor, currency);
   const line = { id, name, quantity, price, priceMinor };
-  return { type: side, status: "placed", lines: [line], name, quantity, price, total, totalMinor, currency };
+  return {
+    type: side,
+    status: "placed",
+    lines: [line],
+    name,
+    quantity,
+    price,
+    total,
+    totalMinor,
+    currency,
+    reference,
+  };
 }
 
 export function wrong(code: number, reason: string, message: string, facts: object = {}): Answer {
@@ -41,26 +74,48 @@ export function failed(why: string): Answer {
 
 export function refusal(
   { reason, available }: Extract<Reply, { kind: "refused" }>,
-  wish: OrderRequest,
+  action: string,
+  wish: Pick<OrderRequest, "name" | "quantity">,
 ): Answer {
   const code = reason === "item-not-found" ? 404 : reason === "side-not-allowed" ? 422 : 409;
   const facts = { name: wish.name, requested: wish.quantity, ...(available !== undefined && { available }) };
-  return wrong(code, reason, `The catalog refuses to ${wish.side} ${wish.quantity} of ${wish.name}.`, facts);
+  return wrong(code, reason, `The catalog refuses to ${action} ${wish.quantity} of ${wish.name}.`, facts);
 }
 
-/** Parses the body of `POST /orders`, which has one line. Other fields, and keys, are ignored. */
+const fieldsOf = (body: unknown) => (body ?? {}) as { readonly [field: string]: unknown };
+
+const isIntegerIn = (value: unknown, min: number, max: number): value is number =>
+  typeof value === "number" && Number.isInteger(value) && min <= value && value <= max;
+
+/** Parses the body of `POST /orders`, which has one line. An item's id becomes digits. Other fields are ignored. */
 export function readOrderRequest(body: unknown): OrderRequest | Answer {
-  const { name, quantity, type = "buy" } = (body ?? {}) as { readonly [field: string]: unknown };
+  const { lines = [body], type = "buy", reference } = fieldsOf(body);
+  if (!Array.isArray(lines) || lines.length !== 1) return malformed("an order must have exactly one line");
+  const { id, name = typeof id === "number" ? String(id) : undefined, quantity } = fieldsOf(lines[0]);
   const { quantityMin, quantityMax } = requestLimits;
-  const isWhole = typeof quantity === "number" && Number.isInteger(quantity);
   if (typeof name !== "string" || name === "") return malformed("name must be a text");
-  if (!isWhole || quantity < quantityMin || quantity > quantityMax) {
-    return malformed(`quantity must be a whole number from ${quantityMin} to ${quantityMax}`);
+  if (!isIntegerIn(quantity, quantityMin, quantityMax)) {
+    return malformed(`quantity must be an integer from ${quantityMin} to ${quantityMax}`);
   }
   if (type !== "buy" && type !== "sell") return malformed('type must be "buy" or "sell"');
-  return { name, side: type, quantity };
+  const hasReference = typeof reference === "string" && textProblem(reference) === undefined;
+  return { name, side: type, quantity, ...(hasReference && { reference }) };
 }
 
-function malformed(message: string): Answer {
+/** Parses the body of a `PATCH` of an item. */
+export function readItemUpdate(body: unknown): ItemUpdate | Answer {
+  const { delta = 0, priceMinor, ...others } = fieldsOf(body);
+  const { stockMax, priceMinorMax } = requestLimits;
+  if (body === undefined || Object.keys(others).length > 0)
+    return malformed("the body must be JSON with only delta and priceMinor");
+  if (!isIntegerIn(delta, -stockMax, stockMax))
+    return malformed(`delta must be an integer from ${-stockMax} to ${stockMax}`);
+  if (priceMinor === undefined) return { delta };
+  if (!isIntegerIn(priceMinor, 0, priceMinorMax))
+    return malformed(`priceMinor must be an integer from 0 to ${priceMinorMax}`);
+  return { delta, priceMinor };
+}
+
+export function malformed(message: string): Answer {
   return wrong(400, "malformed", message);
 }

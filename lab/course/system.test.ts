@@ -1,20 +1,12 @@
 /** The processes of the published protocol over TCP and files, without faults except for clean stops. */
 import assert from "node:assert/strict";
-import { appendFile, mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { appendFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ServiceAddress } from "../../src/lib/net/address.ts";
-import { Listener } from "../../src/lib/net/listener.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
-import type { ProcessEvent, ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
-import { startCourseCatalog } from "./catalog.ts";
-import { startCourseFrontend } from "./frontend.ts";
-import { startCourseOrder } from "./order.ts";
+import { CourseSystem } from "./testing/system.test-support.ts";
 
-const cluster = "c";
-const log = "course";
 const market: MarketDefinition = {
   name: "fish",
   resource: "stocks",
@@ -27,115 +19,7 @@ const market: MarketDefinition = {
   ],
 };
 
-async function freeAddress(name: string, id: number): Promise<ServiceAddress> {
-  const listener = await Listener.open({ host: "127.0.0.1", port: 0 }, () => ({
-    frame: () => undefined,
-    closed: () => undefined,
-  }));
-  const { port } = listener;
-  await listener.close();
-  return { name, id, host: "127.0.0.1", port };
-}
-
-class System {
-  readonly folder: string;
-  readonly events: ProcessEvent[] = [];
-  readonly #addresses: { readonly [name: string]: ServiceAddress };
-  readonly #running = new Map<string, RunningProcess>();
-
-  private constructor(folder: string, addresses: { readonly [name: string]: ServiceAddress }) {
-    this.folder = folder;
-    this.#addresses = addresses;
-  }
-
-  static async start(t: TestContext): Promise<System> {
-    const folder = await mkdtemp(join(tmpdir(), "bazaar-course-"));
-    const addresses: Record<string, ServiceAddress> = {};
-    for (const id of [1, 2, 3]) addresses[`order-${id}`] = await freeAddress(`order-${id}`, id);
-    for (const name of ["catalog-1", "frontend-1"]) addresses[name] = await freeAddress(name, 1);
-    const system = new System(folder, addresses);
-    t.after(async () => {
-      await Promise.all([...system.#running.keys()].map((name) => system.stop(name)));
-      await rm(folder, { recursive: true, force: true });
-    });
-    const orders = [1, 2, 3].map((id) => system.startOrder(id));
-    await Promise.all([system.startCatalog(), ...orders]);
-    const reached = { orders: system.orders, catalog: system.address("catalog-1") };
-    const own = { name: "frontend-1", id: 1, listen: system.address("frontend-1") };
-    const config = { log, role: "frontend", ...own, cluster, ...reached, cache: 1, market } as const;
-    system.#running.set("frontend-1", await startCourseFrontend(config, system.#host));
-    return system;
-  }
-
-  get orders(): readonly ServiceAddress[] {
-    return [1, 2, 3].map((id) => this.address(`order-${id}`));
-  }
-
-  address(name: string): ServiceAddress {
-    const address = this.#addresses[name];
-    assert.ok(address !== undefined, name);
-    return address;
-  }
-
-  async startCatalog(): Promise<void> {
-    const [name, id, listen] = ["catalog-1", 1, this.address("catalog-1")] as const;
-    const config = {
-      log,
-      role: "catalog",
-      name,
-      id,
-      cluster,
-      listen,
-      directory: join(this.folder, name),
-    } as const;
-    this.#running.set(name, await startCourseCatalog({ ...config, market }, this.#host));
-  }
-
-  async startOrder(id: number): Promise<void> {
-    const name = `order-${id}`;
-    const where = {
-      orders: this.orders,
-      catalog: this.address("catalog-1"),
-      directory: join(this.folder, name),
-    };
-    const config = { log, role: "order", name, id, cluster, ...where } as const;
-    this.#running.set(name, await startCourseOrder(config, this.#host));
-  }
-
-  async stop(name: string): Promise<void> {
-    const running = this.#running.get(name);
-    this.#running.delete(name);
-    await running?.stop();
-  }
-
-  status(name: string) {
-    return this.#running.get(name)?.status();
-  }
-
-  file(name: string): Promise<string> {
-    return readFile(join(this.folder, name, "orders.log"), "utf8");
-  }
-
-  async call(path: string, order?: unknown) {
-    const { host, port } = this.address("frontend-1");
-    const body = order === undefined ? {} : { method: "POST", body: JSON.stringify(order) };
-    const reply = await fetch(`http://${host}:${port}${path}`, body);
-    const { data, error } = JSON.parse(await reply.text());
-    return { status: reply.status, data, error, headers: reply.headers };
-  }
-
-  get #host(): ProcessHost {
-    return {
-      emit: (event) => this.events.push(event),
-      watched: false,
-      cluster: () => Promise.reject(new Error("there is no supervisor")),
-      metrics: () => Promise.reject(new Error("there is no supervisor")),
-      fatal: (error) => assert.fail(String(error)),
-    };
-  }
-}
-
-/** Messages without acknowledgement: poll for their effect. */
+/** On a busy machine, a sender may stop waiting before its message takes effect. */
 async function until(what: string, holds: () => Promise<boolean> | boolean): Promise<void> {
   const endMs = performance.now() + 10_000;
   while (!(await holds())) {
@@ -145,7 +29,7 @@ async function until(what: string, holds: () => Promise<boolean> | boolean): Pro
 }
 
 test("it serves the public API's subset, and claims no position", async (t) => {
-  const system = await System.start(t);
+  const system = await CourseSystem.start(t, market);
   const first = await system.call("/stocks/FishCo");
   assert.equal(first.headers.get("x-cache"), "miss");
   assert.equal(first.headers.get("bazaar-position"), null);
@@ -181,7 +65,7 @@ test("it serves the public API's subset, and claims no position", async (t) => {
 });
 
 test("the next highest leads when the leader is gone, and a replica that returns asks for what it missed", async (t) => {
-  const system = await System.start(t);
+  const system = await CourseSystem.start(t, market);
   const buy = async (expected: number): Promise<void> => {
     const { data } = await system.call("/orders", { name: "FishCo", quantity: 1 });
     assert.equal(data?.order_number, expected);
@@ -202,7 +86,7 @@ test("the next highest leads when the leader is gone, and a replica that returns
 });
 
 test("the stock survives the catalog's restart, and a line that a kill has torn is left out with a warning", async (t) => {
-  const system = await System.start(t);
+  const system = await CourseSystem.start(t, market);
   await system.call("/orders", { name: "BoarCo", quantity: 3 });
   await system.stop("catalog-1");
   await system.startCatalog();
@@ -218,4 +102,8 @@ test("the stock survives the catalog's restart, and a line that a kill has torn 
   await system.startOrder(1);
   assert.equal(system.status("order-1")?.orders, 1);
   assert.ok(system.events.some(({ kind }) => kind === "warning"));
+  await system.call("/orders", { name: "BoarCo", quantity: 1 });
+  await until("the next order has its own line", async () =>
+    /^\{"number":1,"id"/m.test(await system.file("order-1")),
+  );
 });

@@ -37,6 +37,23 @@ test("the search finds lost orders, doubled orders and stock taken without an or
   assert.match(formatSearch(result, options), /VIOLATIONS FOUND, as expected/);
 });
 
+test("within its stated assumptions it loses no order and no stock, which other crashes do", async () => {
+  const options = { from: 1, seeds: 30, seconds: 5, faults: true, workers: 1 };
+  const assumed = await searchViolations({ ...options, model: "assumed" });
+  assert.equal(assumed.histories, options.seeds);
+  // Both kinds come from an order that is sent again after its leader died just before answering.
+  assert.deepEqual(
+    Object.keys(assumed.counts).filter((kind) => kind !== "refused but placed"),
+    ["doubled"],
+  );
+  assert.match(
+    formatSearch(assumed, { ...options, model: "assumed" }),
+    /--fault-model assumed\n.* 0 {2}lost\n/s,
+  );
+  const crashes = await searchViolations({ ...options, seeds: 10, model: "crashes" });
+  assert.ok(kindsOf(crashes.proofs).includes("unrecorded"));
+});
+
 test("a seed gives the same result again, in another process", async () => {
   const from = firstSeed();
   const once = async (): Promise<readonly string[]> => {
@@ -65,7 +82,7 @@ test("without faults and concurrency its histories are accepted", async () => {
 });
 
 test("the result is not as expected if a kind is not found, or if a history without faults is rejected", () => {
-  const none = { histories: 1, rejected: 1, operations: 1, proofs: [], realSeconds: 1 };
+  const none = { histories: 1, rejected: 1, operations: 1, counts: {}, proofs: [], realSeconds: 1 };
   const options = { from: 1, seeds: 1, seconds };
   const underFaults = { ...options, faults: true };
   assert.ok(!isAsExpected({ ...none, missing: ["lost"] }, underFaults));

@@ -1,11 +1,12 @@
 /**
  * `sim --log course`: runs histories of the published protocol until every expected kind of violation is found.
- * Reports the smallest history that proves each, and the command that replays it.
+ * Reports the smallest history that proves each, and the command that replays it. With a fault model it runs all
+ * seeds, and counts the histories that show each kind.
  */
 import type { Recording } from "../check/history.ts";
 import { runTasks } from "./runner.ts";
 import { formatViolation, type ViolationKind, violations } from "./world/course-violations.ts";
-import type { Task, TaskResult } from "./world/task.ts";
+import { type FaultModel, faultModels, type Task, type TaskResult } from "./world/task.ts";
 
 export interface ViolationSearchOptions {
   /** The first seed. */
@@ -16,6 +17,8 @@ export interface ViolationSearchOptions {
   readonly seconds: number;
   /** Without faults every history must be accepted, and all seeds are run. */
   readonly faults: boolean;
+  /** Injects only these faults, runs all seeds, and expects no particular violation. */
+  readonly model?: FaultModel | undefined;
   readonly workers?: number;
 }
 
@@ -36,6 +39,8 @@ export interface ViolationSearch {
   /** Histories whose answers no sequential execution explains. */
   readonly rejected: number;
   readonly operations: number;
+  /** Histories that prove each kind; one history may prove several. `other`: rejected, but no kind is proven. */
+  readonly counts: Readonly<Partial<Record<ViolationKind | "other", number>>>;
   readonly proofs: readonly Proof[];
   /** Expected kinds that were not found. */
   readonly missing: readonly ViolationKind[];
@@ -48,12 +53,13 @@ const needed = ["lost", "doubled", "unrecorded"] as const satisfies readonly Vio
 /** Real time for one history. */
 const historyLimitMs = 120_000;
 
-function replayOf(seed: number, { seconds, faults }: ViolationSearchOptions): string {
-  return `npm run bazaar -- sim --log course --seed ${seed} --seconds ${seconds}${faults ? "" : " --no-faults"}`;
+function replayOf(seed: number, { seconds, faults, model }: ViolationSearchOptions): string {
+  const modelFlag = model === undefined ? "" : ` --fault-model ${model}`;
+  return `npm run bazaar -- sim --log course --seed ${seed} --seconds ${seconds}${faults ? modelFlag : " --no-faults"}`;
 }
 
-function taskOf(seed: number, { seconds, faults }: ViolationSearchOptions, traced: boolean): Task {
-  return { seed, ms: seconds * 1_000, faults, traced, log: "course" };
+function taskOf(seed: number, { seconds, faults, model }: ViolationSearchOptions, traced: boolean): Task {
+  return { seed, ms: seconds * 1_000, faults, traced, log: "course", model };
 }
 
 function* tasksOf(options: ViolationSearchOptions): Generator<Task> {
@@ -63,7 +69,8 @@ function* tasksOf(options: ViolationSearchOptions): Generator<Task> {
 /** Rejects if a history ended in an error instead of a verdict. */
 export async function searchViolations(options: ViolationSearchOptions): Promise<ViolationSearch> {
   const began = performance.now();
-  const { from, faults, workers } = options;
+  const { from, faults, model, workers } = options;
+  const counts: Partial<Record<ViolationKind | "other", number>> = {};
   const proofs = new Map<ViolationKind, Proof>();
   const sums = { histories: 0, rejected: 0, operations: 0 };
   let failure: string | undefined;
@@ -80,7 +87,9 @@ export async function searchViolations(options: ViolationSearchOptions): Promise
     }
     sums.rejected++;
     sums.operations += answer.history.length;
+    if (answer.violations.length === 0) counts.other = (counts.other ?? 0) + 1;
     for (const { kind, recording } of answer.violations) {
+      counts[kind] = (counts[kind] ?? 0) + 1;
       // Workers finish out of order: the lowest seed counts, not the first answer.
       if ((proofs.get(kind)?.seed ?? Number.POSITIVE_INFINITY) < seed) continue;
       proofs.set(kind, {
@@ -91,15 +100,16 @@ export async function searchViolations(options: ViolationSearchOptions): Promise
         recording,
       });
     }
-    return needed.every((kind) => proofs.has(kind));
+    return model === undefined && needed.every((kind) => proofs.has(kind));
   };
   const limits = { limitMs: historyLimitMs, ...(workers !== undefined && { workers }) };
   await runTasks({ tasks: tasksOf(options), ...limits, answered });
   if (failure !== undefined) throw new Error(failure);
   return {
     ...sums,
+    counts,
     proofs: kindsOf(violations).flatMap((kind) => proofs.get(kind) ?? []),
-    missing: faults ? needed.filter((kind) => !proofs.has(kind)) : [],
+    missing: faults && model === undefined ? needed.filter((kind) => !proofs.has(kind)) : [],
     realSeconds: (performance.now() - began) / 1_000,
   };
 }
@@ -145,13 +155,22 @@ export function formatSearch(result: ViolationSearch, options: ViolationSearchOp
   ].join("\n");
 }
 
-function verdictOf({ missing, rejected }: ViolationSearch, { faults }: ViolationSearchOptions): string {
+function verdictOf(
+  { missing, rejected, counts }: ViolationSearch,
+  { faults, model }: ViolationSearchOptions,
+): string {
+  if (model !== undefined) {
+    const rows = [...kindsOf(violations), "other" as const].map(
+      (kind) => `${String(counts[kind] ?? 0).padStart(7)}  ${kind}`,
+    );
+    return [`Histories with each violation, if ${faultModels[model]}:`, ...rows].join("\n");
+  }
   if (!faults)
     return rejected === 0
       ? "Accepted: without faults and concurrency the protocol is correct."
       : "REJECTED, although there were no faults.";
   if (missing.length > 0) return `INCOMPLETE: no history shows ${missing.join(", ")}. Try more seeds.`;
-  return "VIOLATIONS FOUND, as expected: the published protocol loses orders, doubles them, and takes stock without an order.";
+  return "VIOLATIONS FOUND, as expected: the published protocol loses orders, doubles them, and takes stock without an order.\nThese faults go beyond what its documents assume; --fault-model counts each class apart.";
 }
 
 const ordinal = (n: number): string => {

@@ -8,7 +8,7 @@ import { Coverage } from "./world/coverage.ts";
 import type { Task, TaskResult } from "./world/task.ts";
 import { type HistoryOptions, PromiseBroken, runHistory } from "./world/world.ts";
 
-async function carryOut({ seed, ms, faults, traced, log }: Task): Promise<TaskResult> {
+async function carryOut({ seed, ms, faults, traced, log, model }: Task): Promise<TaskResult> {
   const coverage = new Coverage("market");
   const began = process.cpuUsage();
   const trace = traced ? { trace: (line: string) => process.stdout.write(`${line}\n`) } : {};
@@ -19,7 +19,9 @@ async function carryOut({ seed, ms, faults, traced, log }: Task): Promise<TaskRe
   };
   try {
     const verdict = await runHistory(options, (world) =>
-      log === "course" ? new CourseHistory(world, options) : new MarketHistory(world, coverage, options),
+      log === "course"
+        ? new CourseHistory(world, options, model)
+        : new MarketHistory(world, coverage, options),
     );
     return { ...result(), kind: "ok", verdict };
   } catch (error) {

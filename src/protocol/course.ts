@@ -3,6 +3,7 @@
  * and for testing the checkers: `bazaar up --log course`.
  */
 import type { Address, ServiceAddress } from "../lib/net/address.ts";
+import type { DialectName } from "./dialects.ts";
 
 interface CourseProcess {
   readonly log: "course";
@@ -37,6 +38,8 @@ export interface CourseFrontendConfig extends CourseProcess {
   readonly listen: Address;
   /** Number of items that it caches; 0: none. */
   readonly cache: number;
+  /** The published system whose API it serves besides Bazaar's own. */
+  readonly dialect?: DialectName;
   readonly market: unknown;
 }
 

@@ -3,13 +3,19 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { CourseSystem } from "../../lab/course/testing/system.test-support.ts";
 import { call } from "../../lab/harness/http.ts";
-import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
+import { dialects } from "../../src/api/dialects/all.ts";
+import { present } from "../../src/lib/assert.ts";
+import { builtinMarkets } from "../../src/market/definition/builtin-markets.ts";
+import { dialectNames } from "../../src/protocol/dialects.ts";
+import { assertExchange, conversations } from "./documented-exchanges.test-support.ts";
 import { startMarket, succeed } from "./market.test-support.ts";
+import { publishedClients } from "./published-clients.test-support.ts";
 
 test("--log course starts one front-end, one catalog and three replicas, says that it is unsafe, and is", async (t) => {
-  const market = await startMarket(t, { orders: 3, words: ["--log", "course"] });
+  const market = await startMarket(t, { orders: 3, words: ["--log", "course", "--dialect", "asterix"] });
   const place = async (): Promise<readonly unknown[]> => {
     const { status, body } = await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1 } });
     return [status, (JSON.parse(body) as { data?: { order_number: number } }).data?.order_number];
@@ -24,7 +30,7 @@ test("--log course starts one front-end, one catalog and three replicas, says th
   assert.match((await market.run("status")).stdout, /order-3 leads \(log course: UNSAFE\)/);
 
   assert.deepEqual(await place(), [200, 0]);
-  await succeed(market, "kill", "leader", "--stay-down");
+  await market.hold("order-3");
   assert.deepEqual(await place(), [200, 1]);
   await eventually("order-2 to lead", async () => (await market.status()).leader === "order-2");
   await market.start("order-3");
@@ -34,10 +40,10 @@ test("--log course starts one front-end, one catalog and three replicas, says th
   assert.equal(log("order-3"), log("order-2"));
 
   // The first of its five faults, with real processes: a confirmed order that never left its leader.
-  for (const follower of ["order-1", "order-3"]) await succeed(market, "cut", "order-2", follower);
+  await succeed(market, "cut", "order-2", "followers");
   assert.deepEqual(await place(), [200, 2]);
   await market.hold("order-2");
-  assert.equal((await call(`${market.url}/orders/2`)).status, 404);
+  assert.equal((await call(`${market.url}/orders/2`)).status, 400, "asterix's status for an unknown order");
 
   const shown = await market.run("log", "show", "order-3");
   assert.equal(shown.code, 2);
@@ -48,7 +54,32 @@ test("--log course starts one front-end, one catalog and three replicas, says th
   assert.equal(other.code, 2);
   assert.match(other.stderr, /its log is "course", and --log is "embedded"/);
   assert.match(other.stderr, /Continue with this market by --log course/);
-  const two = await bazaar("up", "--log", "course", "--frontends", "2", "--data", market.file("other"));
-  assert.equal(two.code, 2);
-  assert.match(two.stderr, /one front-end/);
 });
+
+for (const dialect of dialectNames) {
+  test(`the published protocol answers the clients of ${dialect} as documented, also with one replica left`, async (t) => {
+    const system = await CourseSystem.start(
+      t,
+      present(builtinMarkets.get(dialects[dialect].market), "its market"),
+      dialect,
+    );
+    const { url } = system;
+    const { contentType, exchanges, leaderless } = conversations[dialect];
+    for (const exchange of exchanges)
+      await assertExchange(url, exchange, contentType, system.address("order-3").port);
+    for (const body of [null, [], { delta: "1" }, { cost: -1 }, { lines: [null], delta: 0.5 }]) {
+      const { status } = await system.call(dialect === "pygmy" ? "/update?item=1" : "/orders", body);
+      assert.equal(status, 400, JSON.stringify(body));
+    }
+
+    await system.stop("order-3");
+    await system.stop("order-2");
+    await publishedClients[dialect](url);
+
+    await system.stop("order-1");
+    assert.equal((await system.call("/api/orders/0")).status, 500);
+    // Only Bazaar answers with 503.
+    for (const exchange of leaderless.filter(({ status }) => status !== 503))
+      await assertExchange(url, exchange, contentType, undefined);
+  });
+}

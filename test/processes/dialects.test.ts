@@ -7,68 +7,10 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { dialectNames } from "../../src/protocol/dialects.ts";
 import { orderTimes } from "../../src/protocol/request-deadlines.ts";
 import { ordersOf } from "../proof/large-market.ts";
-import { conversations, type DocumentedExchange, leaderPort } from "./documented-exchanges.test-support.ts";
+import { assertExchange, conversations } from "./documented-exchanges.test-support.ts";
 import { leaseWithinMs, startMarket } from "./market.test-support.ts";
 import { publishedClients } from "./published-clients.test-support.ts";
 import { killLeader, Visitor } from "./visitor.test-support.ts";
-
-interface Heard {
-  readonly status: number;
-  /** Parsed, if it says that it is JSON. */
-  readonly body: unknown;
-}
-
-async function ask(
-  url: string,
-  { ask, body }: Pick<DocumentedExchange, "ask" | "body">,
-  contentType: string | undefined,
-): Promise<Heard> {
-  const [method = "", path = ""] = ask.split(" ");
-  const reply = await fetch(url + path, {
-    method,
-    headers: {
-      connection: "close",
-      ...(body !== undefined && contentType !== undefined && { "content-type": contentType }),
-    },
-    // As bytes, for which `fetch` does not make up a type.
-    ...(body !== undefined && { body: Buffer.from(JSON.stringify(body)) }),
-  });
-  const text = await reply.text();
-  const isJson = reply.headers.get("content-type")?.startsWith("application/json") === true;
-  return { status: reply.status, body: isJson ? JSON.parse(text) : text };
-}
-
-/** `heard` without the fields that `expected` does not have, except at the top level. */
-function comparable(expected: unknown, heard: unknown): unknown {
-  if (typeof expected !== "object" || typeof heard !== "object") return heard;
-  return { ...heard, ...(asFarAs(expected, heard) as object) };
-}
-
-function asFarAs(expected: unknown, heard: unknown): unknown {
-  if (Array.isArray(expected) && Array.isArray(heard))
-    return heard.map((each, i) => (i < expected.length ? asFarAs(expected[i], each) : each));
-  if (typeof expected !== "object" || expected === null || typeof heard !== "object" || heard === null)
-    return heard;
-  const fields = heard as Readonly<Record<string, unknown>>;
-  return Object.fromEntries(
-    Object.entries(expected).map(([name, value]) => [name, asFarAs(value, fields[name])]),
-  );
-}
-
-async function hold(
-  url: string,
-  exchange: DocumentedExchange,
-  contentType: string | undefined,
-  port: number | undefined,
-): Promise<void> {
-  const { kept, status } = exchange;
-  const reply: unknown = JSON.parse(JSON.stringify(exchange.reply), (_, value) =>
-    value === leaderPort ? port : value,
-  );
-  if (kept !== undefined) await ask(url, { ask: kept }, contentType);
-  const heard = await ask(url, exchange, contentType);
-  assert.deepEqual({ status: heard.status, body: comparable(reply, heard.body) }, { status, body: reply });
-}
 
 for (const dialect of dialectNames) {
   test(`the clients of ${dialect} are answered as its documents say`, async (t) => {
@@ -79,7 +21,7 @@ for (const dialect of dialectNames) {
     for (const exchange of exchanges) {
       await t.test(`${exchange.ask} ${exchange.status}`, async () => {
         const held = async (): Promise<void> =>
-          hold(url, exchange, contentType, (await market.process(await market.leader())).port);
+          assertExchange(url, exchange, contentType, (await market.process(await market.leader())).port);
         if (exchange.kept === undefined) return await held();
         // What was read is cached only under a lease, which a busy machine may lose for a moment.
         const isHeld = () =>
@@ -116,7 +58,7 @@ for (const dialect of dialectNames) {
     await eventually("no leader to be known for long", isLost);
     for (const exchange of leaderless) {
       await t.test(`${exchange.ask} ${exchange.status} without a leader`, async () => {
-        await hold(url, exchange, contentType, undefined);
+        await assertExchange(url, exchange, contentType, undefined);
       });
     }
   });

@@ -2,6 +2,7 @@
  * Requests of the published systems' clients, with the answers from their documents, in an order that works in a new
  * market. Only stocks, and numbers that count from the start, are our market's own.
  */
+import assert from "node:assert/strict";
 import type { DialectName } from "../../src/protocol/dialects.ts";
 
 export interface DocumentedExchange {
@@ -160,3 +161,62 @@ export const conversations: Readonly<Record<DialectName, Conversation>> = {
     leaderless: [get("/leader", { error: { code: 503 } }, 503)],
   },
 };
+
+interface Heard {
+  readonly status: number;
+  /** Parsed, if it says that it is JSON. */
+  readonly body: unknown;
+}
+
+async function ask(
+  url: string,
+  { ask, body }: Pick<DocumentedExchange, "ask" | "body">,
+  contentType: string | undefined,
+): Promise<Heard> {
+  const [method = "", path = ""] = ask.split(" ");
+  const reply = await fetch(url + path, {
+    method,
+    headers: {
+      connection: "close",
+      ...(body !== undefined && contentType !== undefined && { "content-type": contentType }),
+    },
+    // As bytes, for which `fetch` does not make up a type.
+    ...(body !== undefined && { body: Buffer.from(JSON.stringify(body)) }),
+  });
+  const text = await reply.text();
+  const isJson = reply.headers.get("content-type")?.startsWith("application/json") === true;
+  return { status: reply.status, body: isJson ? JSON.parse(text) : text };
+}
+
+/** `heard` without the fields that `expected` does not have, except at the top level. */
+function comparable(expected: unknown, heard: unknown): unknown {
+  if (typeof expected !== "object" || typeof heard !== "object") return heard;
+  return { ...heard, ...(asFarAs(expected, heard) as object) };
+}
+
+function asFarAs(expected: unknown, heard: unknown): unknown {
+  if (Array.isArray(expected) && Array.isArray(heard))
+    return heard.map((each, i) => (i < expected.length ? asFarAs(expected[i], each) : each));
+  if (typeof expected !== "object" || expected === null || typeof heard !== "object" || heard === null)
+    return heard;
+  const fields = heard as Readonly<Record<string, unknown>>;
+  return Object.fromEntries(
+    Object.entries(expected).map(([name, value]) => [name, asFarAs(value, fields[name])]),
+  );
+}
+
+/** Sends the request, and asserts that the reply is the documented one. `port` is the leader's. */
+export async function assertExchange(
+  url: string,
+  exchange: DocumentedExchange,
+  contentType: string | undefined,
+  port: number | undefined,
+): Promise<void> {
+  const { kept, status } = exchange;
+  const reply: unknown = JSON.parse(JSON.stringify(exchange.reply), (_, value) =>
+    value === leaderPort ? port : value,
+  );
+  if (kept !== undefined) await ask(url, { ask: kept }, contentType);
+  const heard = await ask(url, exchange, contentType);
+  assert.deepEqual({ status: heard.status, body: comparable(reply, heard.body) }, { status, body: reply });
+}

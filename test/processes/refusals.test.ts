@@ -33,7 +33,7 @@ const misspelt: readonly (readonly [words: string, expected: RegExp])[] = [
   ["up --cache 100001", /--cache must be a whole number from 0 to 100000, or off/],
   ["up --log-segment 0", /--log-segment must be a number from 0.0625/],
   ["up --dialect pigmy", /one of asterix, toystore, pygmy, flask[\s\S]*Did you mean --dialect pygmy\?/],
-  ["up --dialect flask --log course", /--log course does not support dialects/],
+  ["up --frontends 2 --log course", /--log course supports only one front-end/],
   ["up extra", /does not take "extra"/],
   ["up --market stoks", /Did you mean --market stocks\?/],
   ["statsu", /Did you mean `status`\?/],

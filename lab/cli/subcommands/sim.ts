@@ -19,6 +19,8 @@ const freshSeed = (): number => randomInt(1e6, 2 ** 40);
 const secondsOf = { embedded: 120, course: 20 } as const;
 
 export async function run(flags: FlagsOf<"sim">): Promise<ExitCode> {
+  if (flags["fault-model"] !== undefined && (flags.log !== "course" || flags["no-faults"]))
+    throw usageFailure("--fault-model needs --log course, and cannot be combined with --no-faults.");
   if (flags.log === "course") return await simCourse(flags);
   const { seed, seeds, minutes, seconds = secondsOf.embedded, json } = flags;
   const from = flags.from ?? freshSeed();
@@ -48,7 +50,13 @@ export async function run(flags: FlagsOf<"sim">): Promise<ExitCode> {
 async function simCourse(flags: FlagsOf<"sim">): Promise<ExitCode> {
   const { seed, from = 1, seeds, seconds = secondsOf.course, minutes, json } = flags;
   if (minutes !== undefined) throw usageFailure("--log course does not support --minutes; use --seeds.");
-  const options: ViolationSearchOptions = { from: seed ?? from, seeds, seconds, faults: !flags["no-faults"] };
+  const options: ViolationSearchOptions = {
+    from: seed ?? from,
+    seeds,
+    seconds,
+    faults: !flags["no-faults"],
+    model: flags["fault-model"],
+  };
   if (seed !== undefined) return (await replayCourse(options)) ? exitCodes.ok : exitCodes.verification;
   const result = await searchViolations(options);
   const text = json ? JSON.stringify(result, undefined, 2) : formatSearch(result, options);

@@ -4,6 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import type { CourseRules } from "../catalog.ts";
 import { assertAccepted, assertRejected } from "./judge.test-support.ts";
 import { RecordingClient } from "./recording-client.test-support.ts";
@@ -54,7 +55,7 @@ test("undisturbed it is right: what its clients see is accepted, and its replica
   await assertAccepted(client);
 });
 
-test("a follower that was away copies from the leader what it missed", async () => {
+test("a follower that was away copies what it missed", async () => {
   const { world, client } = await begin();
   await client.order(1, buy(1));
   world.kill("order-2");
@@ -66,7 +67,68 @@ test("a follower that was away copies from the leader what it missed", async () 
   await assertAccepted(client);
 });
 
-test("1. an order that was confirmed is lost, if its leader dies before the order has left it", async () => {
+test("the leader notifies one follower after the other, and answers after both have answered", async () => {
+  const { world, client } = await begin();
+  const answerOf = (to: string) => world.hold({ leg: "answers", from: "order-3", to, kind: "record" });
+  const [first, second] = [answerOf("order-2"), answerOf("order-1")];
+  const progress = async () => {
+    await setImmediate();
+    return { copies: [3, 2, 1].map((id) => world.log(id).length), answers: client.operations.length };
+  };
+  const placed = client.order(1, buy(4));
+  assert.deepEqual(await progress(), { copies: [1, 1, 0], answers: 0 });
+  first.release();
+  assert.deepEqual(await progress(), { copies: [1, 1, 1], answers: 0 });
+  second.release();
+  assert.equal(await placed, 0);
+  world.kill("order-3");
+  world.kill("order-2");
+  assert.equal(await client.query(1, 0), true);
+  assert.equal(await client.order(1, buy(1)), 1);
+  await assertAccepted(client);
+});
+
+for (const leg of ["asks", "answers"] as const) {
+  test(`a replica that catches up gets a concurrent order once (while the last peer ${leg === "asks" ? "is asked" : "answers"})`, async () => {
+    const { world, client } = await begin();
+    world.kill("order-1");
+    await client.order(1, buy(1));
+    const slow = world.hold({ leg, from: "order-1", to: "order-2", kind: "missed" });
+    const started = world.startReplica(1);
+    await slow.reached;
+    const placed = client.order(1, buy(2));
+    await setImmediate();
+    slow.release();
+    await Promise.all([started, placed]);
+    assert.deepEqual(
+      world.log(1).map(({ number }) => number),
+      [0, 1],
+    );
+  });
+}
+
+test("a leader that restarts unnoticed still replicates, and still helps a replica to catch up", async () => {
+  const { world, client } = await begin();
+  for (const follower of ["order-1", "order-2"]) world.kill(follower);
+  await client.order(1, buy(1));
+  world.kill("order-3");
+  await world.startReplica(3);
+  await world.startReplica(1);
+  await client.order(1, buy(2));
+  assert.deepEqual(
+    world.log(1).map(({ number }) => number),
+    [0, 1],
+  );
+});
+
+test("an order is not sent again if the leader answers that the catalog did not", async () => {
+  const { world } = await begin();
+  world.lose({ leg: "answers", from: "order-3", to: "catalog", kind: "trade" });
+  await assert.rejects(world.frontEnd.order(buy(4)), /no answer from the catalog/);
+  assert.equal(world.stock(name), 6);
+});
+
+test("1. an order that was confirmed is lost, if its leader is cut off from the followers and then dies", async () => {
   const { world, client } = await begin();
   for (const to of ["order-2", "order-1"]) world.lose({ leg: "asks", from: "order-3", to, kind: "record" });
   assert.equal(await client.order(1, buy(4)), 0);
@@ -86,6 +148,23 @@ test("1b. and its number is given again: whoever asks for it is shown a stranger
   assert.equal(await client.order(2, buy(1)), 0);
   assert.equal(await client.query(1, 0), true);
   await assertRejected(client, "order buy 4 by 1", "query #0 by 1");
+});
+
+test("1c. crashes alone hide an order, if a leader returns with another order under the same number", async () => {
+  const { world, client } = await begin();
+  const unsent = world.hold({ leg: "asks", from: "order-3", to: "order-2", kind: "record" });
+  const resent = world.hold({ leg: "asks", from: "frontend", to: "order-2", kind: "trade" });
+  const first = client.order(1, buy(4));
+  await unsent.reached;
+  world.kill("order-3");
+  await resent.reached;
+  assert.equal(await client.order(2, buy(1)), 0);
+  resent.release();
+  assert.equal(await first, 1);
+  await world.startReplica(3);
+  world.kill("order-2");
+  assert.equal(await client.query(2, 0), true);
+  assert.equal(client.operations.at(-1)?.quantity, 4);
 });
 
 test("2. an order is carried out twice, if its leader dies after doing it and the front-end asks the next", async () => {

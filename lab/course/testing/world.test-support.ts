@@ -41,7 +41,7 @@ interface Rule {
 const never = new Promise<never>(() => undefined);
 
 /** One run of a process. After its end none of its requests or writes are completed. */
-class Life {
+class Incarnation {
   readonly name: string;
   /** `undefined` until it listens. */
   handle: Handler | undefined;
@@ -66,7 +66,7 @@ class Life {
 
 export class CourseWorld {
   readonly #rules: CourseRules;
-  readonly #lives = new Map<string, Life>();
+  readonly #incarnations = new Map<string, Incarnation>();
   /** Files by process; they survive the process. */
   readonly #disks = new Map<string, Map<string, string>>();
   /** Messages for paused processes, in order of arrival. */
@@ -120,7 +120,7 @@ export class CourseWorld {
   }
 
   kill(name: string): void {
-    this.#life(name).end();
+    this.#incarnation(name).end();
   }
 
   /** Pause like SIGSTOP: messages wait. Senders give up at once, except for trades, which do not time out here. */
@@ -140,13 +140,13 @@ export class CourseWorld {
   }
 
   async startReplica(id: number): Promise<void> {
-    const life = this.#begin(`order-${id}`);
+    const incarnation = this.#begin(`order-${id}`);
     const others = [3, 2, 1].filter((other) => other !== id);
-    const peers = new Map(others.map((other) => [other, this.#link(life, `order-${other}`)]));
-    const ports = { files: this.#files(life), catalog: this.#link(life, "catalog"), peers };
+    const peers = new Map(others.map((other) => [other, this.#link(incarnation, `order-${other}`)]));
+    const ports = { files: this.#files(incarnation), catalog: this.#link(incarnation, "catalog"), peers };
     const replica = new OrderReplica({ id, ...ports, emit: () => undefined });
+    incarnation.handle = replica.handle;
     await replica.load();
-    life.handle = replica.handle;
   }
 
   /** The content of a replica's order log. */
@@ -168,35 +168,35 @@ export class CourseWorld {
   }
 
   async #startCatalog(): Promise<void> {
-    const life = this.#begin("catalog");
-    const catalog = new Catalog(this.#rules, this.#files(life));
+    const incarnation = this.#begin("catalog");
+    const catalog = new Catalog(this.#rules, this.#files(incarnation));
     await catalog.load();
-    catalog.cachingFrontends.add(this.#link(life, "frontend"));
-    life.handle = catalog.handle;
+    catalog.cachingFrontends.add(this.#link(incarnation, "frontend"));
+    incarnation.handle = catalog.handle;
   }
 
   async #startFrontEnd(): Promise<void> {
-    const life = this.#begin("frontend");
-    const orders = new Map([1, 2, 3].map((id) => [id, this.#link(life, `order-${id}`)]));
+    const incarnation = this.#begin("frontend");
+    const orders = new Map([1, 2, 3].map((id) => [id, this.#link(incarnation, `order-${id}`)]));
     const labels = { resource: "stocks", currency: "USD" };
-    const catalog = this.#link(life, "catalog");
+    const catalog = this.#link(incarnation, "catalog");
     const frontEnd = new FrontEnd({ labels, orders, catalog, cache: 8 });
-    life.handle = frontEnd.handle;
+    incarnation.handle = frontEnd.handle;
     this.#frontEnd = frontEnd;
     await frontEnd.chooseLeader();
   }
 
-  #begin(name: string): Life {
-    const life = new Life(name);
-    this.#lives.set(name, life);
-    return life;
+  #begin(name: string): Incarnation {
+    const incarnation = new Incarnation(name);
+    this.#incarnations.set(name, incarnation);
+    return incarnation;
   }
 
-  #life(name: string): Life {
-    return present(this.#lives.get(name), name);
+  #incarnation(name: string): Incarnation {
+    return present(this.#incarnations.get(name), name);
   }
 
-  #link(own: Life, to: string): Link {
+  #link(own: Incarnation, to: string): Link {
     return {
       ask: async (request) => {
         if (own.isOver) return await never;
@@ -210,7 +210,7 @@ export class CourseWorld {
   }
 
   async #ask(from: string, to: string, request: Request): Promise<Reply> {
-    const other = this.#lives.get(to);
+    const other = this.#incarnations.get(to);
     if (other?.handle === undefined || other.isOver) throw new NoAnswer(`${to} does not listen`);
     const answered = this.#carryOut(from, other, request);
     answered.catch(() => undefined);
@@ -218,7 +218,7 @@ export class CourseWorld {
     return await Promise.race([answered, other.ended]);
   }
 
-  async #carryOut(from: string, other: Life, request: Request): Promise<Reply> {
+  async #carryOut(from: string, other: Incarnation, request: Request): Promise<Reply> {
     const message = { from, to: other.name, kind: request.kind };
     await this.#carry({ ...message, leg: "asks" });
     await this.#awake(other.name);
@@ -247,7 +247,7 @@ export class CourseWorld {
     return disk;
   }
 
-  #files(own: Life): CourseFiles {
+  #files(own: Incarnation): CourseFiles {
     const disk = this.#disk(own.name);
     const write = async (file: string, text: string): Promise<void> => {
       if (own.isOver) await never;

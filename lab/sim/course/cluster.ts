@@ -7,12 +7,10 @@
 import type { ServiceAddress } from "../../../src/lib/net/address.ts";
 import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
 import type { ProcessHost, RunningProcess } from "../../../src/protocol/process.ts";
-import { startCourseCatalog } from "../../course/catalog.ts";
 import { readLines } from "../../course/files.ts";
-import { startCourseFrontend } from "../../course/frontend.ts";
 import type { CourseItem, CourseOrder } from "../../course/messages.ts";
-import { startCourseOrder } from "../../course/order.ts";
-import { commonFaults } from "../faults/common-faults.ts";
+import type { OrderReplica } from "../../course/order.ts";
+import { startCourseCatalog, startCourseFrontend, startCourseOrder } from "../../course/processes.ts";
 import type { Fault, FaultProfile, SimulatedSystem } from "../faults/nemesis.ts";
 import type { Machine } from "../machines/machine.ts";
 import type { Network } from "../machines/network.ts";
@@ -21,6 +19,7 @@ import { simulatedCluster } from "../modules/net.ts";
 import { textAt } from "../modules/text-files.ts";
 import { Coverage } from "../world/coverage.ts";
 import { type ProcessEvents, SimProcess } from "../world/process.ts";
+import type { FaultModel } from "../world/task.ts";
 
 const at = (name: string, id: number, port: number): ServiceAddress => ({
   id,
@@ -44,6 +43,8 @@ export class CourseCluster implements SimulatedSystem {
   readonly frontendPort = frontendAddress.port;
   /** No fault concerns their disks. */
   readonly replicas = [];
+  /** The trades in progress at each order replica, by its name. */
+  readonly #executing = new Map<string, OrderReplica["executing"]>();
 
   constructor(network: Network, market: MarketDefinition) {
     this.schedule = network.schedule;
@@ -53,12 +54,14 @@ export class CourseCluster implements SimulatedSystem {
       return { log: "course", cluster: simulatedCluster, name, id, directory: directoryOf(name) } as const;
     };
     this.orders = orders.map((self) =>
-      this.#process(self, (host) =>
-        startCourseOrder({ ...common(self), role: "order", orders, catalog }, host),
-      ),
+      this.#process(self, async (host) => {
+        const running = await startCourseOrder({ ...common(self), role: "order", orders, catalog }, host);
+        this.#executing.set(self.name, running.executing);
+        return running;
+      }),
     );
-    this.catalog = this.#process(catalog, (host) =>
-      startCourseCatalog({ ...common(catalog), role: "catalog", listen: catalog, market }, host),
+    this.catalog = this.#process(catalog, () =>
+      startCourseCatalog({ ...common(catalog), role: "catalog", listen: catalog, market }),
     );
     // Without a cache, clients see the effects on the stock; with one, also those of the cache.
     const cache = this.schedule.pick([0, 8]);
@@ -96,19 +99,29 @@ export class CourseCluster implements SimulatedSystem {
     this.processes.find((process) => process.machine === machine)?.kill();
   }
 
+  /** Whether the replica has begun an order that some running replica has not recorded yet. */
+  #isMidOrder({ name }: Machine): boolean {
+    const logs = this.logs.filter((_, i) => this.orders[i]?.machine.isRunning);
+    const numbers = [...(this.#executing.get(name)?.values() ?? [])];
+    return numbers.some((number) => logs.some((log) => !log.some((order) => order.number === number)));
+  }
+
   /**
-   * The faults that the protocol claims to tolerate: one order replica at a time is killed or paused, and connections
-   * are cut and healed. The catalog and the front-end stay up, and no disk fails.
+   * The faults of a model, or all kinds together. In every model the catalog, the front-end and at least one order
+   * replica keep running, and no disk fails.
    */
-  drawProfile(): FaultProfile {
+  drawProfile(model: FaultModel | undefined): FaultProfile {
     const { schedule, network } = this;
-    const isUp = ({ machine, isReady }: SimProcess): boolean => isReady && !machine.isPaused;
-    const alone =
-      (fault: Fault): Fault =>
-      (nemesis, machine) => {
-        if (this.orders.every(isUp)) fault(nemesis, machine);
-      };
-    /** Isolate one replica from the other two, or cut two random processes, in one or both directions. */
+    const isAnotherUp = (target: Machine): boolean =>
+      this.orders.some(({ machine, isReady }) => machine !== target && isReady && !machine.isPaused);
+    const kill: Fault = (nemesis, machine) => {
+      if (isAnotherUp(machine) && !(model === "assumed" && this.#isMidOrder(machine))) nemesis.kill(machine);
+      else schedule.trace(() => "== skipped: the fault model excludes this kill");
+    };
+    const pause: Fault = (nemesis, machine) => {
+      if (isAnotherUp(machine)) nemesis.pause(machine);
+    };
+    /** Isolate one replica from the other two, or cut it off from a random process, in one or both directions. */
     const cut: Fault = (nemesis, machine) => {
       const others = schedule.chance(0.5)
         ? this.orders.map((order) => order.machine)
@@ -121,8 +134,9 @@ export class CourseCluster implements SimulatedSystem {
       }
       nemesis.later(nemesis.durationMs(500, 2_000, 6_000), () => network.heal());
     };
+    const faults = { assumed: [kill], crashes: [kill], partitions: [pause, cut] };
     return {
-      faults: [alone(commonFaults.kill), alone(commonFaults.pause), cut],
+      faults: model === undefined ? [kill, pause, cut] : faults[model],
       everyMs: schedule.pick([800, 2_000, 5_000]),
       all: 0,
       target: () => {

@@ -15,6 +15,7 @@ import {
 } from "../world/course-violations.ts";
 import { judgeBySearch } from "../world/judge.ts";
 import { describeProcesses } from "../world/process.ts";
+import type { FaultModel } from "../world/task.ts";
 import { type History, type HistoryOptions, PromiseBroken, type World } from "../world/world.ts";
 import { CourseCluster } from "./cluster.ts";
 import { type CourseOrderPlan, CourseShoppers } from "./shoppers.ts";
@@ -75,12 +76,12 @@ export class CourseHistory implements History {
   readonly #cluster: CourseCluster;
   readonly #nemesis: Nemesis;
 
-  constructor(world: World, options: HistoryOptions) {
+  constructor(world: World, options: HistoryOptions, model?: FaultModel) {
     this.#options = options;
     this.#world = world;
     const { schedule } = world;
     this.#cluster = new CourseCluster(world.network, definition);
-    this.#nemesis = new Nemesis(this.#cluster, this.#cluster.drawProfile());
+    this.#nemesis = new Nemesis(this.#cluster, this.#cluster.drawProfile(model));
     const strikeChance = schedule.pick([0.1, 0.4]);
     this.clients = new CourseShoppers(schedule, {
       resource: definition.resource,

@@ -58,7 +58,7 @@ test("no violation is reported if the logs fit both a doubled and an unrecorded 
   assert.deepEqual(violationsIn([buy("Lamp", 4, 0), read("Lamp", 92, 8)], finalState), []);
 });
 
-test("stock is unrecorded if it was taken more often than all logs together show", () => {
+test("stock is unrecorded if it was taken more often than the logs show, and a refusal is wrong if they show the order", () => {
   const refused: Operation = {
     client: 1,
     op: "order",
@@ -72,6 +72,10 @@ test("stock is unrecorded if it was taken more often than all logs together show
   };
   const finalState = { logs: [[], [], []], taken: new Map([["Vase", 1]]) };
   assert.deepEqual(violationsIn([refused, read("Vase", 0, 1)], finalState), [["unrecorded", [0]]]);
+  const logs = [[{ number: 0, name: "Vase", quantity: 1 }]];
+  assert.deepEqual(violationsIn([refused], { ...finalState, logs }), [["refused but placed", [0]]]);
+  const copies = { logs: [[lamp(0, 4)], [lamp(0, 4)]], taken: new Map([["Lamp", 8]]) };
+  assert.deepEqual(violationsIn([buy("Lamp", 4, 0), read("Lamp", 92, 8)], copies), [["unrecorded", [0, 1]]]);
 });
 
 test("a stale read is reported with the order that it does not show, and is no evidence of a doubled order", () => {

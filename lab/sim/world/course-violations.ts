@@ -18,7 +18,8 @@ import { timeline } from "../../check/timeline.ts";
 export const violations = {
   lost: "an order that was acknowledged is not found, or its number belongs to another order",
   doubled: "one order was applied twice, under two numbers",
-  unrecorded: "stock was taken, but no log contains the order",
+  "refused but placed": "an order was refused, although a log contains it",
+  unrecorded: "stock was taken more often than the logs record the order",
   "stale read": "an item was shown as it was before an order that was acknowledged",
   "one number twice": "two orders were acknowledged with one number",
 } as const;
@@ -66,9 +67,11 @@ export function findViolations(whole: Recording, finalState: FinalState): Proven
     if (least !== undefined) found.push({ kind, recording: least });
   };
   const orders = whole.operations.filter(({ op }) => op === "order");
-  const ofEffects = (isViolation: (effects: Effects) => boolean): readonly (Recording | undefined)[] =>
+  const ofEffects = (
+    isViolation: (effects: Effects, order: Operation) => boolean,
+  ): readonly (Recording | undefined)[] =>
     orders
-      .filter((order) => isViolation(effectsOf(order, finalState)))
+      .filter((order) => isViolation(effectsOf(order, finalState), order))
       .map((order) => smallestOfEffects(whole, order, finalState));
   report("lost", [smallestOf(whole, hasLost)]);
   report(
@@ -76,8 +79,12 @@ export function findViolations(whole: Recording, finalState: FinalState): Proven
     ofEffects(({ numbers }) => numbers > 1),
   );
   report(
+    "refused but placed",
+    ofEffects(({ numbers }, { status }) => numbers > 0 && status === 409),
+  );
+  report(
     "unrecorded",
-    ofEffects(({ taken, lines }) => taken > lines),
+    ofEffects(({ taken, numbers, lines }) => taken > Math.max(numbers, lines)),
   );
   const items = whole.header.initial ?? [];
   report(
@@ -94,16 +101,16 @@ interface Effects {
   readonly taken: number;
   /** Different order numbers in the logs. The same number twice in one log may have been copied twice. */
   readonly numbers: number;
-  /** Entries in all logs together: every recorded effect has at least one, in the log of its leader. */
+  /** The most entries in any one log. */
   readonly lines: number;
 }
 
 function effectsOf({ item = "", quantity = 1 }: Operation, { logs, taken }: FinalState): Effects {
-  const lines = logs.flat().filter((line) => line.name === item && line.quantity === quantity);
+  const lines = logs.map((log) => log.filter((line) => line.name === item && line.quantity === quantity));
   return {
     taken: Math.floor((taken.get(item) ?? 0) / quantity) % quantityOf(1),
-    numbers: new Set(lines.map(({ number }) => number)).size,
-    lines: lines.length,
+    numbers: new Set(lines.flat().map(({ number }) => number)).size,
+    lines: Math.max(0, ...lines.map(({ length }) => length)),
   };
 }
 

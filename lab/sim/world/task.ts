@@ -2,6 +2,14 @@
 import type { Operation } from "../../check/history.ts";
 import type { ProvenViolation } from "./course-violations.ts";
 
+/** The classes of faults under which the failures of the published protocol are counted apart. */
+export const faultModels = {
+  assumed: "replicas crash, but a leader only before an order or after it has notified all replicas",
+  crashes: "replicas crash at any moment",
+  partitions: "replicas are paused and cut off, but none crashes",
+} as const;
+export type FaultModel = keyof typeof faultModels;
+
 export interface Task {
   readonly seed: number;
   /** Virtual milliseconds until the fault phase ends. */
@@ -11,6 +19,8 @@ export interface Task {
   readonly traced: boolean;
   /** `engine`: with the log on an external engine. `course`: the published protocol instead of our own system. */
   readonly log?: "engine" | "course";
+  /** Restricts the faults of the published protocol. */
+  readonly model?: FaultModel | undefined;
 }
 
 /** The result of a history without violations. */

@@ -45,7 +45,7 @@ interface Claim {
 const anyArgument = " word";
 
 /** By method and path. */
-function readClaims({ answers }: Dialect): ReadonlyMap<string, readonly Claim[]> {
+export function readClaims({ answers }: Dialect): ReadonlyMap<string, readonly Claim[]> {
   const claims = new Map<string, Claim[]>();
   for (const [request, answer] of Object.entries(answers)) {
     const [place = "", parameter] = request.split("?");
@@ -56,7 +56,9 @@ function readClaims({ answers }: Dialect): ReadonlyMap<string, readonly Claim[]>
 }
 
 /** The API's method for each call, and the beginning of its URL. */
-function readCalls(resource: string): Readonly<Record<ApiCall, readonly [method: string, url: string]>> {
+export function readCalls(
+  resource: string,
+): Readonly<Record<ApiCall, readonly [method: string, url: string]>> {
   return {
     item: ["GET", `/${resource}/`],
     change: ["PATCH", `/${resource}/`],
@@ -77,7 +79,7 @@ interface Claimed {
 }
 
 /** The dialect's answer to this request, if it has one. */
-function find(claims: Claims, method: string | undefined, url: string): Claimed | undefined {
+export function findClaim(claims: Claims, method: string | undefined, url: string): Claimed | undefined {
   const { path, segment, query } = splitUrl(url);
   const here = claims.get(`${method} ${path}`);
   if (here !== undefined) {
@@ -97,7 +99,7 @@ export function translatedBy(dialect: Dialect): (method: string, url: string) =>
   const claims = readClaims(dialect);
   return (method, url) =>
     !(dialect.itemsAsInApi && method === "GET") &&
-    find(claims, method, withoutTrailingSlash(url)) !== undefined;
+    findClaim(claims, method, withoutTrailingSlash(url)) !== undefined;
 }
 
 /**
@@ -129,7 +131,7 @@ export function createDialectHandler(
   return (request, response) => {
     const { method, url = "" } = request;
     if (dialect.itemsAsInApi && method === "GET" && answerFromCache(url, request, response)) return true;
-    const found = find(claims, method, url);
+    const found = findClaim(claims, method, url);
     if (found === undefined) return false;
     const exchange = new HttpExchange(request, response, host);
     if (dialect.connection === "closed") response.setHeader("Connection", "close");

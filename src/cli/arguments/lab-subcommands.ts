@@ -105,6 +105,10 @@ export const labSubcommands = {
         "simulated seconds with faults for each seed (default 120; with --log course: 20)",
       ),
       "no-faults": toggle("run without faults"),
+      "fault-model": choice(
+        ["assumed", "crashes", "partitions"],
+        "with --log course, count the violations of all seeds under only these faults: the crashes that its documents assume, any crashes, or pauses and partitions",
+      ),
       log: choice(
         ["embedded", "engine", "course"],
         "which system to run; engine: with the log on an external engine; course: the published protocol, until its known errors were found",
@@ -113,7 +117,7 @@ export const labSubcommands = {
       json,
     },
     notes: [
-      "With --log course, exit code 0 means that a lost order, a duplicated order and stock taken without an order were found; 3 means that one of them was not.",
+      "With --log course, exit code 0 means that a lost order, a duplicated order and stock taken without an order were found; 3 means that one of them was not. With --fault-model, any counts give exit code 0.",
     ],
   }),
   verify: subcommand({

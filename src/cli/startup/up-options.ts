@@ -20,7 +20,6 @@ export function requireCourseFlags(flags: FlagsOf<"up">): void {
     throw usageFailure(`--log course ${what}`);
   };
   if (flags.frontends > 1) refuse("supports only one front-end, because the front-end chooses the leader.");
-  if (flags.dialect !== undefined) refuse("does not support dialects; leave --dialect out.");
   if (flags["guard-sells"]) refuse("does not support tokens; leave --guard-sells out.");
   for (const { flag, feature, isIgnorable, default: unset } of featureSettings)
     if (!isIgnorable && Reflect.get(flags, flag) !== unset)

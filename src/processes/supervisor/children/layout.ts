@@ -283,7 +283,7 @@ export function configsOf(
 
 /** The published protocol (lab/course) has one front-end, one catalog, and the replicas. */
 function courseConfigsOf(
-  { directory, shape: { cache = 64 } }: LayoutOptions,
+  { directory, shape: { cache = 64, dialect } }: LayoutOptions,
   { orders, catalogs: [first], frontends }: Layout,
   { file: { cluster, market } }: ConfiguredCluster,
 ): readonly CourseConfig[] {
@@ -296,7 +296,8 @@ function courseConfigsOf(
     }),
     { ...common(catalog), role: "catalog", listen: catalog, directory: own(catalog), market },
     ...frontends.map((frontend): CourseConfig => {
-      return { ...common(frontend), role: "frontend", orders, catalog, listen: frontend, cache, market };
+      const served = { cache, market, ...(dialect !== undefined && { dialect }) };
+      return { ...common(frontend), role: "frontend", orders, catalog, listen: frontend, ...served };
     }),
   ];
 }

@@ -1,0 +1,99 @@
+/** The part of Bazaar's API that the published protocol supports. */
+import type { ServiceAddress } from "../../src/lib/net/address.ts";
+import type { MarketDefinition } from "../../src/market/definition/definition.ts";
+import { foldName } from "../../src/market/values/names.ts";
+import type { FrontEnd } from "./frontend.ts";
+import { NoAnswer } from "./messages.ts";
+import {
+  type Answer,
+  failed,
+  malformed,
+  type Route,
+  readItemUpdate,
+  readOrderRequest,
+  wrong,
+} from "./rendering.ts";
+
+export interface ApiParts {
+  readonly frontEnd: FrontEnd;
+  readonly market: MarketDefinition;
+  readonly orders: readonly ServiceAddress[];
+  /** The supervisor's status of all processes. */
+  cluster(): Promise<unknown>;
+}
+
+const notFound = wrong(404, "not-found", "There is nothing here.");
+
+export class CourseApi {
+  readonly #parts: ApiParts;
+  /** The name of each item, keyed by its folded name and by its id. The catalog and the cache know only that name. */
+  readonly #names = new Map<string, string>();
+
+  constructor(parts: ApiParts) {
+    this.#parts = parts;
+    for (const [i, { name }] of parts.market.items.entries())
+      this.#names.set(foldName(name), name).set(String(i + 1), name);
+  }
+
+  readonly answer: Route<Answer> = async (method, url, body) => {
+    const path = pathOf(url);
+    if (path === undefined) return malformed("The path cannot be decoded.");
+    if (path.length > 2) return notFound;
+    try {
+      if (method !== "GET") return await this.#write(method, path, body);
+      return await this.#read(path, new URLSearchParams(/\?.*/.exec(url)?.[0]));
+    } catch (error) {
+      if (!(error instanceof NoAnswer)) throw error;
+      return failed(error.message);
+    }
+  };
+
+  /** Drops the item with this name or id from the cache, and returns whether it was cached. */
+  forget(item: string): boolean {
+    return this.#parts.frontEnd.forget(this.#nameOf(item));
+  }
+
+  async #write(method: string, [first, second]: readonly string[], body: unknown): Promise<Answer> {
+    const { frontEnd, market } = this.#parts;
+    if (method === "POST" && first === "orders" && second === undefined) {
+      const wish = readOrderRequest(body);
+      return "status" in wish ? wish : await frontEnd.order({ ...wish, name: this.#nameOf(wish.name) });
+    }
+    if (method === "PATCH" && first === market.resource && second !== undefined) {
+      const update = readItemUpdate(body);
+      return "status" in update ? update : await frontEnd.update(this.#nameOf(second), update);
+    }
+    return wrong(405, "method-not-allowed", "Only GET, POST /orders, and PATCH of an item.");
+  }
+
+  async #read([first, second]: readonly string[], query: URLSearchParams): Promise<Answer> {
+    const { frontEnd, market, orders } = this.#parts;
+    if (first === market.resource) {
+      if (second === undefined) return await frontEnd.list(query.get("topic") ?? undefined);
+      return await frontEnd.item(this.#nameOf(second));
+    }
+    if (first === "orders" && /^\d{1,15}$/.test(second ?? ""))
+      return await frontEnd.orderByNumber(Number(second));
+    if (first === "cluster") return { status: 200, body: { data: await this.#parts.cluster() } };
+    if (first === "livez" || first === "readyz") return { status: 200, body: { data: { ok: true } } };
+    if (first !== "leader") return notFound;
+    const leader = orders.find(({ id }) => id === frontEnd.leader);
+    if (leader === undefined) return failed("there is no leader");
+    return { status: 200, body: { data: { leader: leader.name, id: leader.id, port: leader.port } } };
+  }
+
+  #nameOf(item: string): string {
+    return this.#names.get(foldName(item.normalize("NFC"))) ?? item;
+  }
+}
+
+/** The parts of the path, without the query; `/api` before it changes nothing. */
+function pathOf(url: string): readonly string[] | undefined {
+  const [path = ""] = url.split("?", 1);
+  try {
+    const parts = path.split("/").slice(1).map(decodeURIComponent);
+    return parts[0] === "api" ? parts.slice(1) : parts;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,63 @@
+/** Serves a published system's own clients, by the same tables as Bazaar's front-end (src/api/dialects). */
+import { dialects } from "../../src/api/dialects/all.ts";
+import type { Action } from "../../src/api/dialects/dialect.ts";
+import { findClaim, readCalls, readClaims } from "../../src/api/dialects/dialect-handler.ts";
+import type { DialectName } from "../../src/protocol/dialects.ts";
+import type { CourseApi } from "./api.ts";
+import {
+  type Answer,
+  type HttpReply,
+  type Labels,
+  malformed,
+  type Route,
+  toHttp,
+  wrong,
+} from "./rendering.ts";
+
+/** Requests that do not belong to the dialect, such as all under `/api`, go to the API unchanged. */
+export function dialectRoute(
+  name: DialectName,
+  api: CourseApi,
+  { resource, currency }: Labels,
+): Route<HttpReply> {
+  const dialect = dialects[name];
+  const claims = readClaims(dialect);
+  const calls = readCalls(resource);
+  const connection = dialect.connection === "closed" ? ["connection", "close"] : [];
+
+  const execute = async (action: Action): Promise<HttpReply> => {
+    if ("reply" in action) {
+      // Lists of items are never cached here.
+      return action.reply(
+        (read) => read.kind !== "page" && api.forget(read.kind === "id" ? String(read.id) : read.name),
+      );
+    }
+    const [method, url] = calls[action.call];
+    const answer = await api.answer(method, url + action.at, action.body);
+    const { status, body, headers } = toHttp(answer.status === 500 ? failureOf(method) : answer);
+    return withHeaders(action.translate(status, body), headers);
+  };
+
+  return async (method, url, body) => {
+    const found = findClaim(claims, method, url);
+    if (found === undefined) return toHttp(await api.answer(method, url, body));
+    const { answer, argument, query } = found;
+    const fields = method === "POST" ? body : {};
+    let reply: HttpReply;
+    if (typeof argument !== "string") reply = toHttp(malformed(argument.message));
+    else if (typeof fields !== "object" || fields === null || Array.isArray(fields))
+      reply = toHttp(malformed("the body must be a JSON object"));
+    else reply = await execute(answer(argument, { body: { ...fields }, query, currency }));
+    return withHeaders(reply, connection);
+  };
+}
+
+/** The error for a process that did not answer, with the reason by which dialects find their own message. */
+function failureOf(method: string): Answer {
+  const reason = method === "GET" ? "unavailable" : "outcome-unknown";
+  return wrong(500, reason, "An order replica or the catalog did not answer.");
+}
+
+function withHeaders(reply: HttpReply, headers: readonly string[]): HttpReply {
+  return { ...reply, headers: [...(reply.headers ?? []), ...headers] };
+}

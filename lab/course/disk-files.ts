@@ -1,0 +1,25 @@
+/** The files of the published protocol on a disk. */
+import { appendFile, mkdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { CourseFiles } from "./files.ts";
+
+/** The files in a directory, which is created if necessary. */
+export function filesIn(directory: string): CourseFiles {
+  let last: Promise<unknown> = mkdir(directory, { recursive: true, mode: 0o700 });
+  const next = <T>(write: () => Promise<T>): Promise<T> => {
+    const written = last.then(write);
+    // A failed write is reported to its caller; the next one is tried nevertheless.
+    last = written.catch(() => undefined);
+    return written;
+  };
+  const options = { mode: 0o600 };
+  return {
+    read: (name) =>
+      next(() => readFile(join(directory, name), "utf8")).catch((error: NodeJS.ErrnoException) => {
+        if (error.code === "ENOENT") return "";
+        throw error;
+      }),
+    append: (name, line) => next(() => appendFile(join(directory, name), `${line}\n`, options)),
+    replace: (name, text) => next(() => writeFile(join(directory, name), text, options)),
+  };
+}
