@@ -6,13 +6,15 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { test } from "node:test";
 import { checkByPosition } from "./by-position.ts";
 import type { Operation, Recording } from "./history.ts";
 import { checkLinearizable } from "./linearizable.ts";
+import { formatVerdict, verifyHistory } from "./main.ts";
 import { minimizeViolation } from "./minimize.ts";
 import { parseLine } from "./parse-line.ts";
-import { rules } from "./verdict.ts";
+import { type Rule, rules } from "./verdict.ts";
 
 const folder = join(import.meta.dirname, "../../test/histories");
 
@@ -74,12 +76,49 @@ test("there are fifty bad histories and fifty good ones at least, and every rule
   assert.deepEqual([...named].sort(), Object.keys(rules).sort());
 });
 
-test("the smallest history of each bad one is rejected by the same rule, and is no larger", () => {
+const verify = ({ header, operations }: Recording) =>
+  verifyHistory(Readable.from([header, ...operations].map((line) => `${JSON.stringify(line)}\n`)), {
+    smallest: true,
+  });
+
+test("the smallest history for each rule breaks that rule, and begins in a state that was recorded", () => {
+  for (const { name, history, rejectedBy: broken } of bad) {
+    for (const rule of broken as readonly Rule[]) {
+      const small = minimizeViolation(history, { rule, message: "", operations: [] });
+      assert(rejectedBy(small).includes(rule), `${name}: ${rule}`);
+      assert(small.operations.length <= history.operations.length, name);
+      for (const begins of small.header.initial ?? []) {
+        const isClaimed = history.header.initial?.includes(begins);
+        assert(isClaimed || small.operations[0]?.value?.quantity === begins.quantity, `${name}: ${rule}`);
+      }
+    }
+  }
+});
+
+test("the text of each smallest history has the facts from which its violation follows", async () => {
   for (const { name, history } of bad) {
-    const positions = checkByPosition(history);
-    const rule = positions.kind === "ok" ? "linearizable" : (positions.violations[0]?.rule ?? "linearizable");
-    const small = minimizeViolation(history, { rule, message: "", operations: [] });
-    assert(rejectedBy(small).includes(rule), name);
-    assert(small.operations.length <= history.operations.length, name);
+    const result = await verify(history);
+    assert(result.kind === "illegal" && result.smallest !== undefined, name);
+    assert.equal((await verify(result.smallest)).kind, "illegal", name);
+    const { header, operations } = result.smallest;
+    const keys = operations.flatMap(({ key }) => key ?? []);
+    const facts = [
+      ...(header.initial ?? []).map(({ item, quantity }) => `${item} begins with quantity ${quantity}`),
+      ...(header.complete ? ["Nothing else changes"] : []),
+      ...(header.linked === undefined ? [] : ["The linked items begin"]),
+      ...Object.keys(header.rules ?? {}),
+      ...operations.flatMap(({ rows = [] }) =>
+        rows.map(({ item, quantity }) => `${item} (quantity ${quantity}`),
+      ),
+      ...operations.flatMap(({ reason }) => reason ?? []),
+      ...(new Set(keys).size < keys.length ? ["with the same key as"] : []),
+    ];
+    const text = formatVerdict(result);
+    assert.deepEqual(
+      facts.filter((fact) => !text.includes(fact)),
+      [],
+      text,
+    );
+    assert.doesNotMatch(text, /undefined|NaN/);
   }
 });

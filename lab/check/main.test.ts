@@ -201,6 +201,52 @@ test("a person is shown the smallest history first, and no other picture", async
   assert.match(formatVerdict(result), /^Others:\n {2}real-time-read: /m);
 });
 
+/** The legend of the proof for one client of a service without positions. A negative step buys, and another one reads. */
+async function proofOf(steps: readonly number[], rules?: object): Promise<readonly string[]> {
+  const operations = steps.map((step, at) => ({
+    ...{ client: 1, item: "FishCo", status: 200, start: 2 * at, end: 2 * at + 1 },
+    ...(step < 0
+      ? { op: "order", side: "buy", quantity: -step, number: at }
+      : { op: "read", value: { quantity: step } }),
+  }));
+  const lines = [{ ...JSON.parse(header), positions: false, rules }, ...operations];
+  const source = Readable.from(lines.map((line) => `${JSON.stringify(line)}\n`));
+  const text = formatVerdict(await verifyHistory(source, { smallest: true }));
+  return Array.from(text.matchAll(/^. \* .*(buy \d+|quantity \d+|restock)/gm), ([, told = ""]) => told);
+}
+
+test("the proof of a wrong read has the orders since the last correct one", async () => {
+  const missed = ["quantity 99", "buy 2", "quantity 99"];
+  assert.deepEqual(await proofOf([100, -1, 99, -2, 99, -3, 99]), missed);
+  // Another cache had shown the order already.
+  assert.deepEqual(await proofOf([100, -1, 99, -2, 97, 99]), missed);
+  // The order of 2 units is applied twice, so every later read is wrong too.
+  assert.deepEqual(await proofOf([-1, 99, -2, -3, 92, -4, 88]), [
+    "quantity 99",
+    "buy 2",
+    "buy 3",
+    "quantity 92",
+  ]);
+  assert.deepEqual(await proofOf([...Array(40).fill(-1), -2, 60]), ["buy 2", "quantity 60"]);
+});
+
+test("the proof of an oversale has the orders that took the stock, and a restock is marked as inferred", async () => {
+  assert.deepEqual(await proofOf([-90, 10, -6, -5]), ["quantity 10", "buy 6", "buy 5"]);
+  const restock = { when: 0, to: 100 };
+  assert.deepEqual(await proofOf([-100, -5, 100], { restock }), [
+    "buy 100",
+    "restock",
+    "buy 5",
+    "quantity 100",
+  ]);
+});
+
+test("the smallest history of an open one keeps the limit that was exceeded", async () => {
+  const source = Readable.from([`{"complete":false,"rules":{"maxPerOrder":1}}\n${order}\n${read}`]);
+  const text = formatVerdict(await verifyHistory(source, { smallest: true }));
+  assert.match(text, /in 1 operations:\n {2}The market's rules: maxPerOrder 1\n\nquantity-limit/);
+});
+
 longTest(
   "a search that was asked for and gave up is no success; one that was not asked for is told",
   async () => {

@@ -10,10 +10,11 @@ import { createReadStream } from "node:fs";
 import type { Readable } from "node:stream";
 import { checkByPosition } from "./by-position.ts";
 import { explain } from "./explanation.ts";
-import { type HistoryHeader, type Operation, placesOrder, type Recording, sharesOf } from "./history.ts";
+import { type HistoryHeader, type Operation, placesOrder, type Recording } from "./history.ts";
 import { checkLinearizable, type ItemVerdict, type LinearizableVerdict } from "./linearizable.ts";
 import { minimizeViolation } from "./minimize.ts";
 import { parseLine } from "./parse-line.ts";
+import { proofText } from "./proof-text.ts";
 import { accountForRestocks, restockFault } from "./restocks.ts";
 import { timeline } from "./timeline.ts";
 import { type Counts, countOf, rules, type Verdict, type Violation } from "./verdict.ts";
@@ -59,10 +60,6 @@ export interface VerifyOptions {
 const badLinesMax = 20;
 /** Histories up to this size are always searched. */
 const searchedUnaskedMax = 20_000;
-/**
- * Above this size a reduced history is shown like any other: only the contradicting operations and their neighbours.
- */
-const drawnMax = 40;
 /** Contradictions of the search that are described in full. */
 const contradictionsMax = 10;
 
@@ -211,23 +208,13 @@ function drawn({ rule, message }: Violation, picture = ""): string {
 /**
  * The first violation with its reduced history; the others without diagrams, because they often have the same cause.
  */
-function smallestFirst({ header, operations }: Recording, violations: readonly Violation[]): string[] {
+function smallestFirst(smallest: Recording, violations: readonly Violation[]): string[] {
   const [first, ...others] = violations;
   if (first === undefined) return [];
-  const history = { header, operations };
-  // Check again: the original message counts operations that are not part of the reduced history.
-  const again = judge(history, {});
-  const { violations: found, pictures } =
-    again.kind === "illegal" ? again : { violations: [first], pictures: [] };
-  const at = found.findIndex(({ rule }) => rule === first.rule);
-  const picture = operations.length > drawnMax ? pictures[at] : timeline(history, operations);
-  const items = new Set(operations.flatMap(sharesOf).map(({ item }) => item));
-  const begins = (header.initial ?? [])
-    .filter(({ item }) => items.has(item))
-    .map(({ item, quantity, volume }) => `\n  ${item} begins with quantity ${quantity}, volume ${volume}`);
+  const { premises, violation, picture } = proofText(smallest, first);
   return [
-    `The first of them, in ${operations.length} operations:${begins.join("")}`,
-    drawn(found[at] ?? first, picture),
+    [`The first of them, in ${smallest.operations.length} operations:`, ...premises].join("\n  "),
+    drawn(violation, picture),
     ...(others.length === 0 ? [] : [["Others:", ...others.map(lineOf)].join("\n")]),
   ];
 }

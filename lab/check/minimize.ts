@@ -8,6 +8,9 @@
  * have written too, so a complete history is first tried as an open one. If it is illegal only because it is
  * complete, a write is removed only with its whole item, or if it ended before everything left of its item began
  * (then `initial` is adjusted), or if it began after that ended. Writes of linked items stay.
+ *
+ * An adjusted `initial` can hide the cause: a stale read contradicts it even without the order that the read missed. So
+ * the writes since the last correct read are put back in the end.
  */
 import { checkByPosition } from "./by-position.ts";
 import {
@@ -19,6 +22,7 @@ import {
   type Share,
   sharesOf,
   unitsOf as stockUnitsOf,
+  withRowsApart,
 } from "./history.ts";
 import { checkLinearizable } from "./linearizable.ts";
 import { readRequests } from "./requests.ts";
@@ -42,6 +46,9 @@ const trialsMax = 4_000;
 /** Search limit for an item of a candidate: a history that needs more is not small. */
 const configurationsMax = 20_000;
 
+/** How many writes are put back in search of a read that confirms the initial state. */
+const restoredMax = 20;
+
 /** The smallest history found that still violates the same rule. */
 export function minimizeViolation(recording: Recording, { rule }: Violation): Recording {
   const orders = ({ operations }: Recording): number => operations.filter(({ op }) => op === "order").length;
@@ -61,25 +68,24 @@ export function minimize(recording: Recording, faulty: Faulty, trials: number = 
   let left = trials;
   const judge = (candidate: Recording | undefined): boolean =>
     candidate !== undefined && left-- > 0 && faulty(candidate);
-  const { positions } = recording.header;
-  const open = {
-    header: { complete: false, ...(positions === false && { positions }) },
-    operations: recording.operations,
-  };
+  const { initial: _, linked, ...claims } = recording.header;
+  const header = { ...claims, complete: false };
   let best = recording;
-  if (!recording.header.complete || judge(open)) {
-    const { header } = open;
+  // The state of linked items is claimed to be complete in any history.
+  if ((!claims.complete && linked === undefined) || judge({ ...recording, header })) {
     const units = unitsOf(recording.operations);
     best = {
       header,
       operations: linesOf(reduced(units, (kept) => judge({ header, operations: linesOf(kept) }))),
     };
   } else {
-    best = withFewerItems(best, judge);
+    const ofItems = withFewerItems(recording, judge);
+    best = ofItems;
     for (let size = -1; size !== best.operations.length; ) {
       size = best.operations.length;
       best = withFewerOperations(best, judge);
     }
+    best = withCause(best, ofItems, faulty);
   }
   return withFewerRows(best, judge);
 }
@@ -153,7 +159,7 @@ function withFewerItems({ header, operations }: Recording, judge: Judge): Record
     });
     return { header: { ...header, initial: kept }, operations: some };
   };
-  const kept = reduced(initial, (some) => judge(only(some)));
+  const kept = reduced(initial.toReversed(), (some) => judge(only(some)));
   return kept.length === initial.length ? { header, operations } : only(kept);
 }
 
@@ -161,7 +167,8 @@ function withFewerOperations(recording: Recording, judge: Judge): Recording {
   const units = unitsOf(recording.operations);
   const observations = units.filter(({ kind }) => kind === "observation");
   const writes = units.filter(({ kind }) => kind !== "observation");
-  const seen = reduced(observations, (kept) => {
+  // The latest go first, so that the first wrong answer remains. Later ones may only be its consequences.
+  const seen = reduced(observations.toReversed(), (kept) => {
     return judge({ ...recording, operations: linesOf([...writes, ...kept]) });
   });
   const without = (kept: readonly Unit[]): Recording | undefined => {
@@ -171,6 +178,56 @@ function withFewerOperations(recording: Recording, judge: Judge): Recording {
   };
   const kept = reduced(writes, (some) => judge(without(some)));
   return without(kept) ?? recording;
+}
+
+/**
+ * Puts the writes of `whole` that precede the wrong answer back into `small`, the latest first, refused ones included. It
+ * stops at a read that shows the initial state, but not before a write that was acknowledged ahead of the wrong answer.
+ */
+function withCause(small: Recording, whole: Recording, faulty: Faulty): Recording {
+  const units = unitsOf(whole.operations);
+  const needed = new Set(small.operations);
+  const kept = new Set(units.filter(({ lines }) => lines.some((line) => needed.has(line))));
+  const wrong = [...kept].findLast(({ kind }) => kind === "observation") ?? [...kept].at(-1);
+  const earlier = units.filter(({ end }) => end < (wrong?.start ?? 0));
+  const writes = earlier.filter(({ lines }) => lines.some(isWrite));
+  const reads = earlier.filter(({ lines }) => lines.some(({ op }) => op === "read" || op === "list"));
+  const lastDone = writes.findLast(({ kind }) => kind === "done");
+  const keptWith = (read?: Unit): Recording | undefined => {
+    const dropped = units.filter((unit) => unit.kind !== "observation" && !kept.has(unit));
+    const candidate = leftOut(
+      whole.header,
+      dropped,
+      units.filter((unit) => kept.has(unit) || unit === read),
+    );
+    return candidate !== undefined && faulty(candidate) ? candidate : undefined;
+  };
+  if (lastDone !== undefined) kept.add(lastDone);
+  const missing = writes.filter((unit) => !kept.has(unit));
+  let unconfirmed: Recording | undefined;
+  for (let restored = 0; restored <= restoredMax; restored++) {
+    const from = [...kept].reduce((first, { start }) => Math.min(first, start), Number.POSITIVE_INFINITY);
+    const next = missing.pop();
+    const candidate = keptWith();
+    if (next === undefined) return candidate ?? unconfirmed ?? small;
+    unconfirmed ??= candidate;
+    const read = reads.findLast(({ end }) => end < from);
+    const confirmed = read !== undefined && next.start < read.start ? keptWith(read) : undefined;
+    if (read !== undefined && confirmed !== undefined && showsInitial(read, confirmed.header))
+      return confirmed;
+    kept.add(next);
+  }
+  if (unconfirmed !== undefined) return unconfirmed;
+  // The writes overlap, so that none of them can begin the history.
+  for (const unit of missing) kept.add(unit);
+  return keptWith() ?? small;
+}
+
+function showsInitial({ lines }: Unit, { initial = [] }: HistoryHeader): boolean {
+  const shown = lines.flatMap((line) => [line, ...withRowsApart(line)]);
+  return initial.every(({ item, quantity }) =>
+    shown.some((one) => one.item === item && one.value?.quantity === quantity),
+  );
 }
 
 /** The recording without some writes, or `undefined` if removing them could create a violation. */

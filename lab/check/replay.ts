@@ -268,7 +268,7 @@ class Replay {
     const [first] = solutions;
     const last = solutions.at(-1);
     if (first === undefined || last === undefined)
-      return `quantity ${quantity} and volume ${volume}, by the orders and holds ${this.#quantity} and ${this.#volume}, and ${before} to ${this.#returns.total} units of expired holds`;
+      return `quantity ${quantity} and volume ${volume ?? "unknown"}, by the orders and holds ${this.#quantity} and ${this.#volume}, and ${before} to ${this.#returns.total} units of expired holds`;
     const isSame = last.returned === this.#returned;
     const fault = isSame ? this.#positionFault(operation) : undefined;
     // Only a read shows where the units came back.
@@ -301,7 +301,7 @@ class Replay {
   #tradesFault(quantity: number | undefined, volume: number | undefined): string | undefined {
     if (quantity === undefined) return undefined;
     const gain = quantity - this.#quantity;
-    const fault = `quantity ${quantity} and volume ${volume}, by the orders ${this.#quantity} and ${this.#volume}`;
+    const fault = `quantity ${quantity} and volume ${volume ?? "unknown"}, by the orders ${this.#quantity} and ${this.#volume}`;
     if (volume === undefined)
       return gain >= -this.#buys.total && gain <= this.#sells.total ? undefined : fault;
     const bought = (volume - this.#volume - gain) / 2;

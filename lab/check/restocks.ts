@@ -68,7 +68,16 @@ export function accountForRestocks(history: Recording): CheckedHistories {
     if (restock.when > 0 || !writes.every(isPurchase)) unexplained.push(item);
     else {
       for (const [start, end = last] of soldOutTimes(beginning, writes, restock.to))
-        inferred.push({ client: market, op: "change", item, delta: restock.to, start, end, status: 200 });
+        inferred.push({
+          client: market,
+          op: "change",
+          item,
+          delta: restock.to,
+          start,
+          end,
+          status: 200,
+          reason: "a restock, inferred from the orders",
+        });
     }
   }
   const without = (names: readonly string[]): HistoryHeader => {

@@ -15,6 +15,8 @@ const timelineColumns = 72;
 const holdCharacters = 8;
 /** Maximum number of neighbours. */
 const neighboursMax = 10;
+/** Rows of a list that are shown. */
+const rowsMax = 3;
 
 interface Drawn {
   readonly operation: Operation;
@@ -59,7 +61,8 @@ function neighbours(
     .slice(0, neighboursMax);
 }
 
-const letter = (index: number): string => String.fromCharCode(65 + (index % 26));
+/** A to Z, then a to z. */
+const letter = (index: number): string => String.fromCharCode((index < 26 ? 65 : 97) + (index % 26));
 
 /** One row for each client, or several if its operations overlap. */
 function rows(drawn: readonly Drawn[], left: number, right: number): string[] {
@@ -90,9 +93,16 @@ function rows(drawn: readonly Drawn[], left: number, right: number): string[] {
     .map(([name, cells]) => `${name.padEnd(width)}  ${Array.from(cells, (cell) => cell ?? " ").join("")}`);
 }
 
-function legendLine({ operation, culprit }: Drawn, index: number): string {
-  const { start, end } = operation;
-  return `${letter(index)} ${culprit ? "*" : " "} ${describeOperation(operation)} [${start} … ${end ?? "never"}]`;
+function legendLine({ operation, culprit }: Drawn, index: number, all: readonly Drawn[]): string {
+  const { start, end, key } = operation;
+  const first = key === undefined ? index : all.findIndex((one) => one.operation.key === key);
+  const repeated = first === index ? "" : `, with the same key as ${letter(first)}`;
+  return `${letter(index)} ${culprit ? "*" : " "} ${describeOperation(operation)}${repeated} [${start} … ${end ?? "never"}]`;
+}
+
+/** Each field that is present, as its name and its value. */
+export function describeFields(fields: object = {}): string[] {
+  return Object.entries(fields).flatMap(([name, value]) => (value === undefined ? [] : `${name} ${value}`));
 }
 
 function describeLine({ item, quantity, priceMinor, limitMinor }: OrderedLine): string {
@@ -105,7 +115,7 @@ function describeLine({ item, quantity, priceMinor, limitMinor }: OrderedLine): 
 export function describeOperation(operation: Operation): string {
   const { op, item, side, quantity, delta, priceMinor, number, position, status, cancelled, value, lines } =
     operation;
-  const { hold, expiresIn, state } = operation;
+  const { hold, expiresIn, state, reason, rows = [] } = operation;
   if (op === "expire-hold") return `hold ${hold?.slice(0, holdCharacters)} expires`;
   if (operation.linked !== undefined) {
     const { request, answer = "no answer" } = operation.linked;
@@ -126,10 +136,13 @@ export function describeOperation(operation: Operation): string {
     ...(position === null || position === undefined ? [] : [`position ${position}`]),
     ...(number === undefined || isOfOrder ? [] : [`number ${number}`]),
     ...(state === undefined ? [] : [state]),
-    ...(hold === undefined || operation.reason === undefined ? [] : [operation.reason]),
+    ...(reason === undefined
+      ? []
+      : [lines === undefined || item === undefined ? reason : `${reason} of ${item}`]),
     ...(cancelled === undefined ? [] : [cancelled ? "cancelled" : "not cancelled"]),
-    ...(lines === undefined || item === undefined ? [] : [`${operation.reason} of ${item}`]),
-    ...Object.entries(value ?? {}).map(([name, amount]) => `${name} ${amount}`),
+    ...describeFields(value),
+    ...rows.slice(0, rowsMax).map(({ item, ...shown }) => `${item} (${describeFields(shown).join(", ")})`),
+    ...(rows.length > rowsMax ? ["…"] : []),
   ];
   return `${asked.join(" ")} → ${answer.join(", ")}`;
 }

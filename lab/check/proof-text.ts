@@ -1,0 +1,47 @@
+/** Describes a reduced history so that a reader can check its violation without the recording. */
+import { checkByPosition } from "./by-position.ts";
+import { explain } from "./explanation.ts";
+import type { HistoryHeader, Recording } from "./history.ts";
+import { type Contradiction, checkLinearizable } from "./linearizable.ts";
+import { describeFields } from "./timeline.ts";
+import type { Violation } from "./verdict.ts";
+
+/** Of a larger history, only the contradicting operations and their neighbours are drawn. */
+const drawnMax = 40;
+
+interface ProofText {
+  /** What the reader must know besides the operations, one fact in each line. */
+  readonly premises: readonly string[];
+  readonly violation: Violation;
+  readonly picture: string;
+}
+
+/** `original` is the violation in the whole recording. */
+export function proofText(proof: Recording, original: Violation): ProofText {
+  const found = findAgain(proof, original) ?? { violation: original };
+  const { violation } = found;
+  const { header, operations } = proof;
+  const picture =
+    operations.length > drawnMax
+      ? `${explain(proof, found)}\nOnly these operations are drawn. With --json, "smallest" has all ${operations.length}.`
+      : explain(proof, { ...found, violation: { ...violation, operations } });
+  return { premises: premisesOf(header), violation, picture };
+}
+
+/** The original message may name operations that are not part of the reduced history. */
+function findAgain(proof: Recording, { rule }: Violation): Contradiction | undefined {
+  if (rule === "linearizable") return checkLinearizable(proof).contradictions[0];
+  const verdict = checkByPosition(proof);
+  const violation = verdict.kind === "ok" ? undefined : verdict.violations.find((one) => one.rule === rule);
+  return violation && { violation };
+}
+
+function premisesOf({ complete, initial = [], linked, rules }: HistoryHeader): readonly string[] {
+  const limits = describeFields(rules);
+  return [
+    ...initial.map(({ item, ...state }) => `${item} begins with ${describeFields(state).join(", ")}`),
+    ...(linked === undefined ? [] : [`The linked items begin as ${JSON.stringify(linked)}`]),
+    ...(limits.length === 0 ? [] : [`The market's rules: ${limits.join(", ")}`]),
+    ...(complete ? ["Nothing else changes these items meanwhile: the recording claims to be complete"] : []),
+  ];
+}
