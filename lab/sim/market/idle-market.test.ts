@@ -39,12 +39,8 @@ async function startMarket(world: World, frontendSettings: object) {
     void http
       .request(port, request, 10_000)
       .then((outcome) => Object.assign(answer, outcome, { ms: schedule.now - sentMs }));
-    await world.until(
-      url,
-      11_000,
-      () => answer.ms > 0,
-      () => "",
-    );
+    // Small steps let the next request follow at once.
+    while (answer.ms === 0) await wait(1);
     return { ms: answer.ms, cache: answer.headers.get("x-cache"), data: JSON.parse(answer.body).data };
   };
   await cluster.begin();
