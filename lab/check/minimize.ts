@@ -72,7 +72,7 @@ export function minimize(recording: Recording, faulty: Faulty, trials: number = 
   const header = { ...claims, complete: false };
   let best = recording;
   // The state of linked items is claimed to be complete in any history.
-  if ((!claims.complete && linked === undefined) || judge({ ...recording, header })) {
+  if ((!claims.complete && linked === undefined) || judge({ header, operations: recording.operations })) {
     const units = unitsOf(recording.operations);
     best = {
       header,
