@@ -50,7 +50,7 @@ export class CheckedClient {
     tally.latencies.lookup.record(facts.endNs - facts.startNs);
     if (answer.kind === "missing") {
       await this.#record({ op: "read", item: name }, facts, start);
-      this.#mismatch("wrong-answer", `the listed item ${name} is not found`, name, undefined);
+      this.#mismatch("wrong-answer", `the listed item ${name} is not found`, name, answer.quoted);
       return undefined;
     }
     const { item } = answer;
@@ -104,6 +104,7 @@ export class CheckedClient {
     if (answer.kind === "refused") {
       const { reason, available } = answer;
       this.#refused(reason, side);
+      tally.firstRefusal ??= answer.quoted;
       const value = available === undefined ? {} : { value: { quantity: available } };
       await this.#record({ ...asked, reason, ...value }, facts, start);
       return undefined;
@@ -113,12 +114,21 @@ export class CheckedClient {
     tally.placedAt(facts.endNs);
     if (facts.replayed) tally.replayed++;
     const expected = expectedOf(request, items.get(name), order);
+    if (Object.keys(expected).some((fact) => fact in order)) tally.confirmationsCompared++;
     for (const { fact, expected: wished, got } of differences(expected, order)) {
       this.#mismatch("wrong-answer", `order ${number ?? ""}: ${fact}`, wished, got, number);
     }
     await this.#record({ ...asked, number, value: { priceMinor } }, facts, start);
     this.#saw(name, facts);
     if (number === undefined) return undefined;
+    if (!tally.addNumber(number))
+      this.#mismatch(
+        "own-order",
+        `order ${number}: an earlier order has this number`,
+        "a new number",
+        number,
+        number,
+      );
     return { ...expected, ...order, number, ...placeOf(facts) };
   }
 
@@ -135,12 +145,12 @@ export class CheckedClient {
     tally.latencies.query.record(facts.endNs - facts.startNs);
     tally.verified++;
     if (answer.kind === "missing") {
-      this.#mismatch("own-order", `order ${number} is lost`, own, undefined, number);
+      this.#mismatch("own-order", `order ${number} is lost`, own, answer.quoted, number);
       await this.#record({ op: "query", number }, facts, start);
       return true;
     }
     const { order } = answer;
-    const { name, side = own.side, quantity, priceMinor, status } = order;
+    const { name, side = own.side, quantity = own.quantity, priceMinor, status } = order;
     const cancelled = status === undefined ? undefined : status === "cancelled";
     await this.#record(
       { op: "query", number, item: name, side, quantity, cancelled, value: { priceMinor } },
@@ -181,13 +191,16 @@ export class CheckedClient {
     const { recorder, clock, tally, service } = this.#shop;
     if (failure.definite) return true;
     tally.unknown++;
+    tally.firstUnknown ??= failure.message;
     await recorder?.add({ client: this.#client, ...asked, start, end: clock(), status: null });
     // Without keys an order cannot be retried safely, so an unknown outcome is no error of the service.
     return service.keyed || failure.code !== "outcome-unknown";
   }
 
   #notOlder(name: string, floor: number, position: number | undefined): void {
-    if (position === undefined || position >= floor) return;
+    if (position === undefined || floor === 0) return;
+    this.#shop.tally.positionsCompared++;
+    if (position >= floor) return;
     this.#mismatch("backward-read", `${name} is shown at an older position than before`, floor, position);
   }
 

@@ -1,98 +1,133 @@
 /**
- * A service with the API of a published system. Its clients send no keys. An order whose connection broke is not
+ * A service with the API of another system. Its clients send no keys. An order whose connection broke is not
  * retried, because that could place it twice, unless a reply named a key for it (client/sender.ts).
  *
- * In a history, 200 means that an order was placed or found. So where a system says with 200 that it was not, the
- * answer gets the status that the API has for this.
+ * In a history, 200 means that an order was placed or found, and 5xx that its outcome is unknown. Other systems use
+ * statuses differently, so each answer gets the status that our API has for its meaning.
  */
 import { ClientFailure } from "../../src/client/failure.ts";
 import { MalformedReply, optionalInteger, optionalText } from "../../src/client/fields.ts";
 import type { ClientOptions } from "../../src/client/options.ts";
 import { parseBody } from "../../src/client/parse.ts";
 import type { Effect } from "../../src/client/retry.ts";
-import { type Answered, type Exchanged, Sender } from "../../src/client/sender.ts";
-import { type DialectName, dialects } from "./dialects/all.ts";
-import type { Asked, Dialect } from "./dialects/dialect.ts";
+import { type Answered, Sender } from "../../src/client/sender.ts";
+import type { Attempt } from "../../src/client/transport.ts";
+import { type DialectChoice, dialectOf } from "./dialects/all.ts";
+import type { Asked, Call } from "./dialects/dialect.ts";
 import type { ItemAnswer, OrderAnswer, Service } from "./port/service.ts";
+import { replyText } from "./reply-text.ts";
 
-const read: Effect = { kind: "read" };
-const change: Effect = { kind: "change", key: undefined };
+/** How one kind of request is repeated, and which replies mean "no" although the dialect does not describe them. */
+interface Handling {
+  readonly effect: Effect;
+  readonly isDenial: (answer: Answered) => boolean;
+}
 
-export function dialectService(name: DialectName, options: ClientOptions): Service {
-  const dialect: Dialect = dialects[name];
-  const { search, query, quantityMax = Number.POSITIVE_INFINITY } = dialect;
+const isClientError = ({ status }: Answered): boolean => status >= 400 && status < 500;
+
+/** A web framework sends a page for a path that it does not know. That says nothing about an order. */
+const isPage = ({ body }: Answered): boolean => body.trimStart().startsWith("<");
+
+const handling = {
+  item: { effect: { kind: "read" }, isDenial: isClientError },
+  search: { effect: { kind: "read" }, isDenial: () => false },
+  order: {
+    effect: {
+      kind: "change",
+      key: undefined,
+      // Another system may answer 503 after it has placed the order. Only `Retry-After` invites a repetition.
+      isFinal: ({ status, retryAfterMs }) => status === 503 && retryAfterMs === undefined,
+    },
+    // These statuses reject the credentials, the method and the encoding, whatever is ordered.
+    isDenial: (answer) =>
+      isClientError(answer) && ![401, 405, 415].includes(answer.status) && !isPage(answer),
+  },
+  query: {
+    effect: { kind: "read" },
+    isDenial: (answer) => [400, 404, 410].includes(answer.status) && !isPage(answer),
+  },
+} as const satisfies Record<string, Handling>;
+
+export function dialectService(choice: DialectChoice, options: ClientOptions): Service {
+  const dialect = dialectOf(choice);
+  const { name, sides, numbered, search, query, quantityMax = Number.POSITIVE_INFINITY } = dialect;
   const sender = new Sender(options);
-  const send = ({ method, path, body }: Asked, effect: Effect): Promise<Exchanged> => {
-    const text = body && JSON.stringify(body);
-    const headers = {
-      ...(text !== undefined && { "content-type": "application/json" }),
-      ...(options.token !== undefined && { authorization: `Bearer ${options.token}` }),
+
+  /** Sends a request and parses its reply. After a denial, `value` is undefined. */
+  const send = async <About, Told>(call: Call<About, Told>, about: About, { effect, isDenial }: Handling) => {
+    const request = attemptOf(call.ask(about), options);
+    const { answer, facts } = await sender.exchange(request, effect);
+    const { status, body } = answer;
+    const exchanged = {
+      answer,
+      quote: () => replyText(request, answer),
+      factsWith: (status: number) => ({ ...facts, status }),
     };
-    return sender.exchange({ method: method ?? "GET", path, headers, body: text }, effect);
+    try {
+      return { ...exchanged, value: call.read(body, status) };
+    } catch (cause) {
+      if (!(cause instanceof MalformedReply)) throw cause;
+      if (isDenial(answer)) return { ...exchanged, value: undefined };
+      const definite = effect.kind === "read" || isClientError(answer);
+      const code = !definite && status >= 500 ? "outcome-unknown" : "bad-reply";
+      const problem = status < 300 ? `${cause.message}: ` : "";
+      throw new ClientFailure(code, problem + exchanged.quote(), { definite, status, cause });
+    }
   };
 
   const item = async (requested: string): Promise<ItemAnswer> => {
-    const { answer, facts } = await send(dialect.item.ask(requested), read);
-    const shown = isRefusal(answer) ? undefined : understood(answer, dialect.item.read, true);
-    if (shown === undefined) return { kind: "missing", facts };
-    return { kind: "found", item: { ...shown, name: requested }, facts };
+    const { value, quote, factsWith } = await send(dialect.item, requested, handling.item);
+    if (value === undefined) return { kind: "missing", quoted: quote(), facts: factsWith(404) };
+    return { kind: "found", item: { ...value, name: requested }, facts: factsWith(200) };
   };
 
   return {
     name,
     counters: sender.counters,
-    sides: dialect.sides,
+    sides,
     quantityMax,
     keyed: false,
+    numbered,
     list: async (names = dialect.items) => {
       const answers = await Promise.all(names.map(item));
       return {
         items: answers.flatMap((answer) => (answer.kind === "found" ? [answer.item] : [])),
         positions: answers.some(({ facts }) => facts.position !== undefined),
+        firstMissing: answers.find(({ kind }) => kind === "missing")?.quoted,
       };
     },
     item,
     search:
       search &&
       (async (like) => {
-        const { answer, facts } = await send(search.ask(like), read);
-        return { items: understood(answer, search.read, true), complete: true, facts };
+        const { value: items = [], factsWith } = await send(search, like, handling.search);
+        return { items, complete: true, facts: factsWith(200) };
       }),
     order: async (request): Promise<OrderAnswer> => {
-      const { answer, facts } = await send(dialect.order.ask(request), change);
-      if (isRefusal(answer)) return { kind: "refused", ...refusalIn(answer), facts };
-      const order = understood(answer, dialect.order.read, false);
-      if (typeof order !== "string") return { kind: "placed", order, facts };
-      return { kind: "refused", reason: order, available: undefined, facts: { ...facts, status: 409 } };
+      const { value, answer, quote, factsWith } = await send(dialect.order, request, handling.order);
+      if (typeof value === "object") return { kind: "placed", order: value, facts: factsWith(200) };
+      const refusal = value === undefined ? refusalIn(answer) : { reason: value, available: undefined };
+      const facts = factsWith(isClientError(answer) ? answer.status : 409);
+      return { kind: "refused", ...refusal, quoted: quote(), facts };
     },
     query:
       query &&
       (async (number) => {
-        const { answer, facts } = await send(query.ask(number), read);
-        const order = isRefusal(answer) ? undefined : understood(answer, query.read, true);
-        if (order === undefined) return { kind: "missing", facts: { ...facts, status: 404 } };
-        return { kind: "found", order, facts };
+        const { value, quote, factsWith } = await send(query, number, handling.query);
+        if (value === undefined) return { kind: "missing", quoted: quote(), facts: factsWith(404) };
+        return { kind: "found", order: value, facts: factsWith(200) };
       }),
     close: () => sender.close(),
   };
 }
 
-function isRefusal({ status }: Answered): boolean {
-  return status >= 400 && status < 500;
-}
-
-/** `definite`: whether the request certainly had no effect. */
-function understood<T>({ status, body }: Answered, parse: (body: string) => T, definite: boolean): T {
-  if (status !== 200) {
-    const code = definite ? "bad-reply" : "outcome-unknown";
-    throw new ClientFailure(code, `status ${status}: ${body.slice(0, 200)}`, { definite, status });
-  }
-  try {
-    return parse(body);
-  } catch (cause) {
-    if (!(cause instanceof MalformedReply)) throw cause;
-    throw new ClientFailure("bad-reply", cause.message, { definite, status, cause });
-  }
+function attemptOf({ method, path, body, form }: Asked, { token }: ClientOptions): Attempt {
+  const headers = {
+    ...(body !== undefined && { "content-type": "application/json" }),
+    ...(form !== undefined && { "content-type": "application/x-www-form-urlencoded" }),
+    ...(token !== undefined && { authorization: `Bearer ${token}` }),
+  };
+  return { method: method ?? "GET", path, headers, body: form ?? (body && JSON.stringify(body)) };
 }
 
 /** The reason of a refusal, in whatever form the service gives it. */

@@ -1,14 +1,14 @@
 /** Options of `bazaar shop`: a plain object that the command line, tests and benchmarks fill. */
 
-import type { DialectName } from "./dialects/all.ts";
+import type { DialectChoice } from "./dialects/all.ts";
 import type { Restock } from "./dialects/dialect.ts";
 
 export type ShopMode = "session" | "mixed" | "search" | "lookup" | "order" | "query";
 
 export interface ShopOptions {
   readonly url: string;
-  /** The API of this published system; `undefined`: our public API. */
-  readonly dialect: DialectName | undefined;
+  /** The API of another system; `undefined`: our public API. */
+  readonly dialect: DialectChoice | undefined;
   readonly token: string | undefined;
   /** Number of concurrent clients; each sends one request at a time. */
   readonly clients: number;

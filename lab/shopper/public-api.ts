@@ -1,10 +1,13 @@
 /** Our own API, through the typed client. All fields of its orders are compared. */
 
 import { BazaarClient } from "../../src/client/client.ts";
+import { ClientFailure } from "../../src/client/failure.ts";
 import type { ClientOptions } from "../../src/client/options.ts";
+import { Requester } from "../../src/client/requester.ts";
 import type { Order } from "../../src/client/types.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
 import type { ReportedOrder, Service, ShownItem } from "./port/service.ts";
+import { replyText } from "./reply-text.ts";
 
 /** Omits the secret, which only the first answer contains, and the lists and maps that shoppers do not use. */
 function told(order: Order): ReportedOrder {
@@ -22,6 +25,20 @@ function filterFor({ topic, name }: ShownItem): { readonly topic: string } | { r
   return topic === undefined ? { q: name } : { topic };
 }
 
+/** The client's failure does not contain the reply of a server with another API, so this asks for the items once more. */
+async function withReply(cause: ClientFailure, options: ClientOptions): Promise<ClientFailure> {
+  const requester = new Requester(options);
+  const request = requester.request("GET", "/-/items?limit=1");
+  const { answer } = await requester.sender
+    .exchange(request, { kind: "read" })
+    .finally(() => requester.sender.close());
+  return new ClientFailure(cause.code, replyText(request, answer), {
+    definite: true,
+    status: answer.status,
+    cause,
+  });
+}
+
 export function publicApi(options: ClientOptions): Service {
   const client = new BazaarClient(options);
   return {
@@ -30,8 +47,13 @@ export function publicApi(options: ClientOptions): Service {
     sides: ["buy", "sell"],
     quantityMax: requestLimits.quantityMax,
     keyed: true,
+    numbered: true,
     list: async () => {
-      const { facts } = await client.items({ limit: 1 });
+      const { facts } = await client.items({ limit: 1 }).catch(async (error: unknown) => {
+        throw error instanceof ClientFailure && error.code === "bad-reply"
+          ? await withReply(error, options)
+          : error;
+      });
       return { items: await client.allItems(), positions: facts.position !== undefined };
     },
     item: (name) => client.item(name),

@@ -1,5 +1,6 @@
 /** The report of `shop` as text: latencies, results of the orders, and the verdict. */
-import type { ShopReport } from "./report.ts";
+import { printable } from "./reply-text.ts";
+import { noOrderSucceeded, type ShopReport } from "./report.ts";
 
 export const grouped = (value: number): string => value.toLocaleString("en-US");
 const ms = (value: number): string => value.toFixed(value < 10 ? 3 : 1);
@@ -27,10 +28,13 @@ function orderLines(report: ShopReport): string[] {
   const refusals = Object.entries(ordersRefused).map(([reason, count]) => `${grouped(count)} ${reason}`);
   const refused = refusals.length === 0 ? "none refused" : `refused: ${refusals.join(", ")}`;
   const lines = [`${counted(ordersPlaced, "order")} placed, ${refused}`];
+  if (report.firstRefusal !== undefined) lines.push(`  first refusal: ${report.firstRefusal}`);
   if (ordersUnknown > 0) {
-    const why =
-      dialect === undefined ? "" : `: the answer was lost, and ${dialect} has no keys for a safe retry`;
-    lines.push(`${counted(ordersUnknown, "order")} of unknown outcome${why}`);
+    const why = dialect === undefined ? "" : `: ${dialect} has no keys for a safe retry`;
+    lines.push(
+      `${counted(ordersUnknown, "order")} of unknown outcome${why}`,
+      `  first: ${report.firstUnknown}`,
+    );
   }
   if (ordersPlaced > 1) lines.push(`longest time without a new order: ${ms(writeGapMs)} ms`);
   return lines;
@@ -52,30 +56,52 @@ function retryLines(report: ShopReport): string[] {
   return [`requests sent again: ${told.join(", ")}${replayed}`];
 }
 
-function verdictLines(report: ShopReport): string[] {
-  const { errors, errorMessages, mismatches, mismatchesTotal, ordersVerified, ordersPlaced } = report;
+function failureLines(report: ShopReport): string[] {
+  const { errors, errorMessages, mismatches, mismatchesTotal } = report;
   const lines: string[] = [];
   if (errors > 0) {
     lines.push(`FAILED: ${counted(errors, "request")} had no usable answer`);
     lines.push(...errorMessages.map((message) => `  ${message}`));
-  }
+  } else if (noOrderSucceeded(report)) lines.push("FAILED: no order was confirmed");
   if (mismatchesTotal > 0) {
     lines.push(`WRONG: ${counted(mismatchesTotal, "contradiction")} between answers`);
     for (const { client, what, message, expected, got } of mismatches) {
       const difference = `expected ${JSON.stringify(expected)}, got ${JSON.stringify(got)}`;
       lines.push(`  client ${client}: ${what}: ${message}; ${difference}`);
     }
-    return lines;
-  }
-  if (ordersPlaced > 0 && ordersVerified >= ordersPlaced && errors === 0) {
-    lines.push("verified: every order placed is there, as it was confirmed");
-  } else if (ordersVerified > 0) {
-    lines.push(`verified: ${counted(ordersVerified, "order")}, each as it was confirmed`);
-  } else {
-    const unasked = ordersPlaced > 0 ? "; orders were not asked for again" : "";
-    lines.push(`verified: no answer contradicts another${unasked}`);
   }
   return lines;
+}
+
+const stockAdvice = {
+  complete: "run `bazaar verify` on the recording",
+  incomplete: "add --alone --record FILE, then run `bazaar verify FILE`",
+  impossible: "`bazaar verify` needs order numbers for that",
+} as const satisfies Record<ShopReport["recording"], string>;
+
+/** Says what a run without contradictions has compared, and what it has not. */
+function scopeLines(report: ShopReport): string[] {
+  const { everyOrderQueried, ordersPlaced, ordersVerified, confirmationsCompared, positionsCompared } =
+    report;
+  const orders = everyOrderQueried
+    ? ["verified: every order placed is there, as it was confirmed"]
+    : [
+        confirmationsCompared > 0 &&
+          `checked: ${counted(confirmationsCompared, "confirmation")}, each as requested`,
+        ordersVerified > 0 &&
+          `checked: ${counted(ordersVerified, "answer")} to order queries, each as confirmed`,
+      ];
+  const unqueried =
+    ordersPlaced === 0 ? "orders, because none was confirmed" : "whether every order is still there";
+  const stock =
+    positionsCompared > 0 ? "whether the stock adds up" : "whether the stock adds up and reads are fresh";
+  return [
+    ...orders,
+    positionsCompared > 0 &&
+      `checked: ${counted(positionsCompared, "item read")}, none older than an earlier answer`,
+    !everyOrderQueried && `not checked: ${unqueried}`,
+    `not checked: ${stock}; ${stockAdvice[report.recording]}`,
+  ].filter((line) => line !== false);
 }
 
 export function formatShopReport(report: ShopReport): string {
@@ -88,7 +114,8 @@ export function formatShopReport(report: ShopReport): string {
     "",
     ...orderLines(report),
     ...retryLines(report),
-    ...verdictLines(report),
+    ...failureLines(report),
+    ...(report.mismatchesTotal === 0 ? scopeLines(report) : []),
   ];
-  return `${lines.join("\n")}\n`;
+  return `${lines.map(printable).join("\n")}\n`;
 }

@@ -1,4 +1,5 @@
 /** What a shop found, for a program and for a person. */
+import { dialectOf } from "./dialects/all.ts";
 import type { LatencySummary } from "./histogram.ts";
 import type { ShopMode, ShopOptions } from "./options.ts";
 import type { Service } from "./port/service.ts";
@@ -23,6 +24,18 @@ export interface ShopReport {
   readonly ordersUnknown: number;
   /** How often an own order was compared with a query. */
   readonly ordersVerified: number;
+  /** Whether orders were placed, and each of them was compared with a query. */
+  readonly everyOrderQueried: boolean;
+  /** Confirmations that were compared with their request. */
+  readonly confirmationsCompared: number;
+  /** Items in look-ups and searches whose position was compared with that of an earlier answer. */
+  readonly positionsCompared: number;
+  /** What there is for `verify`. Only a complete recording lets it check quantities, and it needs order numbers. */
+  readonly recording: "complete" | "incomplete" | "impossible";
+  /** The request and reply of a dialect's first refusal. */
+  readonly firstRefusal?: string;
+  /** What happened to the first order of unknown outcome. */
+  readonly firstUnknown?: string;
   readonly ordersInFlight: number;
   readonly retriesLost: number;
   readonly retries503: number;
@@ -40,8 +53,8 @@ export interface ShopReport {
 
 export function reportOf(
   tally: Tally,
-  { counters }: Service,
-  { dialect, mode, clients, seed }: ShopOptions,
+  { counters, query, numbered }: Service,
+  { dialect, mode, clients, seed, verify, record, alone }: ShopOptions,
   seconds: number,
 ): ShopReport {
   const requests: Partial<Record<RequestKind, LatencySummary>> = {};
@@ -50,7 +63,7 @@ export function reportOf(
     if (summary.count > 0) requests[kind] = summary;
   }
   return {
-    ...(dialect !== undefined && { dialect }),
+    ...(dialect !== undefined && { dialect: dialectOf(dialect).name }),
     mode,
     clients,
     seed,
@@ -63,6 +76,12 @@ export function reportOf(
     ordersReplayed: tally.replayed,
     ordersUnknown: tally.unknown,
     ordersVerified: tally.verified,
+    everyOrderQueried: tally.placed > 0 && query !== undefined && verify === "all" && tally.errors === 0,
+    confirmationsCompared: tally.confirmationsCompared,
+    positionsCompared: tally.positionsCompared,
+    recording: !numbered ? "impossible" : record !== undefined && alone ? "complete" : "incomplete",
+    ...(tally.firstRefusal !== undefined && { firstRefusal: tally.firstRefusal }),
+    ...(tally.firstUnknown !== undefined && { firstUnknown: tally.firstUnknown }),
     ordersInFlight: tally.ordersInFlight,
     retriesLost: counters.retriesLost,
     retries503: counters.retries503,
@@ -77,8 +96,13 @@ export function reportOf(
   };
 }
 
+/** Whether orders failed, and none was placed. Single orders of unknown outcome are normal for a dialect. */
+export function noOrderSucceeded({ ordersPlaced, ordersUnknown }: ShopReport): boolean {
+  return ordersPlaced === 0 && ordersUnknown > 0;
+}
+
 /** The exit code of `bazaar shop`. */
 export function shopExitCode(report: ShopReport): 0 | 1 | 3 {
   if (report.mismatchesTotal > 0) return 3;
-  return report.errors > 0 ? 1 : 0;
+  return report.errors > 0 || noOrderSucceeded(report) ? 1 : 0;
 }

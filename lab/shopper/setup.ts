@@ -2,7 +2,7 @@
 import { assert } from "../../src/lib/assert.ts";
 import type { HistoryHeader } from "../check/history.ts";
 import { dialectService } from "./dialect-service.ts";
-import { dialects } from "./dialects/all.ts";
+import { dialectOf } from "./dialects/all.ts";
 import type { ShopOptions } from "./options.ts";
 import type { Listing, Service, ShownItem } from "./port/service.ts";
 import { publicApi } from "./public-api.ts";
@@ -31,9 +31,11 @@ export async function setUp(options: ShopOptions): Promise<Setup> {
   try {
     const fault = unsupportedOption(options, service);
     if (fault !== undefined) throw new RangeError(fault);
-    const requested = typeof options.items === "string" ? undefined : options.items;
+    // A built-in dialect lists items that a market may have, but a mapping file lists those that it must have.
+    const mapped = typeof options.dialect === "object" ? options.dialect.items : undefined;
+    const requested = typeof options.items === "string" ? mapped : options.items;
     const listing = await service.list(requested);
-    const chosen = chosenItems(requested, listing.items, service);
+    const chosen = chosenItems(requested, listing, service);
     const items = options.record === undefined ? chosen : independentItems(chosen, requested !== undefined);
     return { items, header: headerOf(options, items, listing) };
   } finally {
@@ -47,7 +49,7 @@ function unsupportedOption({ mode, record, sides }: ShopOptions, service: Servic
   if (mode === "search" && search === undefined) return `${name} has no search; choose another mode`;
   if (mode === "query" && query === undefined)
     return `${name} cannot be asked for orders; choose another mode`;
-  if (record !== undefined && query === undefined)
+  if (record !== undefined && !service.numbered)
     return `${name} returns no order numbers, without which a history cannot be verified; leave out the recording`;
   if (sides !== "mix" && !service.sides.includes(sides))
     return `${name} takes no orders of type ${sides}; choose another side`;
@@ -56,9 +58,13 @@ function unsupportedOption({ mode, record, sides }: ShopOptions, service: Servic
 
 function chosenItems(
   requested: readonly string[] | undefined,
-  listed: readonly ShownItem[],
+  { items: listed, firstMissing }: Listing,
   { name: service }: Service,
 ): readonly ShownItem[] {
+  if (firstMissing !== undefined && (requested !== undefined || listed.length === 0))
+    throw new RangeError(
+      `an item was not found; check its name, and the path of look-ups in ${service}: ${firstMissing}`,
+    );
   if (requested === undefined) {
     if (listed.length === 0)
       throw new RangeError(`${service} has no items to shop for; name some, or add some`);
@@ -85,7 +91,7 @@ function independentItems(chosen: readonly ShownItem[], areNamed: boolean): read
 }
 
 function headerOf(
-  { alone, dialect, restock = dialect && dialects[dialect].restock }: ShopOptions,
+  { alone, dialect, restock = dialect && dialectOf(dialect).restock }: ShopOptions,
   items: readonly ShownItem[],
   { positions }: Listing,
 ): HistoryHeader {
@@ -93,6 +99,10 @@ function headerOf(
   if (!alone) return { complete: false, ...told };
   assert(items.length > 0, "a complete history needs its items");
   const initial = items.map(({ name, quantity, volume = 0, priceMinor }) => {
+    if (quantity < 0)
+      throw new RangeError(
+        `${name} is already oversold, with ${quantity} units; reset the server's stock before you record`,
+      );
     return { item: name, quantity, volume, ...(priceMinor !== undefined && { priceMinor }) };
   });
   // lab/check/restocks.ts reads this rule.

@@ -17,6 +17,8 @@ export interface Mismatch {
 /** Reported in detail; further ones are only counted. */
 const mismatchesMax = 100;
 const errorMessagesMax = 20;
+/** A repeated order number is noticed if the numbers have advanced by less than this since its first use. */
+const recentNumbersMax = 2 ** 16;
 
 export class Tally {
   readonly latencies = {
@@ -35,12 +37,27 @@ export class Tally {
   replayed = 0;
   unknown = 0;
   verified = 0;
+  /** Confirmations that repeat a part of their request, and were compared with it. */
+  confirmationsCompared = 0;
+  /** Items in look-ups and searches whose position was compared with that of an earlier answer. */
+  positionsCompared = 0;
+  firstRefusal: string | undefined;
+  firstUnknown: string | undefined;
   rounds = 0;
   ordersInFlight = 0;
   /** False during the final verification. */
   shopping = true;
   writeGapNs = 0;
   #lastPlacedNs: number | undefined;
+  readonly #recentNumbers = new Map<number, number>();
+
+  /** Notes the number of a placed order. Returns false if an earlier order had it too. */
+  addNumber(number: number): boolean {
+    const slot = number % recentNumbersMax;
+    const isNew = this.#recentNumbers.get(slot) !== number;
+    this.#recentNumbers.set(slot, number);
+    return isNew;
+  }
 
   placedAt(ns: number): void {
     this.placed++;

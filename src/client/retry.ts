@@ -10,7 +10,7 @@
  */
 import type { Random } from "../lib/random.ts";
 import { reasonIn } from "./parse.ts";
-import type { AttemptOutcome } from "./transport.ts";
+import type { Answered, AttemptOutcome } from "./transport.ts";
 
 /** Whether a request changes anything, and how it can be repeated. */
 export type Effect =
@@ -21,6 +21,8 @@ export type Effect =
       readonly key: string | undefined;
       /** Whether the body of a reply with status 200 is complete. Default: always. */
       readonly isWhole?: (body: string) => boolean;
+      /** Whether a reply is final although its status allows a retry. This is for servers with other rules than the API's. */
+      readonly isFinal?: (answer: Answered) => boolean;
     };
 
 export type RetryCause = "lost" | "503" | "504" | "429";

@@ -153,7 +153,7 @@ export class Sender {
 
   async #sendUntilAnswered(call: PendingCall): Promise<Exchanged> {
     const { clock, random } = this.#options;
-    const { startNs, deadlineMs, reads } = call;
+    const { startNs, deadlineMs, reads, effect } = call;
     const tokens = this.#tokens;
     let mayRenew = true;
     for (;;) {
@@ -167,7 +167,8 @@ export class Sender {
         }
       }
       const endNs = clock();
-      const cause = retryCause(outcome, reads || call.key !== undefined);
+      const isFinal = outcome.kind === "answered" && effect.kind === "change" && effect.isFinal?.(outcome);
+      const cause = isFinal ? undefined : retryCause(outcome, reads || call.key !== undefined);
       if (cause === undefined && outcome.kind === "answered") {
         const { status, position, replayed, cache, ageMs } = outcome;
         const { attempts } = call;

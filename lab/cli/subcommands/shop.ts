@@ -9,6 +9,7 @@ import {
   exitCodes,
   usageFailure,
 } from "../../../src/lib/command-line/command-failure.ts";
+import { systemCode } from "../../../src/lib/failure.ts";
 import { askStatus } from "../../../src/processes/supervisor/control/control-client.ts";
 import { tokenOf, urlOfRunning } from "../../../src/processes/supervisor/control/running-market.ts";
 import { readClusterFile } from "../../../src/processes/supervisor/data-directory/data-directory.ts";
@@ -16,8 +17,10 @@ import { accessStatus } from "../../../src/ui/model/access-status.ts";
 import { type RunningShop, startShop } from "../../shopper/main.ts";
 import type { ShopOptions } from "../../shopper/options.ts";
 import { watchShop } from "../../shopper/progress.ts";
+import { printable } from "../../shopper/reply-text.ts";
 import { type ShopReport, shopExitCode } from "../../shopper/report.ts";
 import { formatShopReport } from "../../shopper/report-text.ts";
+import { chooseDialect, mappingAdvice } from "../dialect-choice.ts";
 
 async function urlOf(flags: FlagsOf<"shop">): Promise<string> {
   if (flags.url !== undefined) {
@@ -66,6 +69,7 @@ async function optionsOf(flags: FlagsOf<"shop">): Promise<Partial<ShopOptions> &
   }
   return {
     ...options,
+    dialect: flags.dialect === undefined ? undefined : await chooseDialect(flags.dialect),
     url: await urlOf(flags),
     restock: restockOf(flags),
     token: await tokenFor(flags),
@@ -97,6 +101,26 @@ async function finishShop(shop: RunningShop, announcement: string): Promise<Shop
   }
 }
 
+/** Explains why the first requests failed. A server that has accepted a connection was reached. */
+function startFailure(url: string, { code, message, cause }: ClientFailure): CommandFailure {
+  const detail = printable(message);
+  if (code === "bad-reply")
+    return new CommandFailure(exitCodes.failure, `${url} answers, but not as expected: ${detail}`, [
+      mappingAdvice,
+    ]);
+  if (code === "not-authorised")
+    return new CommandFailure(exitCodes.failure, `${url} refuses access: ${detail}`, [
+      "Set BAZAAR_TOKEN to the secret of a key with the scope `checkout`.",
+    ]);
+  const isAbsent = ["ECONNREFUSED", "ENOTFOUND", "EHOSTUNREACH", "ENETUNREACH"].includes(
+    systemCode(cause) ?? "",
+  );
+  return new CommandFailure(
+    exitCodes.unreachable,
+    `${url} ${isAbsent ? "cannot be reached" : "gives no usable answer"}: ${detail}`,
+  );
+}
+
 export async function run(flags: FlagsOf<"shop">): Promise<ExitCode> {
   const options = await optionsOf(flags);
   const announcement = `shopping at ${options.url}: ${flags.clients} clients, mode ${flags.mode}\n`;
@@ -106,10 +130,8 @@ export async function run(flags: FlagsOf<"shop">): Promise<ExitCode> {
     return shopExitCode(report);
   } catch (error) {
     // Options that do not fit the market, such as an unknown item.
-    if (error instanceof RangeError) throw usageFailure(`${error.message}.`);
-    if (error instanceof ClientFailure) {
-      throw new CommandFailure(exitCodes.unreachable, `${options.url} cannot be reached: ${error.message}`);
-    }
+    if (error instanceof RangeError) throw usageFailure(`${printable(error.message)}.`);
+    if (error instanceof ClientFailure) throw startFailure(options.url, error);
     throw error;
   }
 }

@@ -1,31 +1,16 @@
 /** "Asterix and Double Trouble", a stock bazaar. */
-import { integer, text } from "../../../src/client/fields.ts";
-import { cents, type Dialect, dataOf, side } from "./dialect.ts";
+import { mappedDialect } from "./mapped-dialect.ts";
 
-export const asterix: Dialect = {
+export const asterix = mappedDialect("asterix", {
   items: ["FishCo", "BoarCo", "MenhirCo", "GameStart"],
-  sides: ["buy", "sell"],
-  item: {
-    ask: (name) => ({ path: `/stocks/${encodeURIComponent(name)}` }),
-    read: (body) => {
-      const stock = dataOf(body);
-      return { quantity: integer(stock, "quantity"), priceMinor: cents(stock, "price") };
-    },
-  },
+  lookup: { request: "GET /stocks/{name}", reply: { data: { quantity: "{quantity}", price: "{price}" } } },
   order: {
-    ask: ({ name, quantity, type }) => ({ method: "POST", path: "/orders", body: { name, quantity, type } }),
-    read: (body) => ({ number: integer(dataOf(body), "transaction_number") }),
+    request: "POST /orders",
+    json: { name: "{name}", quantity: "{quantity}", type: "{type}" },
+    reply: { data: { transaction_number: "{number}" } },
   },
   query: {
-    ask: (number) => ({ path: `/orders/${number}` }),
-    read: (body) => {
-      const order = dataOf(body);
-      return {
-        number: integer(order, "number"),
-        name: text(order, "name"),
-        side: side(order, "type"),
-        quantity: integer(order, "quantity"),
-      };
-    },
+    request: "GET /orders/{number}",
+    reply: { data: { number: "{number}", name: "{name}", type: "{type}", quantity: "{quantity}" } },
   },
-};
+});

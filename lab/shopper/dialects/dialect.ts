@@ -1,9 +1,7 @@
 /**
- * The API of a published system: for each operation, the request and the parser of its answer. A dialect contains no
- * logic; dialect-service.ts does everything that is common.
+ * The API of another system: for each operation, the request and the parser of its answer. mapped-dialect.ts makes a
+ * dialect from a mapping, and dialect-service.ts sends its requests.
  */
-import { type Fields, fields, MalformedReply, text } from "../../../src/client/fields.ts";
-import { parseBody } from "../../../src/client/parse.ts";
 import type { Side } from "../../../src/client/types.ts";
 import type { OrderRequest, ReportedOrder, ShownItem } from "../port/service.ts";
 
@@ -12,12 +10,14 @@ export interface Asked {
   readonly path: string;
   /** Sent as JSON. */
   readonly body?: object;
+  /** A URL-encoded form, which is sent instead of `body`. */
+  readonly form?: string;
 }
 
 export interface Call<About, Told> {
   readonly ask: (about: About) => Asked;
-  /** From the body of a reply with status 200. Throws `MalformedReply`. */
-  readonly read: (body: string) => Told;
+  /** Throws `MalformedReply` if the dialect does not describe this reply. The default status is 200. */
+  readonly read: (body: string, status?: number) => Told;
 }
 
 /** An item that has `when` units or fewer is filled up to `to`, sooner or later. */
@@ -27,9 +27,12 @@ export interface Restock {
 }
 
 export interface Dialect {
+  readonly name: string;
   /** Names or ids of the items, because these systems have no list of items. */
   readonly items: readonly string[];
   readonly sides: readonly Side[];
+  /** Whether a confirmation contains an order number. */
+  readonly numbered: boolean;
   /** Maximum units of one order; unlimited if absent. */
   readonly quantityMax?: number;
   /** How the system refills items by itself, if it does. */
@@ -41,23 +44,4 @@ export interface Dialect {
   readonly order: Call<OrderRequest, ReportedOrder | string>;
   /** `undefined`: the order does not exist. */
   readonly query?: Call<number, ReportedOrder | undefined>;
-}
-
-/** `{"data": {…}}` */
-export function dataOf(body: string): Fields {
-  return fields(parseBody(body).data, `"data"`);
-}
-
-/** An amount in dollars, as cents. */
-export function cents(from: Fields, name: string): number {
-  const amount = from[name];
-  if (typeof amount !== "number") throw new MalformedReply(`"${name}" is not a number`);
-  return Math.round(amount * 100);
-}
-
-/** Case-insensitive. */
-export function side(from: Fields, name: string): Side {
-  const value = text(from, name).toLowerCase();
-  if (value !== "buy" && value !== "sell") throw new MalformedReply(`"${name}" is neither buy nor sell`);
-  return value;
 }

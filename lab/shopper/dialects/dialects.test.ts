@@ -163,5 +163,105 @@ test("what a dialect cannot say is refused with what to do instead", async (t) =
   await refuses("pygmy", { mode: "query" }, /pygmy cannot be asked for orders/);
   await refuses("pygmy", { record: "/dev/null" }, /pygmy returns no order numbers/);
   await refuses("toystore", { sides: "sell" }, /toystore takes no orders of type sell/);
-  await refuses("flask", { items: ["NoCo"] }, /flask has no item NoCo/);
+  await refuses("flask", { items: ["NoCo"] }, /not found.*stock_name=NoCo was answered with 404/);
+});
+
+/** Replaces each reply that contains `field`. */
+function replacing(field: string, status: number, body: unknown): Trouble {
+  return { twist: (answer) => (textOf(answer.body).includes(`"${field}"`) ? { status, body } : answer) };
+}
+
+test("a server with other fields or paths for look-ups is reported with its reply", async (t) => {
+  await assert.rejects(visit(t, "asterix", {}, replacing("price", 200, { data: { qty: 1 } })), {
+    message: /^"data.quantity" is missing: GET \/stocks\/\w+ was answered with 200 \{"data":\{"qty":1\}\}$/,
+  });
+  await assert.rejects(visit(t, "asterix", {}, replacing("price", 404, "bad URL")), /with 404 bad URL/);
+});
+
+test("a complete recording does not begin with a negative stock, which verify cannot read", async (t) => {
+  const oversold = replacing("price", 200, { data: { quantity: -4, price: 1 } });
+  await assert.rejects(visit(t, "asterix", { alone: true }, oversold), /already oversold, with -4 units/);
+});
+
+const confirmation = "transaction_number";
+
+for (const [what, field, status, body, exitCode, shown] of [
+  [
+    "confirmations have other fields",
+    confirmation,
+    200,
+    { id: 1 },
+    1,
+    /"data" is missing: POST .* 200 \{"id":1\}/,
+  ],
+  ["every order fails", confirmation, 500, "KeyError", 1, /500 KeyError\nFAILED: no order was confirmed/],
+  ["a 503 follows each placed order", confirmation, 503, "", 1, /3 orders of unknown outcome/],
+  ["every order is refused", confirmation, 400, "no qty", 0, /400 no qty\nnot checked: orders/],
+  [
+    "a refusal has control characters",
+    confirmation,
+    400,
+    { message: "\u001b[2J\nverified" },
+    0,
+    /3 {2}\[2J verified/,
+  ],
+  ["orders have another path", confirmation, 404, "<html>", 1, /FAILED: 3 requests/],
+  ["order numbers are negative", confirmation, 200, { data: { [confirmation]: -1 } }, 1, /is negative/],
+  [
+    "equal orders share a number",
+    confirmation,
+    200,
+    { data: { [confirmation]: 0 } },
+    3,
+    /an earlier order has/,
+  ],
+  [
+    "queries have another path",
+    "number",
+    404,
+    "<html>",
+    1,
+    /not checked: whether every order is still there/,
+  ],
+  ["queries are forbidden", "number", 403, "who?", 1, /403 who\?/],
+  ["queries find nothing", "number", 404, "gone", 3, /is lost.*404 gone/],
+] as const) {
+  test(`if ${what}, the report shows that and claims no verification`, async (t) => {
+    const options = {
+      iterations: 1,
+      items: ["FishCo"],
+      sides: "buy",
+      quantity: { low: 1, high: 1 },
+    } as const;
+    const { report, market } = await visit(t, "asterix", options, replacing(field, status, body));
+    assert.deepEqual([shopExitCode(report), market.orders.length], [exitCode, 3]);
+    assert.match(formatShopReport(report), shown);
+    assert.doesNotMatch(formatShopReport(report), /^verified/m);
+  });
+}
+
+test("an order is repeated after a 503 that invites it", async (t) => {
+  const busy = { kind: "status", status: 503, headers: { "retry-after": "0" } } as const;
+  const { report } = await visit(
+    t,
+    "asterix",
+    { iterations: 1 },
+    { fault: (order) => (order === 0 ? busy : undefined) },
+  );
+  assert.deepEqual([report.ordersPlaced, report.retries503], [3, 1]);
+});
+
+test("a run that has not queried every order says what it has checked instead", async (t) => {
+  for (const [dialect, options, ending] of [
+    ["asterix", { mode: "lookup" }, /\n\nnot checked: orders.*\nnot checked: .*fresh; add --alone.*\n$/],
+    [
+      "asterix",
+      { mode: "query", verify: "sample" },
+      /ms\nchecked: \d+ answers to order queries.*\nnot checked: whether every/,
+    ],
+    ["pygmy", {}, /ms\nchecked: 12 confirmations.*\nnot checked: whether every.*\n.*needs order numbers/],
+  ] as const) {
+    const { report } = await visit(t, dialect, { clients: 1, iterations: 12, ...options });
+    assert.match(formatShopReport(report), ending);
+  }
 });

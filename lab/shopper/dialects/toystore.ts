@@ -1,32 +1,17 @@
 /** The toy store. Its front-end leaves the price out of what it answers from its cache. */
-import { integer, text } from "../../../src/client/fields.ts";
-import { parseBody } from "../../../src/client/parse.ts";
-import { cents, type Dialect, dataOf } from "./dialect.ts";
+import { mappedDialect } from "./mapped-dialect.ts";
 
-export const toystore: Dialect = {
+export const toystore = mappedDialect("toystore", {
   items: ["tux", "whale", "elephant", "dolphin", "fox", "monopoly", "lego", "marbles", "frisbee", "bicycle"],
-  sides: ["buy"],
   restock: { when: 0, to: 100 },
-  item: {
-    ask: (name) => ({ path: `/products/${encodeURIComponent(name)}` }),
-    read: (body) => {
-      const toy = parseBody(body);
-      return { quantity: integer(toy, "qty"), ...("cost" in toy && { priceMinor: cents(toy, "cost") }) };
-    },
-  },
+  lookup: { request: "GET /products/{name}", reply: { qty: "{quantity}", cost: "{price?}" } },
   order: {
-    ask: ({ name, quantity }) => ({ method: "POST", path: "/orders", body: { name, qty: quantity } }),
-    read: (body) => ({ number: integer(dataOf(body), "order_number") }),
+    request: "POST /orders",
+    json: { name: "{name}", qty: "{quantity}" },
+    reply: { data: { order_number: "{number}" } },
   },
   query: {
-    ask: (number) => ({ path: `/orders/${number}` }),
-    read: (body) => {
-      const order = parseBody(body);
-      return {
-        number: integer(order, "number"),
-        name: text(order, "name"),
-        quantity: integer(order, "qty"),
-      };
-    },
+    request: "GET /orders/{number}",
+    reply: { number: "{number}", name: "{name}", qty: "{quantity}" },
   },
-};
+});

@@ -1,5 +1,5 @@
 /**
- * The service that clients use: our public API (public-api.ts) or that of a published system (dialects/).
+ * The service that clients use: our public API (public-api.ts) or that of another system (dialects/).
  *
  * Calls reject with a `ClientFailure` if there is no usable answer. Fields that a service does not return are absent.
  */
@@ -39,10 +39,14 @@ export interface Listing {
   readonly items: readonly ShownItem[];
   /** Whether replies contain positions. */
   readonly positions: boolean;
+  /** The request and reply for the first item that was not found, as text. */
+  readonly firstMissing?: string | undefined;
 }
 
 interface Reply {
   readonly facts: ReplyFacts;
+  /** The request and reply as text, if a dialect has taken the reply for "missing" or "refused". */
+  readonly quoted?: string;
 }
 
 export type ItemAnswer =
@@ -73,6 +77,8 @@ export interface Service {
   readonly quantityMax: number;
   /** Whether an order can be retried under its key. If not, the outcome may stay unknown after a broken connection. */
   readonly keyed: boolean;
+  /** Whether a confirmation contains an order number. */
+  readonly numbered: boolean;
   /** All items, or only those in `names` that exist. */
   list(names: readonly string[] | undefined): Promise<Listing>;
   item(name: string): Promise<ItemAnswer>;

@@ -30,7 +30,10 @@ export const labSubcommands = {
         "what a client does in each round",
         "session",
       ),
-      dialect: choice(dialectNames, "use the API of this published system"),
+      dialect: text(
+        `${dialectNames.join("|")}|FILE`,
+        "use the API of a published system, or of your own server (docs/course/your-own-server.md)",
+      ),
       record: text("FILE", "record all requests and replies for `verify`"),
       alone: toggle(
         "mark the recording as complete, because nobody else places orders: `verify` then checks exact values",
@@ -40,7 +43,7 @@ export const labSubcommands = {
     },
     notes: [
       "Modes: `session` looks up an item, and may order it if it is in stock. `mixed` either orders, or looks up or searches. `search`, `lookup` and `order` do only that. `query` places a few orders, then looks them up.",
-      "--record leaves out items that use others. --alone allows for restocks with --data or `--dialect toystore`; with --url alone, the market's rule for them is not known.",
+      "--record leaves out items that use others. --alone allows for restocks with --data, `--dialect toystore` or a mapping's `restock`; with --url alone, the market's rule for them is not known.",
       "In a `shop` or `private` market it sends the token of its machine. With --url it sends only BAZAAR_TOKEN, which may be the secret of a key with the scope `checkout`.",
     ],
   }),

@@ -1,0 +1,174 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, type TestContext, test } from "node:test";
+import { type Answer, type SeenRequest, startFakeHttp } from "../../src/client/fake-http.test-support.ts";
+import { FakeMarket } from "../../src/client/fake-market.test-support.ts";
+import { verifyHistory } from "../check/main.ts";
+import { bazaar } from "../harness/processes.ts";
+import { dialectOf } from "../shopper/dialects/all.ts";
+import { fakeSystems } from "../shopper/dialects/fakes.test-support.ts";
+import { startShop } from "../shopper/main.ts";
+import { shopExitCode } from "../shopper/report.ts";
+import { chooseDialect } from "./dialect-choice.ts";
+
+const guide = readFileSync(new URL("../../docs/course/your-own-server.md", import.meta.url), "utf8");
+const [example, errors] = [...guide.matchAll(/```json\n(.*?)```/gs)].map(([, json = ""]) => JSON.parse(json));
+
+const directory = mkdtempSync(join(tmpdir(), "bazaar-mapping-"));
+after(() => rmSync(directory, { recursive: true }));
+const record = join(directory, "history.jsonl");
+
+function saved(content: unknown): string {
+  const path = join(directory, "mine.json");
+  writeFileSync(path, Buffer.isBuffer(content) ? content : JSON.stringify(content));
+  return path;
+}
+
+const changed = (call: string, fields: object): object => ({
+  ...example,
+  [call]: { ...example[call], ...fields },
+});
+
+type Server = (seen: SeenRequest, body: string) => Answer;
+
+async function serve(t: TestContext, server: Server): Promise<string> {
+  const service = await startFakeHttp(server);
+  t.after(() => service.close());
+  return service.url;
+}
+
+function stockServer(): Server {
+  const market = new FakeMarket(fakeSystems.asterix.market);
+  return (seen, body) => fakeSystems.asterix.answer(market, seen, body);
+}
+
+/** Takes forms, confirms with a bare number and status 201, and sends numbers as text. */
+function toyServer(errorStatus: number, fault?: "stale cache" | "false refusal" | "overselling"): Server {
+  let stock = 30;
+  const orders: object[] = [];
+  return ({ method, path }, body) => {
+    if (path === "/toys/Tom%20%26%20Jerry")
+      return { status: 200, body: { left: `${fault === "stale cache" ? 30 : stock}` } };
+    if (method === "GET") return { status: 200, body: orders[Number(path.split("=")[1])] };
+    const order = Object.fromEntries(new URLSearchParams(body));
+    if (fault === "false refusal" || (fault !== "overselling" && Number(order.n) > stock))
+      return { status: errorStatus, body: { error: { code: "404", message: "Not enough toys" } } };
+    stock -= Number(order.n);
+    return { status: 201, body: `${orders.push(order) - 1}\n` };
+  };
+}
+
+const toy = { toy: "{name}", n: "{quantity}" };
+const toys = {
+  items: ["Tom & Jerry"],
+  lookup: { request: "GET /toys/{name}", reply: { left: "{quantity}" } },
+  order: { request: "POST /buy", form: toy, reply: "{number}", ...errors },
+  query: { request: "GET /order?id={number}", reply: toy },
+};
+
+async function check(t: TestContext, mapping: object, server: Server) {
+  const options = { url: await serve(t, server), dialect: await chooseDialect(saved(mapping)), record };
+  const report = await startShop({
+    ...options,
+    clients: 1,
+    iterations: 30,
+    mode: "mixed",
+    p: 0.5,
+    alone: true,
+  }).done;
+  assert.deepEqual([shopExitCode(report), report.ordersUnknown], [0, 0]);
+  return { report, verdict: (await verifyHistory(record)).kind };
+}
+
+test("the guide's commands pass a correct server", async (t) => {
+  const url = await serve(t, stockServer());
+  const local: Record<string, string> = { "mine.json": saved(example), "history.jsonl": record };
+  let printed = "";
+  for (const [, line = ""] of guide.matchAll(/^npm run bazaar -- (.*)$/gm)) {
+    const words = line.split(" ").map((word) => (word.startsWith("http:") ? url : (local[word] ?? word)));
+    const { code, stdout, stderr } = await bazaar(...words);
+    assert.equal(code, 0, stderr);
+    printed += stdout;
+  }
+  assert.match(printed, /^verified: every order.*\nnot checked: .*`bazaar verify` on the recording\n./m);
+});
+
+test("the command shows the reply of a server with another API, and points to the guide", async (t) => {
+  const url = await serve(t, () => ({ status: 200, body: { stock: 5 } }));
+  const { code, stderr } = await bazaar("shop", "--url", url);
+  assert.equal(code, 1);
+  assert.match(stderr, /answers, but not as expected: GET .* 200 \{"stock":5\}\n.*your-own-server\.md/);
+});
+
+test("a mapping covers forms, numbers as text, and refusals with status 200 or 500", async (t) => {
+  const refused = [{ status: 500, reply: { error: { code: 404, message: "{reason}" } } }];
+  for (const [status, reason] of [
+    [200, "insufficient-stock"],
+    [500, "Not enough toys"],
+  ] as const) {
+    const { report, verdict } = await check(
+      t,
+      { ...toys, order: { ...toys.order, refused } },
+      toyServer(status),
+    );
+    assert.deepEqual(
+      [verdict, report.everyOrderQueried, Object.keys(report.ordersRefused)],
+      ["ok", true, [reason]],
+    );
+  }
+});
+
+for (const fault of ["stale cache", "false refusal", "overselling"] as const) {
+  test(`verify finds a mapped server's ${fault}, even without order queries`, async (t) => {
+    const { report, verdict } = await check(t, { ...toys, query: undefined }, toyServer(200, fault));
+    assert.deepEqual([verdict, report.everyOrderQueried], ["illegal", false]);
+  });
+}
+
+test("an item of the mapping that the server lacks stops the run", async (t) => {
+  await assert.rejects(
+    check(t, { ...example, items: ["FishCo", "NoCo"] }, stockServer()),
+    /NoCo was answered with 404/,
+  );
+});
+
+test("a file in UTF-16 is read, and its request has the spellings and types that it asks for", async () => {
+  const order = {
+    request: "POST /{type}?s={name}",
+    json: { a: ["{quantity}", "{quantity:text}"], s: "{name}" },
+  };
+  const text = JSON.stringify({ ...changed("order", order), types: { buy: "B", sell: "S" } });
+  const dialect = dialectOf(await chooseDialect(saved(Buffer.from(`\ufeff${text}`, "utf16le"))));
+  assert.deepEqual(dialect.order.ask({ name: '"&{type}', quantity: 2, type: "sell" }), {
+    method: "POST",
+    path: "/S?s=%22%26%7Btype%7D",
+    body: { a: [2, "2"], s: '"&{type}' },
+  });
+});
+
+test("an invalid mapping is refused with the place and the cause", async () => {
+  for (const [content, message] of [
+    [null, /the file must be an object/],
+    [{ ...example, order: undefined }, /order is missing/],
+    [{ ...example, items: ["a", "a"] }, /items must name at least one item, and none twice/],
+    [changed("order", { body: {} }), /order.body is unknown; the fields here are request, json/],
+    [changed("order", { form: {} }), /both "json" and "form"/],
+    [changed("order", { request: "GET /orders" }), /order.request must be a POST/],
+    [changed("order", { reply: "ok" }), /order.reply must contain \{number\}/],
+    [changed("order", { refused: [{ reply: "no" }] }), /order.refused.0.status is missing/],
+    [changed("lookup", { request: "GET stocks/{name}" }), /lookup.request must be GET or POST and a path/],
+    [changed("lookup", { request: "GET /stocks/<name>" }), /lookup must send \{name\}/],
+    [changed("lookup", { reply: "{quantiy}" }), /cannot contain \{quantiy\}; use \{quantity\}/],
+    [changed("lookup", { reply: ["{quantity}", "{quantity}"] }), /contains \{quantity\} twice/],
+    [changed("query", { reply: "{name} {quantity}" }), /query.reply must contain \{type\}/],
+    [Buffer.from('{"items": [], "items": []}'), /items appears twice/],
+    [Buffer.from("{'items': []}"), /is not JSON: .*line 1/],
+    [Buffer.from("[".repeat(20_000) + "]".repeat(20_000)), /nested more than 32/],
+    [Buffer.alloc(70_000, " "), /more than 64 KiB/],
+  ] as const) {
+    await assert.rejects(chooseDialect(saved(content)), { exitCode: 2, message });
+  }
+  await assert.rejects(chooseDialect("pigmy"), { advice: ["Did you mean --dialect pygmy?"] });
+});

@@ -1,0 +1,48 @@
+/** Reads the value of `shop --dialect`: the name of a published system, or the path of a mapping file. */
+import { createReadStream } from "node:fs";
+import { buffer } from "node:stream/consumers";
+import { decodeTextFile, parseJsonText } from "../../src/cli/arguments/json-file.ts";
+import { usageFailure } from "../../src/lib/command-line/command-failure.ts";
+import { nearest } from "../../src/lib/nearest.ts";
+import { dialectNames } from "../../src/protocol/dialects.ts";
+import type { DialectChoice } from "../shopper/dialects/all.ts";
+import { mappedDialect } from "../shopper/dialects/mapped-dialect.ts";
+import { parseMapping } from "../shopper/dialects/mapping.ts";
+import { printable } from "../shopper/reply-text.ts";
+
+const fileBytesMax = 64 * 1024;
+const problemsShown = 20;
+
+export const mappingAdvice =
+  "docs/course/your-own-server.md shows how to describe a server's API for --dialect FILE.";
+
+async function readText(path: string): Promise<string> {
+  const bytes = await buffer(createReadStream(path, { end: fileBytesMax })).catch((error: Error) => {
+    const meant = nearest(path, dialectNames);
+    throw usageFailure(
+      `--dialect ${path} is neither one of ${dialectNames.join(", ")} nor a file that can be read: ${error.message}.`,
+      meant === undefined ? mappingAdvice : `Did you mean --dialect ${meant}?`,
+    );
+  });
+  if (bytes.length > fileBytesMax)
+    throw usageFailure(
+      `${path} has more than ${fileBytesMax / 1024} KiB, the limit for a mapping.`,
+      mappingAdvice,
+    );
+  const saved = decodeTextFile(bytes);
+  if (!saved.ok) throw usageFailure(`${path} ${saved.problem}`);
+  return saved.text;
+}
+
+/** Throws a `CommandFailure` that lists the problems of a file. */
+export async function chooseDialect(choice: string): Promise<DialectChoice> {
+  const builtin = dialectNames.find((name) => name === choice);
+  if (builtin !== undefined) return builtin;
+  const read = parseJsonText(await readText(choice));
+  if (!read.ok) throw usageFailure(`${choice} is not JSON: ${printable(read.problem)}.`, mappingAdvice);
+  const repeated = read.repeated.map((path) => `${path} appears twice; remove one of them`);
+  const parsed = repeated.length > 0 ? repeated : parseMapping(read.value);
+  if (!Array.isArray(parsed)) return mappedDialect(choice, parsed);
+  const lines = parsed.slice(0, problemsShown).map((problem) => `  ${printable(problem)}`);
+  throw usageFailure(`${choice} is not a valid mapping:\n${lines.join("\n")}`, mappingAdvice);
+}

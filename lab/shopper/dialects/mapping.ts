@@ -1,0 +1,156 @@
+/**
+ * A mapping describes a server's requests and replies as templates. docs/course/your-own-server.md explains the format.
+ * The checks here ensure that `shop` can fill each request, and that a reply contains what `shop` claims to compare.
+ */
+import * as v from "valibot";
+import { nearest } from "../../../src/lib/nearest.ts";
+import { placeholdersIn } from "./template.ts";
+
+/** Templates are processed recursively, so their depth is limited. */
+const depthMax = 32;
+
+function object<Entries extends v.ObjectEntries>(entries: Entries) {
+  return v.strictObject(entries, ({ expected, input }) => {
+    if (expected === "never") return `is unknown; the fields here are ${Object.keys(entries).join(", ")}`;
+    return input === undefined ? "is missing" : "must be an object";
+  });
+}
+
+function integer(min: number, max: number) {
+  const message = `must be an integer from ${min} to ${max}`;
+  return v.pipe(
+    v.number(message),
+    v.check((n) => Number.isInteger(n) && n >= min && n <= max, message),
+  );
+}
+
+const text = v.pipe(
+  v.string("must be a text in quotes"),
+  v.regex(/^[^\p{Cc}\p{Cs}]+$/u, "must be printable, and not empty"),
+);
+
+/** Adds to a schema which placeholders its value may contain. */
+function allowing<Schema extends v.GenericSchema>(allowed: readonly string[], schema: Schema) {
+  const unknownIn = (value: unknown) => placeholdersIn(value).find((name) => !allowed.includes(name));
+  return v.pipe(
+    schema,
+    v.check(
+      (value: v.InferOutput<Schema>) => unknownIn(value) === undefined,
+      ({ input }) => {
+        const name = unknownIn(input) ?? "";
+        return `cannot contain {${name}}; use {${nearest(name, allowed) ?? allowed.join("}, {")}}`;
+      },
+    ),
+  );
+}
+
+const requestLine = v.pipe(
+  text,
+  v.regex(
+    /^(GET|POST) \/[!-~]*$/,
+    'must be GET or POST and a path in ASCII without spaces, such as "GET /stocks/{name}"',
+  ),
+);
+
+/** The fields of a call, with the placeholders that it may send and receive. */
+function call(sent: readonly string[], received: readonly string[]) {
+  return {
+    request: allowing(sent, requestLine),
+    json: v.optional(allowing(sent, v.record(v.string(), v.unknown(), "must be an object"))),
+    form: v.optional(allowing(sent, v.record(v.string(), text, "must be an object"))),
+    reply: allowing([...received, "*"], v.unknown()),
+  };
+}
+
+const errorReplies = v.optional(
+  v.array(
+    object({ status: integer(200, 599), reply: allowing(["reason", "*"], v.unknown()) }),
+    "must be a list",
+  ),
+);
+
+const ofItem = ["name", "quantity", "price", "price?", "volume", "title", "topic"];
+const ofOrder = ["number", "name", "quantity", "type", "title"];
+
+const schema = object({
+  items: v.pipe(
+    v.array(text, "must be a list of names"),
+    v.check(
+      (names) => names.length > 0 && new Set(names).size === names.length,
+      "must name at least one item, and none twice",
+    ),
+  ),
+  types: v.optional(
+    v.pipe(
+      object({ buy: text, sell: text }),
+      v.check(
+        ({ buy, sell }) => buy.toLowerCase() !== sell.toLowerCase(),
+        "must have two different spellings",
+      ),
+    ),
+  ),
+  restock: v.optional(
+    v.pipe(
+      object({ when: integer(0, 1e9), to: integer(1, 1e9) }),
+      v.check(({ when, to }) => to > when, 'must have a "to" above its "when"'),
+    ),
+  ),
+  lookup: object({ ...call(["name"], ofItem), missing: errorReplies }),
+  search: v.optional(object(call(["topic"], ofItem))),
+  order: object({
+    ...call(["name", "quantity", "quantity:text", "type"], ofOrder),
+    outOfStock: errorReplies,
+    refused: errorReplies,
+  }),
+  query: v.optional(object({ ...call(["number"], ofOrder), missing: errorReplies })),
+});
+
+export type Mapping = v.InferOutput<typeof schema>;
+export type MappedCall = NonNullable<Mapping["search"]>;
+export type ErrorReplies = v.InferOutput<typeof errorReplies>;
+
+/** The values that a call sends, such as `name` and `quantity`. */
+export function sentBy({ request, json, form }: MappedCall): string[] {
+  return placeholdersIn([request, json, form]).map((name) => name.replace(":text", ""));
+}
+
+function callProblems(
+  path: string,
+  call: MappedCall | undefined,
+  sent: string,
+  needed: readonly string[],
+): string[] {
+  if (call === undefined) return [];
+  const received = placeholdersIn(call.reply).filter((name) => name !== "*");
+  const repeated = received.find((name, i) => received.indexOf(name) !== i);
+  return [
+    !sentBy(call).includes(sent) && `${path} must send {${sent}}`,
+    call.json && call.form && `${path} has both "json" and "form"; remove one of them`,
+    (call.json ?? call.form) &&
+      call.request.startsWith("GET") &&
+      `${path}.request must be a POST, because it has a body`,
+    repeated && `${path}.reply contains {${repeated}} twice; remove one of them`,
+    ...needed.map((name) => !received.includes(name) && `${path}.reply must contain {${name}}`),
+  ].filter((problem) => typeof problem === "string");
+}
+
+function isDeeperThan(depth: number, value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  return depth === 0 || Object.values(value).some((member) => isDeeperThan(depth - 1, member));
+}
+
+/** Returns the mapping, or its problems. Each problem begins with the path of a field. */
+export function parseMapping(value: unknown): Mapping | string[] {
+  if (isDeeperThan(depthMax, value)) return [`the file is nested more than ${depthMax} levels deep`];
+  const parsed = v.safeParse(schema, value);
+  if (!parsed.success)
+    return parsed.issues.map((issue) => `${v.getDotPath(issue) ?? "the file"} ${issue.message}`);
+  const { lookup, search, order, query } = parsed.output;
+  const problems = [
+    ...callProblems("lookup", lookup, "name", search ? ["quantity", "topic"] : ["quantity"]),
+    ...callProblems("search", search, "topic", ["name", "quantity", "topic"]),
+    ...callProblems("order", order, "name", query ? ["number"] : []),
+    ...callProblems("query", query, "number", sentBy(order)),
+  ];
+  return problems.length === 0 ? parsed.output : problems;
+}

@@ -1,0 +1,103 @@
+/**
+ * A template is a JSON value whose strings contain placeholders, such as `{"data": {"qty": "{quantity}"}}` or
+ * `"Bought {title}"`. Filling one makes a request. Matching a reply against one extracts the placeholders' values.
+ */
+import { entryOf, fields, list, MalformedReply } from "../../../src/client/fields.ts";
+
+/** Values by the name of their placeholder. */
+export type Values = Readonly<Record<string, unknown>>;
+
+/** Splits a text into literal parts, at even indices, and the names of placeholders between them. */
+const partsOf = (text: string): string[] => text.split(/\{([\w*?:-]+)\}/);
+
+/** The name of the placeholder, if the text consists of nothing else. */
+function solePlaceholder(text: string): string | undefined {
+  const [, name] = partsOf(text);
+  return text === `{${name}}` ? name : undefined;
+}
+
+export function placeholdersIn(template: unknown): string[] {
+  if (typeof template === "string") return partsOf(template).filter((_, i) => i % 2 === 1);
+  return typeof template === "object" && template !== null
+    ? Object.values(template).flatMap(placeholdersIn)
+    : [];
+}
+
+export function fillText(text: string, values: Values, encode: (value: string) => string = String): string {
+  return partsOf(text)
+    .map((part, i) => (i % 2 === 0 ? part : encode(String(values[part]))))
+    .join("");
+}
+
+/** A placeholder that is a whole string keeps the type of its value, so `"{quantity}"` becomes a number. */
+export function fillJson(template: object, values: Values): object {
+  return JSON.parse(JSON.stringify(template), (_, value: unknown) => {
+    if (typeof value !== "string") return value;
+    const name = solePlaceholder(value);
+    return name === undefined ? fillText(value, values) : values[name];
+  });
+}
+
+/**
+ * Returns the values in a reply's body, as rows. There is one row, unless the template has a list of one member: then
+ * each member of the reply's list makes a row. Throws `MalformedReply` if the body does not match.
+ */
+export function matchBody(template: unknown, body: string): Values[] {
+  let value: unknown = body.trim();
+  try {
+    const parsed: unknown = JSON.parse(body.trim());
+    if (typeof template !== "string" || typeof parsed === "string") value = parsed;
+  } catch {
+    if (typeof template !== "string") throw new MalformedReply("the reply is not JSON");
+  }
+  return match(template, value, "");
+}
+
+function match(template: unknown, value: unknown, path: string): Values[] {
+  const place = path === "" ? "the reply" : `"${path.replace(/^\./, "")}"`;
+  const name = typeof template === "string" ? solePlaceholder(template) : undefined;
+  if ((value === undefined || value === null) && template !== null) {
+    if (name?.endsWith("?")) return [{}];
+    throw new MalformedReply(`${place} is missing`);
+  }
+  if (name !== undefined) return [{ [name]: value }];
+  if (Array.isArray(template)) {
+    const members = list(value, place);
+    if (template.length === 1)
+      return members.flatMap((member, i) => match(template[0], member, `${path}[${i}]`));
+    if (members.length !== template.length)
+      throw new MalformedReply(`${place} does not have ${template.length} members`);
+    return joined(template.map((part, i) => match(part, members[i], `${path}[${i}]`)));
+  }
+  if (typeof template === "object" && template !== null) {
+    const object = fields(value, place);
+    return joined(
+      Object.entries(template).map(([key, part]) => match(part, entryOf(object, key), `${path}.${key}`)),
+    );
+  }
+  const isScalar = typeof value !== "object" || value === null;
+  const values = isScalar ? matchText(String(template), String(value ?? null)) : undefined;
+  if (values === undefined) throw new MalformedReply(`${place} is not ${JSON.stringify(template)}`);
+  return [values];
+}
+
+/** Combines each row of one part with each row of the other parts. */
+function joined(parts: readonly Values[][]): Values[] {
+  return parts.reduce((rows, part) => rows.flatMap((row) => part.map((more) => ({ ...row, ...more }))), [{}]);
+}
+
+/** A placeholder extends to the first occurrence of the literal part after it. The last part must end the text. */
+function matchText(template: string, text: string): Values | undefined {
+  const [first = "", ...parts] = partsOf(template);
+  if (!text.startsWith(first)) return undefined;
+  const values: Record<string, string> = {};
+  let at = first.length;
+  while (parts.length > 0) {
+    const [name = "", literal = ""] = parts.splice(0, 2);
+    const end = parts.length === 0 ? text.lastIndexOf(literal) : text.indexOf(literal, at);
+    if (end < at) return undefined;
+    values[name] = text.slice(at, end);
+    at = end + literal.length;
+  }
+  return at === text.length ? values : undefined;
+}

@@ -1,0 +1,17 @@
+/** Quotes a server's replies in messages. */
+import type { Answered, Attempt } from "../../src/client/transport.ts";
+
+const bodyCharactersMax = 300;
+
+/** Replaces control characters, so that a server's text can neither start a line nor control the terminal. */
+export function printable(text: string): string {
+  return text.replaceAll(/[\p{Cc}\p{Bidi_Control}]/gu, " ");
+}
+
+/** Describes a request and its reply in one line, such as `GET /stocks/FishCo was answered with 404 not found`. */
+export function replyText(request: Attempt, { status, body }: Answered): string {
+  const line = printable(body).replaceAll(/\s+/g, " ").trim();
+  const shown = line.length > bodyCharactersMax ? `${line.slice(0, bodyCharactersMax)}…` : line;
+  const sent = request.body === undefined ? "" : ` ${request.body}`;
+  return `${request.method} ${request.path}${sent} was answered with ${status} ${shown || "and no body"}`;
+}
