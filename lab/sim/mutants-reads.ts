@@ -69,8 +69,8 @@ export const readMutants: MutantTable = {
   "pages-survive-invalidation": {
     rule: "a page is dropped with any item on it",
     file: "processes/frontend/cache/reply-cache.ts",
-    from: "this.#empty(dependent);",
-    to: 'if (typeof dependent.key === "number") this.#empty(dependent);',
+    from: "this.#empty(dependent, dropped);",
+    to: 'if (typeof dependent.key === "number") this.#empty(dependent, dropped);',
   },
   "claimed-reply-sent": {
     rule: "a prepared reply is not sent while its item is claimed",

@@ -15,6 +15,7 @@ import type { Crash } from "./crash.ts";
 import type { DialectName } from "./dialects.ts";
 import type { ProcessMetrics, Sample } from "./metrics.ts";
 import type { GroupMember, processEvents, StateChange } from "./process-events.ts";
+import type { RequestEvent } from "./request-events.ts";
 import type { Restoration } from "./restoration.ts";
 
 /** The identity of a replica whose directory is to be created. */
@@ -268,7 +269,7 @@ export interface ClusterStatus {
 }
 
 /** An event that a process reports, for the timeline of `watch`. */
-export type ProcessEvent = EventOf<typeof processEvents> | FeatureEvent;
+export type ProcessEvent = EventOf<typeof processEvents> | FeatureEvent | RequestEvent;
 
 /** The fields of a line of the access log, which docs/operations.md explains. Undefined ones are left out. */
 export interface RequestRecord {
@@ -374,8 +375,8 @@ export type ToProcess =
   | { readonly kind: "lead-on"; readonly ticket: number; readonly forMs: number }
   /** Starts the role a second time, for a scratch market that warms the process up. Without `config`, stops it. */
   | { readonly kind: "scratch"; readonly ticket: number; readonly config?: ProcessConfig }
-  /** Whether someone watches. Frequent events are sent only then. */
-  | { readonly kind: "watch"; readonly on: boolean }
+  /** Whether someone watches. Frequent events are sent only then, and those of requests only with `requests`. */
+  | { readonly kind: "watch"; readonly on: boolean; readonly requests?: boolean }
   | { readonly kind: "stop" };
 
 /** The services that the entry point (processes/supervisor/children/process-host.ts) provides to a role, besides its configuration. */
@@ -385,6 +386,8 @@ export interface ProcessHost {
   logRequest?(record: RequestRecord): void;
   /** Whether someone watches. Events that occur more than once a second are emitted only then. */
   readonly watched: boolean;
+  /** Whether someone watches requests (request-events.ts). */
+  readonly tracesRequests?: boolean;
   /** The whole cluster's status, from the supervisor. */
   cluster(): Promise<ClusterStatus>;
   /** The metrics of all processes, this one included, from the supervisor. */

@@ -136,6 +136,7 @@ export const protocolSince = {
   parts: 5,
   wake: 5,
   awaited: 6,
+  traced: 6,
 } as const;
 
 export const latestProtocol = protocolSince.awaited;
@@ -191,4 +192,6 @@ export const serviceFrames = {
   knownRules: { kind: 30, ...knownRules },
   /** Front-end → replica: requests wait, and the leader is silent. */
   wake: frame(90, record("a message", {})),
+  /** Front-end → leader: report the steps of this submission of the next frame. `request`: its number in that front-end. */
+  traced: frame(91, record("a message", { correlationId: varint(), request: varint() })),
 } as const;

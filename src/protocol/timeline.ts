@@ -5,6 +5,7 @@ import { bad, type EventKind, type EventOf, good, notable, quiet } from "../lib/
 import type { LogLevel } from "./log-record.ts";
 import type { ProcessEvent } from "./process.ts";
 import { processEvents } from "./process-events.ts";
+import { requestEvents } from "./request-events.ts";
 
 interface Exit {
   readonly code: number | null;
@@ -49,7 +50,7 @@ const supervisorEvents = {
 export type SupervisorEvent = EventOf<typeof supervisorEvents>;
 
 const eventKinds = new Map<string, EventKind<object>>([
-  ...Object.entries({ ...processEvents, ...supervisorEvents }),
+  ...Object.entries({ ...processEvents, ...requestEvents, ...supervisorEvents }),
   ...featureEvents.map((kind) => [kind.name, kind] as const),
 ]);
 

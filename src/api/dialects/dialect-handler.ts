@@ -36,6 +36,8 @@ interface DialectHost extends ExchangeHost {
 type Answer = Dialect["answers"][keyof Dialect["answers"]];
 
 interface Claim {
+  /** The key of `answer` in the dialect. */
+  readonly request: string;
   /** A query parameter that the request must have. */
   readonly parameter: string | undefined;
   readonly answer: Answer;
@@ -50,7 +52,7 @@ export function readClaims({ answers }: Dialect): ReadonlyMap<string, readonly C
   for (const [request, answer] of Object.entries(answers)) {
     const [place = "", parameter] = request.split("?");
     const key = place.replace(/:\w+$/, anyArgument);
-    claims.set(key, [...(claims.get(key) ?? []), { parameter, answer }]);
+    claims.set(key, [...(claims.get(key) ?? []), { request, parameter, answer }]);
   }
   return claims;
 }
@@ -71,8 +73,7 @@ export function readCalls(
 
 type Claims = ReturnType<typeof readClaims>;
 
-interface Claimed {
-  readonly answer: Answer;
+interface Claimed extends Pick<Claim, "request" | "answer"> {
   /** The argument of the request, or what is wrong with it. */
   readonly argument: string | Problem;
   readonly query: string;
@@ -84,14 +85,14 @@ export function findClaim(claims: Claims, method: string | undefined, url: strin
   const here = claims.get(`${method} ${path}`);
   if (here !== undefined) {
     const parameters = new URLSearchParams(query);
-    for (const { parameter, answer } of here) {
+    for (const { request, parameter, answer } of here) {
       const argument = parameter === undefined ? "" : parameters.get(parameter);
-      if (argument !== null) return { answer, argument, query };
+      if (argument !== null) return { request, answer, argument, query };
     }
   }
   if (segment === "") return undefined;
   const [inPath] = claims.get(`${method} ${path.slice(0, -segment.length)}${anyArgument}`) ?? [];
-  return inPath && { answer: inPath.answer, argument: readSegment(segment), query };
+  return inPath && { request: inPath.request, answer: inPath.answer, argument: readSegment(segment), query };
 }
 
 /** Returns a function that tells whether the dialect answers a request otherwise than the API or its cache would. */
@@ -134,6 +135,7 @@ export function createDialectHandler(
     const found = findClaim(claims, method, url);
     if (found === undefined) return false;
     const exchange = new HttpExchange(request, response, host);
+    if (exchange.logged !== undefined) exchange.logged.dialectRoute = found.request;
     if (dialect.connection === "closed") response.setHeader("Connection", "close");
     const { answer, argument, query } = found;
     if (typeof argument !== "string") respondProblem(exchange, argument);

@@ -141,6 +141,7 @@ export const marketSubcommands = {
     summary: "show events of all processes as they happen, such as elections and recoveries",
     flags: {
       only: text("LIST", `only these topics, separated by commas: ${topics.join(", ")}`),
+      requests: toggle("also follow each request through the tiers; under load, a sample of them"),
       all: toggle("show every event, without combining frequent ones"),
       data,
       json: toggle("print each event as one line of JSON"),

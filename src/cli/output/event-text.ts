@@ -35,7 +35,7 @@ export function eventParts(summary: Summary) {
 }
 
 /** Local time of day with milliseconds. */
-function timeOfDay(at: number): string {
+export function timeOfDay(at: number): string {
   const date = new Date(at);
   return `${date.toTimeString().slice(0, 8)}.${String(date.getMilliseconds()).padStart(3, "0")}`;
 }
@@ -57,9 +57,8 @@ function nameColour(name: string): string {
 const nameWidth = 10;
 
 /** One line, without a newline at its end. */
-export function eventLine(summary: Summary, coloured: boolean): string {
+export function eventLine(summary: Summary, coloured: boolean, time = timeOfDay(summary.at)): string {
   const { process: name, text, tone } = eventParts(summary);
-  const time = timeOfDay(summary.at);
   const padded = name.padEnd(nameWidth);
   if (!coloured) return `${time}  ${padded}  ${text}`;
   return `${time}  ${nameColour(name)}${padded}${plain}  ${toneColours[tone]}${text}${plain}`;

@@ -365,7 +365,7 @@ export async function run(
     await output.close();
     throw error;
   });
-  system.supervisor.setWatched(flags["log-level"] === "debug", "output");
+  system.supervisor.setWatched(flags["log-level"] === "debug" ? "events" : "off", "output");
   onDirectoryDeleted(directory, () => {
     output.say(
       "error",

@@ -4,11 +4,14 @@ import { resolve } from "node:path";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { askStatus, watchSupervisor } from "../../processes/supervisor/control/control-client.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
+import { requestTopic } from "../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 import { topics } from "../../protocol/timeline.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { EventSorter, EventSummary, progressOf } from "../output/event-summary.ts";
 import { eventLine, topicOf, useColours } from "../output/event-text.ts";
+import { isStep, RequestTraces } from "../output/request-traces.ts";
+import { traceLines } from "../output/trace-text.ts";
 
 const showEveryMs = 50;
 
@@ -29,7 +32,7 @@ function begin({ market, leader, term, processes }: ClusterStatus): string {
   return `market ${market}: ${led}${away.join("")}; waiting for events (Ctrl-C to quit)\n`;
 }
 
-type Lines = (events: readonly TimelineEvent[]) => readonly string[];
+type Lines = (events: readonly TimelineEvent[], nowMs: number) => readonly string[];
 
 /** Returns the function that formats events. */
 function linesFor({ all, json }: FlagsOf<"watch">, cluster: ClusterStatus): Lines {
@@ -37,27 +40,46 @@ function linesFor({ all, json }: FlagsOf<"watch">, cluster: ClusterStatus): Line
   const coloured = useColours(process.stdout, process.env);
   if (all) return (events) => events.map((event) => eventLine(event, coloured));
   const summary = new EventSummary(progressOf(cluster));
-  return (events) => summary.show(events, performance.now()).map((shown) => eventLine(shown, coloured));
+  return (events, nowMs) => summary.show(events, nowMs).map((shown) => eventLine(shown, coloured));
+}
+
+/** Like `lines`, but holds the steps of each request back, and prints them together when it has ended. */
+function withTraces(lines: Lines): Lines {
+  const traces = new RequestTraces();
+  const coloured = useColours(process.stdout, process.env);
+  return (events, nowMs) => {
+    for (const event of events) traces.add(event, nowMs);
+    const others = events.filter((event) => !isStep(event));
+    return [...lines(others, nowMs), ...traces.take(nowMs).flatMap((trace) => traceLines(trace, coloured))];
+  };
 }
 
 export async function run(flags: FlagsOf<"watch">): Promise<ExitCode> {
-  const selected = chosenTopics(flags.only);
+  const selected = new Set([...chosenTopics(flags.only), requestTopic]);
   const cluster = await askStatus(flags.data);
-  const lines = linesFor(flags, cluster);
+  if (flags.requests && cluster.engine === "course")
+    throw usageFailure("The processes of --log course do not trace requests.", "Leave --requests out.");
+  const format = linesFor(flags, cluster);
+  const selectedLines: Lines = (events, nowMs) =>
+    format(
+      events.filter(({ event }) => selected.has(topicOf(event))),
+      nowMs,
+    );
+  const lines = flags.requests && !flags.json ? withTraces(selectedLines) : selectedLines;
   const order = new EventSorter();
-  const print = (events: readonly TimelineEvent[]): void => {
-    const matching = events.filter((event) => selected.has(topicOf(event.event)));
-    for (const line of lines(matching)) process.stdout.write(`${line}\n`);
+  const print = (events: readonly TimelineEvent[], nowMs = performance.now()): void => {
+    for (const line of lines(events, nowMs)) process.stdout.write(`${line}\n`);
   };
   process.on("SIGINT", () => process.exit(exitCodes.ok));
   process.stderr.write(begin(cluster));
   const timer = setInterval(() => print(order.take(performance.now())), showEveryMs);
-  await watchSupervisor(resolve(flags.data), (reply) => {
+  const receive: Parameters<typeof watchSupervisor>[1] = (reply) => {
     if (reply.kind === "event") order.add(reply.event, performance.now());
     else process.stderr.write(`… ${reply.count} events were skipped, because this terminal was too slow\n`);
-  });
+  };
+  await watchSupervisor(resolve(flags.data), receive, undefined, flags.requests ? "requests" : "events");
   clearInterval(timer);
-  print(order.takeAll());
+  print(order.takeAll(), Number.POSITIVE_INFINITY);
   process.stderr.write("The market has stopped.\n");
   return exitCodes.ok;
 }

@@ -22,6 +22,7 @@ import type { MarketDefinition } from "../../market/definition/definition.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { FrontendConfig, ProcessHost, RunningProcess } from "../../protocol/process.ts";
 import { Replicas } from "./backends/replicas.ts";
+import { publicMark } from "./cache/reply-cache.ts";
 import { ClientConnections } from "./connections/client-connections.ts";
 import { Exports } from "./exports/exports.ts";
 import { PageRenderer } from "./pages/page-renderer.ts";
@@ -31,6 +32,7 @@ import { openHttpServer } from "./server/http-server.ts";
 import { metricSamples } from "./server/metric-samples.ts";
 import { answerUnknownPath, type Operations, operationRoutes } from "./server/operations.ts";
 import { serveRoute } from "./server/router.ts";
+import { RequestTracer } from "./trace/request-tracer.ts";
 import { BatchWindow } from "./writes/batch-window.ts";
 import { SessionKeeper } from "./writes/session-keeper.ts";
 
@@ -94,9 +96,17 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
   let stopping = false;
   let draining = false;
 
+  const tracer: RequestTracer = new RequestTracer({
+    name: config.name,
+    process: host,
+    now,
+    hasTracedCommands: () => replicas.hasTracedCommands,
+    cachedAt: (url) => leased.cache.byUrl(url) ?? leased.cache.byUrl(publicMark + url),
+  });
   const replicas: Replicas = new Replicas(config, randomInt(2 ** 47), {
     now,
     emit: (event) => host.emit(event),
+    tracer,
     get leaseHolder() {
       return items.leased;
     },
@@ -106,6 +116,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
       items.tick(nowMs);
       for (const { part } of started) part?.tick?.(nowMs);
       batchWindow.tick(nowMs);
+      tracer.tick(nowMs);
       conditions.check();
     },
     restMs: (nowMs) => {
@@ -124,6 +135,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
   const services = { replicas, barriers, restorations, renderer, changeMonitor, now };
   const items: ItemReads = new ItemReads(services, {
     entries: config.cache,
+    tracer,
     resource,
     sessionEnded: (session) => {
       // A lease that this process gives up does not count as lapsed.
@@ -199,6 +211,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
     connections,
     allowedOrigins: config.allowedOrigins ?? [],
     logRequest: config.hasAccessLog ? (record) => host.logRequest?.(record) : undefined,
+    tracer,
     answerUnknownPath: (...request) => answerUnknownPath(operations, ...request),
     fatal: (error) => host.fatal(error),
     now,

@@ -71,6 +71,9 @@ function frontendFrame(replica: Replica, link: FrontendLink, kind: number, body:
       return replica.leases.claim(link, serviceFrames.claim.read(body));
     case serviceFrames.leaseEnd.kind:
       return replica.leases.end(link, serviceFrames.leaseEnd.read(body));
+    case serviceFrames.traced.kind:
+      link.traced.push(serviceFrames.traced.read(body));
+      return;
     case serviceFrames.wake.kind:
       return replica.wake();
     case serviceFrames.awaited.kind:

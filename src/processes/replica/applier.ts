@@ -10,6 +10,7 @@ import { apply, commandWork } from "../../app/schema.ts";
 import { assert } from "../../lib/assert.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { type LogIndex, logIndex, type Term } from "../../lib/units.ts";
+import type { JournalRow } from "../../market/changes/change.ts";
 import type { ApplyResult, Batch } from "../../market/core/apply.ts";
 import { type Market, replaceMarket } from "../../market/state/market.ts";
 import type { StoredRowCache } from "../../market/state/stored-rows.ts";
@@ -42,6 +43,7 @@ export interface AppliedEntry {
   readonly proposed: ProposedEntry | undefined;
   /** The items that it changed, in their new state. */
   readonly items: readonly ItemRow[];
+  readonly journal: readonly JournalRow[];
 }
 
 export interface ApplierHost {
@@ -192,7 +194,15 @@ export class Applier {
     const { market, store, applied, onEntry } = this.#host;
     if (batch === undefined) {
       applied.advance(index, market.position);
-      onEntry({ index, term, commands: nothing, replies: nothing, proposed, items: nothing });
+      onEntry({
+        index,
+        term,
+        commands: nothing,
+        replies: nothing,
+        proposed,
+        items: nothing,
+        journal: nothing,
+      });
       return work;
     }
     let result: ApplyResult<Reply>;
@@ -205,7 +215,15 @@ export class Applier {
     }
     const { replies, items, movements } = result;
     applied.advance(index, market.position);
-    onEntry({ index, term, commands: batch.commands, replies, proposed, items });
+    onEntry({
+      index,
+      term,
+      commands: batch.commands,
+      replies,
+      proposed,
+      items,
+      journal: result.rows.journal,
+    });
     return Math.max(work, workPerPart * movements.length);
   }
 

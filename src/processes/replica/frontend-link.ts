@@ -16,6 +16,8 @@ export class FrontendLink {
   readonly requester: Requester;
   /** The newest version of the market's rules that the front-end supports, by its own account. */
   knownRules = 1;
+  /** The submissions of the next frame that are traced. */
+  readonly traced: { readonly correlationId: number; readonly request: number }[] = [];
   readonly #connection: Connection;
   readonly #outcomes: FrameBatcher<SubmissionOutcome>;
 

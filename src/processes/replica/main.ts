@@ -170,6 +170,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
       return true;
     },
     shipper: archiver?.shipper,
+    traceHost: host,
     onFatal,
     onApplied: (from, to) => {
       reportCommit(from, to);

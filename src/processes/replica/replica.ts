@@ -29,6 +29,7 @@ import type { ProcessEvent } from "../../protocol/process.ts";
 import { answerReads, refuseReads } from "../../protocol/reads/answer-reads.ts";
 import { ListQueue } from "../../protocol/reads/list-queue.ts";
 import type { ReadRequest } from "../../protocol/reads/read-request.ts";
+import { traceId } from "../../protocol/request-events.ts";
 import type { GateNotice } from "../../protocol/service.ts";
 import {
   type LeadershipNotice,
@@ -47,6 +48,7 @@ import { type AppliedEntry, Applier, type ApplierHost } from "./applier.ts";
 import { ApplyPace } from "./apply-pace.ts";
 import { type BootstrapCommands, Bootstrapper } from "./bootstrapper.ts";
 import { ChangeFeed } from "./change-feed.ts";
+import { EntryTracer, type EntryTracerHost } from "./entry-tracer.ts";
 import type { FrontendLink } from "./frontend-link.ts";
 import { LeaderTerm } from "./leader-term.ts";
 import { LeaseTable, type LeaseTableHost } from "./lease-table.ts";
@@ -85,6 +87,8 @@ export interface ReplicaOptions {
   /** Ships the log to the market's archive, if there is one. */
   readonly shipper?: Pick<Shipper, "add" | "compactable"> | undefined;
   readonly stopsBefore?: ApplierHost["stopsBefore"];
+  /** Receives the steps of traced requests. */
+  readonly traceHost?: EntryTracerHost["process"];
   readonly onFatal: (error: unknown) => void;
   readonly onApplied: (from: LogIndex, to: LogIndex) => void;
   readonly onEvent?: (
@@ -126,6 +130,7 @@ export class Replica {
   readonly #readHost: ReplicaReadHost;
   readonly #links = new Set<FrontendLink>();
   readonly #rulesUpgrade: RulesUpgrade;
+  readonly #tracer: EntryTracer | undefined;
   readonly #ticker: NodeJS.Timeout;
   readonly #applying: Promise<void>;
   /**
@@ -173,6 +178,9 @@ export class Replica {
       partsOfOrder: (command) => this.#orderItems.itemsOfOrder(command)?.length,
       entryWork: options.entryWork,
     });
+    this.#tracer =
+      options.traceHost &&
+      new EntryTracer({ process: options.traceHost, log, market, now: () => performance.now() });
     this.#orderItems = new OrderItems(store);
     this.#rulesUpgrade = new RulesUpgrade({
       market,
@@ -257,6 +265,7 @@ export class Replica {
    * what is in the log. Throws `DecodeError` if one is malformed: a correct front-end never sends that.
    */
   submit(link: FrontendLink, submissions: readonly Submission[]): void {
+    const traced = link.traced.splice(0);
     if (this.#fence() === undefined || !this.serves(link)) {
       for (const { correlationId } of submissions)
         link.fail(correlationId, this.serves(link) ? "not-leader" : "unavailable");
@@ -269,6 +278,9 @@ export class Replica {
         link.fail(correlationId, "unavailable");
         return;
       }
+      for (const mark of traced)
+        if (mark.correlationId === correlationId)
+          this.#tracer?.follow(command, traceId(link.name, mark.request));
       const add = (): void => this.#proposals.add(command, bytes, { link, correlationId });
       const loading =
         this.leases.held || this.#announced.hasParts ? this.#orderItems.load(command) : undefined;
@@ -365,6 +377,7 @@ export class Replica {
       this.#leaderTerm = undefined;
       this.#bootstrapper = undefined;
       this.leases.dropAll();
+      this.#tracer?.termEnded();
     }
     if (leading) this.#startTerm(term);
     else this.#proposals.abandon();
@@ -483,6 +496,7 @@ export class Replica {
     const index = this.#log.append(payload, fence, token);
     const writeSet = writeSetOf(this.#market, commands, leaderTerm.unapplied, this.#orderItems.itemsOfOrder);
     leaderTerm.appended(index, commands.length, writeSet);
+    this.#tracer?.appended(index, leaderTerm.position, commands);
     if (!this.leases.held) return;
     const toClaim = this.leases.hasClaims ? itemsToClaim(writeSet) : undefined;
     this.leases.invalidate(index, leaderTerm.position, invalidationOf(writeSet), toClaim);
@@ -493,10 +507,12 @@ export class Replica {
     await this.#applied.whenIndex(await this.#log.barrier());
   }
 
-  #entryApplied({ index, term, commands, replies, proposed, items }: AppliedEntry): void {
+  #entryApplied(entry: AppliedEntry): void {
+    const { index, term, commands, replies, proposed, items } = entry;
     this.#options.shipper?.add(index, commands.some(isNoTick));
     if (this.#leaderTerm?.term === term) this.#leaderTerm.applied(index, this.#market.position, items);
     if (proposed !== undefined) {
+      this.#tracer?.applied(entry);
       for (let i = 0; i < replies.length; i++) {
         const submitter = proposed.submitters[i];
         const reply = replies[i];

@@ -13,6 +13,7 @@ import type { Address } from "../../lib/net/address.ts";
 import { poll } from "../../lib/waiting.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import type { Sample } from "../../protocol/metrics.ts";
+import { isRequestEvent } from "../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 import { setStoreAside } from "../../storage/sqlite/file/damage.ts";
 import { type DirectoryLock, lockDirectory } from "../../storage/sqlite/file/directory-lock.ts";
@@ -234,7 +235,7 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
       layout.plans,
       new HighestPosition(directory),
       (event) => {
-        options.timeline(event, true);
+        if (!isRequestEvent(event.event)) options.timeline(event, true);
         control?.publish(event);
         group?.publish(event);
       },
@@ -259,9 +260,9 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
     const controlled = (): ControlledMarket => ({ supervisor: started, repairs, replicas, stop: down });
     const repairs = new StoreRepair(started, (name) => setStoreAside(join(directory, name))?.file);
     control = await ControlServer.open(chooseSocket(directory), {
-      watched: (on) => {
-        started.setWatched(on);
-        group?.setWatched(on);
+      watched: (level) => {
+        started.setWatched(level);
+        group?.setWatched(level);
       },
       request: (request) => group?.request(request) ?? handleControlRequest(controlled(), request),
     });
@@ -295,7 +296,7 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
         market: controlled,
         supervisor: started,
         publish: (event) => {
-          options.timeline(event, false);
+          if (!isRequestEvent(event.event)) options.timeline(event, false);
           control?.publish(event);
         },
       });

@@ -61,6 +61,7 @@ export class EmbeddedLog implements ReplicatedLog {
   #leadership: Leadership;
   #leadershipListener: (leadership: Leadership) => void = () => {};
   #recallListener: () => void = () => {};
+  #storedListener: (member: ReplicaId, through: LogIndex) => void = () => {};
   #lastRoleEvent: Extract<EmbeddedEvent, { kind: "role-changed" }> | undefined;
   /** The duration of the lease that the current step granted. */
   #grantedMs: number | undefined;
@@ -95,6 +96,7 @@ export class EmbeddedLog implements ReplicatedLog {
       step: (input) => {
         this.#step(input);
         if (input.kind !== "persisted") return;
+        if (this.#raft.role === "leader") this.#storedListener(id, this.#raft.durable);
         this.#oncePersisted.resolve();
         this.#oncePersisted = Promise.withResolvers();
       },
@@ -311,6 +313,10 @@ export class EmbeddedLog implements ReplicatedLog {
     this.#leadershipListener = listener;
   }
 
+  onStored(listener: (member: ReplicaId, through: LogIndex) => void): void {
+    this.#storedListener = listener;
+  }
+
   /** Accept a connection from another replica, which has sent its hello. */
   accept(hello: Hello, connection: Connection): Acceptor {
     return this.#peers.accept(hello, connection);
@@ -492,6 +498,8 @@ export class EmbeddedLog implements ReplicatedLog {
     }
     this.#spareFollowers.received(message);
     this.#step({ kind: "message", message });
+    const progress = this.#raft.leaderState?.progress.get(message.from);
+    if (progress !== undefined) this.#storedListener(message.from, progress.match);
   }
 
   #takeBarrier(id: number): PromiseWithResolvers<LogIndex> {

@@ -127,5 +127,11 @@ export interface ReplicatedLog {
   /** A reader waits at another member, so a leader sends its commit index now instead of with the next heartbeat. */
   announceCommit?(): void;
 
+  /**
+   * For traces: a leader calls the listener when it learns that a member, or itself, has the entries up to `through` on disk.
+   * Supports one listener, which must not call the log.
+   */
+  onStored?(listener: (member: ReplicaId, through: LogIndex) => void): void;
+
   close(): Promise<void>;
 }

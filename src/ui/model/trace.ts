@@ -65,12 +65,18 @@ export const slowMs = 100;
 export function reasonFor({ timing, events }: Pick<OrderTrace, "timing" | "events">): string {
   if (timing === undefined) return "Its client is unknown, so nobody knows how long it waited.";
   if (timing.tookMs < slowMs) return "It took its usual way: nothing delayed it.";
+  return (
+    disturbanceIn(events) ?? "Nothing failed while it waited. The machine or its disk was probably busy."
+  );
+}
+
+/** The failure or election among these events that has delayed a request, as one sentence. */
+export function disturbanceIn(events: readonly ShownEvent[]): string | undefined {
   const during = events.filter(({ kind }) => !orderly.has(kind));
   const cause = during.find(({ tone, kind }) => tone === "bad" || /paused|cut|slowed|transferred/.test(kind));
   const elected = during.find(({ kind, tone }) => kind === "state-changed" && tone === "good");
   if (cause !== undefined && elected !== undefined)
     return `It waited because ${cause.process} ${cause.text}. Then ${elected.process} ${elected.text} and carried it out.`;
   if (cause !== undefined) return `It probably waited because ${cause.process} ${cause.text}.`;
-  if (elected !== undefined) return `It waited for an election: ${elected.process} ${elected.text}.`;
-  return "Nothing failed while it waited. The machine or its disk was probably busy.";
+  return elected && `It waited for an election: ${elected.process} ${elected.text}.`;
 }

@@ -124,7 +124,7 @@ describe("the access log", () => {
 test("a record has at most a hundred ranges of orders, and counts the others", () => {
   const records: RequestRecord[] = [];
   const log = new AccessLog({ write: (record) => records.push(record), routeOf: () => "", now: () => 0 });
-  const logged = log.begin("a", "POST");
+  const logged = present(log.begin("a", "POST"), "the request");
   logged.batch().push(1, ...Array.from({ length: 103 }, (_, i) => 2 * (102 - i)));
   log.answered(logged, "/", "HTTP/1.1 200 OK\r\n");
   const { orders = [], moreOrders } = present(records[0], "the record");

@@ -1,5 +1,6 @@
 /**
- * The access log: one record for each request, made when its reply begins.
+ * The access log: one record for each request, made when its reply begins. A request that is traced gets a record
+ * too, even if there is no access log.
  *
  * Of what the client sent, a record has only the method, the checked id and an order's number. Paths, queries, other
  * headers and bodies may have secrets or name customers, so it has the route's pattern instead.
@@ -8,6 +9,7 @@
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { RequestRecord } from "../../../protocol/process.ts";
+import type { TracedRequest } from "../../../protocol/request-events.ts";
 import type { Caller } from "./caller.ts";
 import type { MeteredRoute } from "./metrics.ts";
 
@@ -23,7 +25,10 @@ export class LoggedRequest {
   readonly id: string;
   readonly method: string;
   readonly startedMs: number;
+  readonly trace: TracedRequest | undefined;
   route: string | undefined;
+  /** The method and pattern of a request in a dialect. */
+  dialectRoute: string | undefined;
   keyId: number | undefined;
   /** Of the error. */
   reason: string | undefined;
@@ -33,7 +38,8 @@ export class LoggedRequest {
   /** Whether its route changes the market. A dialect may order by `GET`. */
   isChange = false;
 
-  constructor(id: string | undefined, method: string, startedMs: number) {
+  constructor(id: string | undefined, method: string, startedMs: number, trace: TracedRequest | undefined) {
+    this.trace = trace;
     this.id = id ?? randomUUID();
     this.method = method;
     this.startedMs = startedMs;
@@ -77,8 +83,13 @@ function valueIn(head: string, name: string): string | undefined {
 }
 
 export interface AccessLogHost {
-  /** Must not block. */
-  write(record: RequestRecord): void;
+  /** Must not block. Undefined: there is no access log. */
+  readonly write: ((record: RequestRecord) => void) | undefined;
+  readonly tracer?: {
+    /** Returns `undefined` if the request is not traced. */
+    begin(): TracedRequest | undefined;
+    end(trace: TracedRequest, logged: LoggedRequest, record: RequestRecord, url: string): void;
+  };
   /** The pattern of the route of a `GET`. The cache answers without looking for it. */
   routeOf(url: string): string | undefined;
   /** Monotonic milliseconds. */
@@ -93,9 +104,11 @@ export class AccessLog {
     this.#host = host;
   }
 
-  /** Without `id`, the request gets a new one. */
-  begin(id: string | undefined, method: string): LoggedRequest {
-    return new LoggedRequest(id, method, this.#host.now());
+  /** Without `id`, the request gets a new one. Returns `undefined` if it is neither logged nor traced. */
+  begin(id: string | undefined, method: string): LoggedRequest | undefined {
+    const trace = this.#host.tracer?.begin();
+    if (trace === undefined && this.#host.write === undefined) return undefined;
+    return new LoggedRequest(id, method, this.#host.now(), trace);
   }
 
   /** Logs a request that is answered directly, with the head of its reply. */
@@ -105,8 +118,13 @@ export class AccessLog {
   }
 
   /** Logs a request of Node's server, whoever answers it. The caller must set a header, or Node keeps none to be read. */
-  follow(request: IncomingMessage, response: ServerResponse, id: string | undefined): LoggedRequest {
+  follow(
+    request: IncomingMessage,
+    response: ServerResponse,
+    id: string | undefined,
+  ): LoggedRequest | undefined {
     const logged = this.begin(id, request.method ?? "");
+    if (logged === undefined) return undefined;
     this.#requests.set(request, logged);
     let isWritten = false;
     let timer: NodeJS.Timeout | undefined;
@@ -144,7 +162,7 @@ export class AccessLog {
     const { id, method, startedMs, keyId, reason, order, orders } = logged;
     const position = header("bazaar-position");
     const cache = header("x-cache");
-    this.#host.write({
+    const record: RequestRecord = {
       id,
       method,
       route: logged.route ?? (cache === "hit" ? this.#host.routeOf(url) : undefined),
@@ -157,6 +175,8 @@ export class AccessLog {
       cache,
       keyId,
       ...(orders && rangesOf(orders)),
-    });
+    };
+    this.#host.write?.(record);
+    if (logged.trace !== undefined) this.#host.tracer?.end(logged.trace, logged, record, url);
   }
 }

@@ -32,6 +32,8 @@ export interface Content {
   readonly position: Position;
   readonly rows: readonly ItemRow[];
   readonly more: boolean;
+  /** See `ReadResult`. */
+  readonly from?: string | undefined;
 }
 
 export interface ItemRead {

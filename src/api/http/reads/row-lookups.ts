@@ -49,10 +49,20 @@ export interface FoundRow<Row> {
 type Decoded<Row> = Omit<FoundRow<Row>, "aged">;
 
 /** Undefined if there is no answer. Rows that cannot be decoded count as none. */
-function decodeAnswer<Row>({ decode }: RowLookup<Row>, found: ReadResult): Decoded<Row> | undefined {
+function decodeAnswer<Row>(
+  { decode, exchange, query }: RowLookup<Row>,
+  found: ReadResult,
+): Decoded<Row> | undefined {
   if (found.kind === "failed") return undefined;
   try {
-    return { row: decode(found.rows), position: found.position };
+    const row = decode(found.rows);
+    exchange.logged?.trace?.step({
+      kind: "row-read",
+      what: query.kind === "order" ? `order ${query.number}` : `the ${query.kind}`,
+      from: found.from ?? "a replica",
+      exists: row !== undefined,
+    });
+    return { row, position: found.position };
   } catch (error) {
     if (error instanceof DecodeError) return undefined;
     throw error;

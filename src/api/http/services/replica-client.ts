@@ -4,6 +4,7 @@ import type { FailureCode } from "../../../lib/failure.ts";
 import type { ServiceAddress } from "../../../lib/net/address.ts";
 import type { ItemReference } from "../../../market/items/item-reference.ts";
 import type { Freshness, Query } from "../../../protocol/reads/read-request.ts";
+import type { TracedRequest } from "../../../protocol/request-events.ts";
 import type { GateNotice, ReadReply, RulesNotice } from "../../../protocol/service.ts";
 
 export type ListQuery = Extract<
@@ -12,7 +13,8 @@ export type ListQuery = Extract<
 >;
 
 export type ReadResult =
-  | Extract<ReadReply, { kind: "rows" }>
+  /** `from`: the process that answered. It is set only while requests are traced. */
+  | (Extract<ReadReply, { kind: "rows" }> & { readonly from?: string })
   /** The deadline passed, or too many reads were in flight. */
   | { readonly kind: "failed"; readonly code: FailureCode };
 
@@ -76,7 +78,13 @@ export interface ReplicaClient {
    * Sends an encoded command to the leader. The caller has checked `admission`. `settled` is called exactly once, by the
    * deadline for orders. `toClaim`: the items that the command changes, if it names them all.
    */
-  submit(nowMs: number, command: Uint8Array, settled: OnSettled, toClaim?: readonly ItemReference[]): void;
+  submit(
+    nowMs: number,
+    command: Uint8Array,
+    settled: OnSettled,
+    toClaim?: readonly ItemReference[],
+    trace?: TracedRequest,
+  ): void;
   /** Sends a query. `onAnswer` is called exactly once: with rows, or with a failure by the deadline. */
   ask(query: Query, freshness: Freshness, recipient: Recipient, deadlineMs: number, onAnswer: OnAnswer): void;
   /** Like `ask`, for an expensive query. Catalogs and followers are preferred to the leader. */

@@ -73,7 +73,8 @@ export function submitChange(
     else setTimeout(conclude, delayMs);
   };
   const command = createCommand(identity);
-  context.replicas.submit(nowMs, encode(command), settled, schema.kindOf(command).claims?.(command));
+  const toClaim = schema.kindOf(command).claims?.(command);
+  context.replicas.submit(nowMs, encode(command), settled, toClaim, exchange.logged?.trace);
 }
 
 const withFields = (body: string, fields: object | undefined): string =>

@@ -9,8 +9,10 @@ import { setImmediate } from "node:timers/promises";
 import type { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import type { TracedRequest } from "../../../protocol/request-events.ts";
 import { notSubmitted, renderProblem } from "../../http/exchange/problem.ts";
 import type { AdmittedBatch } from "../../http/services/batch-scheduler.ts";
+import type { OnSettled } from "../../http/services/replica-client.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
 import {
   type ChangeResult,
@@ -32,6 +34,8 @@ export class BatchSubmission {
   readonly reply: BatchReply;
   /** If it is set before `run`, it receives the numbers of the orders. */
   numbers: number[] | undefined;
+  /** If it is set before `run`, it follows the first order. */
+  trace: TracedRequest | undefined;
   #remaining: number;
   /**
    * Repeating an answer takes about as long as placing the order. So each repeated answer renews the deadline, or a
@@ -103,13 +107,14 @@ export class BatchSubmission {
     this.#submittedMs ??= nowMs;
     for (let place = from; place < to; place++) {
       const command = this.#orders.command(place, identity.id(place), this.#by);
-      context.replicas.submit(nowMs, command, (settlement) => {
+      const settled: OnSettled = (settlement) => {
         if (settlement.outcome.kind === "failed") context.batchWindow.markUnanswered();
         determineResult(context, settlement, identity, (result) => {
           context.batchWindow.release(this.#batch, this.#orders.workOf(place));
           this.#complete(place, result);
         });
-      });
+      };
+      context.replicas.submit(nowMs, command, settled, undefined, place === 0 ? this.trace : undefined);
     }
   }
 

@@ -75,6 +75,7 @@ export function placeBatch(call: Call): void {
     const admitted = context.batchWindow.begin(work, startedMs, turnMs);
     const submission = new BatchSubmission(context, identity, orders, admitted, actorOf(context, exchange));
     submission.numbers = exchange.logged?.batch();
+    submission.trace = exchange.logged?.trace;
     await submission.run();
     // The next large body need not wait until this client has read its reply.
     void answerBatch(call, identity, submission).then(() => context.batchWindow.end(admitted), fail);

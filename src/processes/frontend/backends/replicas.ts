@@ -29,6 +29,7 @@ import type { FrontendConfig, ProcessEvent } from "../../../protocol/process.ts"
 import type { Freshness, Query, ReadRequest } from "../../../protocol/reads/read-request.ts";
 import { inFirstProtocol, isUnderstood, readRequests } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import type { TracedRequest } from "../../../protocol/request-events.ts";
 import type { GateNotice } from "../../../protocol/service.ts";
 import {
   type LeadershipNotice,
@@ -44,6 +45,7 @@ import { Links, type Peer } from "./links.ts";
 import { Outbox, type PendingSubmission } from "./outbox.ts";
 import { ReadDispatcher } from "./read-dispatcher.ts";
 import { SilenceWatch, silenceTimes } from "./silence.ts";
+import { TracedSubmissions } from "./traced-submissions.ts";
 
 interface Replica extends Peer {
   notice: LeadershipNotice | undefined;
@@ -75,8 +77,8 @@ export interface LeaseHolder {
   granted(nowMs: number, link: number, grant: LeaseGrant): void;
   recalled(nowMs: number, link: number, session: number): void;
   invalidated(nowMs: number, link: number, invalidation: Invalidation): void;
-  /** Submissions that name these items are about to be sent on this link. */
-  claim(nowMs: number, link: number, items: readonly ItemReference[]): void;
+  /** Submissions that name these items are about to be sent on this link. Returns whether they were claimed. */
+  claim(nowMs: number, link: number, items: readonly ItemReference[]): boolean;
   covered(nowMs: number, link: number, invalidation: Invalidation): void;
   claimsEnded(nowMs: number, link: number, end: ClaimsEnd): void;
   changed(nowMs: number, link: number, at: Position, rows: readonly ItemRow[]): void;
@@ -88,6 +90,7 @@ export interface ReplicasHost {
   now(): number;
   emit(event: ProcessEvent): void;
   readonly leaseHolder: LeaseHolder;
+  readonly tracer?: { readonly isActive: boolean };
   /** Called just before queued messages are sent: the last chance to add more. */
   beforeFlush(): void;
   /** Called on every tick of the one timer, after deadlines were checked. */
@@ -102,6 +105,7 @@ export class Replicas implements ReplicaClient {
   readonly #catalogs: Links<Peer>;
   readonly #outbox: Outbox<OnSettled>;
   readonly #reads = new ReadDispatcher();
+  readonly #traced = new TracedSubmissions();
   readonly #silence: SilenceWatch;
   readonly #timer: RestingTimer;
   #lastLink = 0;
@@ -231,6 +235,10 @@ export class Replicas implements ReplicaClient {
     return this.#outbox.size;
   }
 
+  get hasTracedCommands(): boolean {
+    return this.#traced.size > 0;
+  }
+
   get pendingReads(): number {
     return this.#reads.size;
   }
@@ -255,9 +263,20 @@ export class Replicas implements ReplicaClient {
    * The caller has checked `admission`. `settled` is called exactly once, by the deadline at the latest. `toClaim`: the
    * items that the command changes, if it names them all. They are claimed with its first attempt only.
    */
-  submit(nowMs: number, command: Uint8Array, settled: OnSettled, toClaim?: readonly ItemReference[]): void {
+  submit(
+    nowMs: number,
+    command: Uint8Array,
+    settled: OnSettled,
+    toClaim?: readonly ItemReference[],
+    trace?: TracedRequest,
+  ): void {
     if (toClaim !== undefined) this.#toClaim.push(...toClaim);
-    this.#outbox.submit(nowMs, command, settled);
+    if (this.#leader === undefined) trace?.step({ kind: "leader-awaited" });
+    this.#outbox.submit(
+      nowMs,
+      command,
+      trace === undefined ? settled : this.#traced.add(trace, settled, toClaim !== undefined),
+    );
     this.#scheduleFlush();
   }
 
@@ -362,6 +381,10 @@ export class Replicas implements ReplicaClient {
   }
 
   #repliesReceived(nowMs: number, link: number, replies: readonly ReadReply[]): void {
+    if (this.#host.tracer?.isActive) {
+      const from = (this.#catalogs.peer(link) ?? this.#links.peer(link))?.address.name;
+      for (const reply of replies) Object.assign(reply, { from });
+    }
     for (const reply of replies) this.#reads.answer(nowMs, link, reply);
     if (this.#reads.hasOutgoing) this.#scheduleFlush();
   }
@@ -467,7 +490,8 @@ export class Replicas implements ReplicaClient {
     this.#toClaim = [];
     const link = this.#leader?.link ?? 0;
     const protocol = this.#links.peer(link)?.notice?.protocol ?? 1;
-    if (protocol >= protocolSince.claims) this.#host.leaseHolder.claim(nowMs, link, items);
+    const isClaimed = protocol >= protocolSince.claims && this.#host.leaseHolder.claim(nowMs, link, items);
+    this.#traced.claimed(isClaimed);
   }
 
   /** Followers, and through them catalogs, would otherwise learn of the newest commit only with the next heartbeat. */
@@ -484,8 +508,17 @@ export class Replicas implements ReplicaClient {
     this.#links.send(leader, serviceFrames.awaited, { position });
   }
 
-  readonly #sendSubmissions = (link: number, submissions: readonly PendingSubmission<OnSettled>[]): boolean =>
-    this.#links.send(link, serviceFrames.submissions, submissions);
+  readonly #sendSubmissions = (
+    link: number,
+    submissions: readonly PendingSubmission<OnSettled>[],
+  ): boolean => {
+    const leader = this.#traced.size > 0 ? this.#links.peer(link) : undefined;
+    if (leader !== undefined)
+      for (const mark of this.#traced.sending(submissions, leader.address.name))
+        if ((leader.notice?.protocol ?? 1) >= protocolSince.traced)
+          this.#links.send(link, serviceFrames.traced, mark);
+    return this.#links.send(link, serviceFrames.submissions, submissions);
+  };
 
   readonly #sendReadRequests = (link: number, requests: readonly ReadRequest[]): boolean => {
     if (this.#leader !== undefined && link !== this.#leader.link)

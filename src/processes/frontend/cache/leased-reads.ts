@@ -268,14 +268,16 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     this.#host.sendAcknowledgement(link, { session, index });
   }
 
-  /** Claims the items, if a session is held on this link. The caller sends their submissions next. */
-  claim(nowMs: number, link: number, items: readonly ItemReference[]): void {
+  /** Claims the items, if a session is held on this link, and returns whether it did. The caller sends their submissions next. */
+  claim(nowMs: number, link: number, items: readonly ItemReference[]): boolean {
     const session = this.#lease.sessionOf(link);
-    if (session === undefined || !this.holds(nowMs)) return;
+    if (session === undefined || !this.holds(nowMs)) return false;
     const keys = claimKeys(items);
-    if (keys.length === 0 || keys.length > claimLimits.itemsPerClaim) return;
+    if (keys.length === 0 || keys.length > claimLimits.itemsPerClaim) return false;
     // The leader would never end a claim that it did not get. No bytes leave before this call returns.
-    if (this.#host.sendClaim(link, { session, number: this.#claims.next, keys })) this.#claims.add(keys);
+    if (!this.#host.sendClaim(link, { session, number: this.#claims.next, keys })) return false;
+    this.#claims.add(keys);
+    return true;
   }
 
   /** The invalidation of an entry that the claims cover. */

@@ -67,6 +67,21 @@ export interface Capacity {
 /** All URLs that are answered with the slot's reply. */
 export type UrlsOf = (key: CacheKey, content: Content) => readonly string[];
 
+export interface CachedValue {
+  readonly key: CacheKey;
+  readonly content: Content;
+}
+
+/** Is told how the cache changes, for traces. It is called only while it is active, and never with an empty list. */
+export interface CacheObserver {
+  readonly isActive: boolean;
+  invalidated(at: Position, values: readonly CachedValue[]): void;
+  /** An entry has invalidated all values. */
+  emptied(): void;
+  refilled(at: Position, values: readonly CachedValue[]): void;
+  evicted(values: readonly CachedValue[], by: Content): void;
+}
+
 const positionZero = position(0);
 
 export const usesOthers = ({ links }: ItemRow): boolean => links?.uses !== undefined;
@@ -79,6 +94,7 @@ function dependenciesOf(key: CacheKey, { rows }: Content): readonly ItemId[] {
 }
 
 export class ReplyCache<Reply> {
+  observer: CacheObserver | undefined;
   readonly #capacity: Capacity;
   readonly #urlsOf: UrlsOf;
   readonly #slots = new Map<CacheKey, Slot<Reply>>();
@@ -169,19 +185,28 @@ export class ReplyCache<Reply> {
       this.#minPosition = at;
       this.#minListPosition = at;
       this.#invalidated.clear();
+      if (this.observer?.isActive && this.entries > 0) this.observer.emptied();
       for (const slot of [...this.#filledItems, ...this.#filledPages]) this.#empty(slot);
       return;
     }
+    const dropped = this.#observedList();
     for (const item of scope.items) {
       this.#invalidated.set(item, at);
       const slot = this.#slots.get(item);
-      if (slot !== undefined) this.#empty(slot);
+      if (slot !== undefined) this.#empty(slot, dropped);
       const dependents = this.#dependents.get(item);
-      if (dependents !== undefined) for (const dependent of [...dependents]) this.#empty(dependent);
+      if (dependents !== undefined) for (const dependent of [...dependents]) this.#empty(dependent, dropped);
     }
-    if (scope.kind === "items") return;
-    this.#minListPosition = at;
-    for (const slot of this.#filledPages) this.#empty(slot);
+    if (scope.kind !== "items") {
+      this.#minListPosition = at;
+      for (const slot of this.#filledPages) this.#empty(slot, dropped);
+    }
+    if (dropped?.length) this.observer?.invalidated(at, dropped);
+  }
+
+  /** A list in which to collect values for the observer, if that is active. */
+  #observedList(): CachedValue[] | undefined {
+    return this.observer?.isActive ? [] : undefined;
   }
 
   /** The slot for this exact URL, whether it is filled or not. */
@@ -247,7 +272,9 @@ export class ReplyCache<Reply> {
     slot ??= this.#open(key, content);
     this.#put(slot, content);
     this.#lru.touch(slot);
-    this.#evict();
+    const evicted = this.#observedList();
+    this.#evict(evicted);
+    if (evicted?.length) this.observer?.evicted(evicted, content);
     return true;
   }
 
@@ -282,12 +309,16 @@ export class ReplyCache<Reply> {
   /** The leader pushed the rows that a committed entry changed. */
   changed(at: Position, rows: readonly ItemRow[]): void {
     if (at > this.#changedThrough) this.#changedThrough = at;
+    const refilled = this.#observedList();
     for (const row of rows) {
       const slot = this.#slots.get(row.id);
       if (slot === undefined || at < this.#minItemPosition(row.id)) continue;
-      if (slot.content === undefined || slot.content.position < at)
-        this.#put(slot, { position: at, rows: [row], more: false });
+      if (slot.content !== undefined && slot.content.position >= at) continue;
+      const content = { position: at, rows: [row], more: false };
+      this.#put(slot, content);
+      refilled?.push({ key: row.id, content });
     }
+    if (refilled?.length) this.observer?.refilled(at, refilled);
     this.#evict();
   }
 
@@ -336,9 +367,10 @@ export class ReplyCache<Reply> {
     this.#setUrls(slot, content);
   }
 
-  #empty(slot: Slot<Reply>): void {
+  #empty(slot: Slot<Reply>, dropped?: CachedValue[]): void {
     const { content } = slot;
     if (content === undefined) return;
+    dropped?.push({ key: slot.key, content });
     slot.content = undefined;
     slot.reply = undefined;
     this.#filledLike(slot).delete(slot);
@@ -367,11 +399,12 @@ export class ReplyCache<Reply> {
     return kept;
   }
 
-  #evict(): void {
+  #evict(evicted?: CachedValue[]): void {
     const { entries, bytes } = this.#capacity;
     while (this.#slots.size > entries || this.#bytes > bytes) {
       const slot = present(this.#lru.oldest, "a slot of a cache that is too full");
       if (slot.content !== undefined) this.#evictions++;
+      this.#empty(slot, evicted);
       this.#remove(slot);
     }
   }

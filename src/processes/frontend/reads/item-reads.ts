@@ -45,6 +45,7 @@ import {
   type LeasedReadsOptions,
   type Source,
 } from "../cache/leased-reads.ts";
+import type { RequestTracer } from "../trace/request-tracer.ts";
 import type { PreparedReply } from "./cached-replies.ts";
 import { cachedUrls } from "./cached-replies.ts";
 
@@ -53,6 +54,7 @@ type ItemServices = ReadServices & { readonly replicas: Pick<Replicas, "send"> }
 
 interface CacheOptions extends Pick<LeasedReadsOptions, "entries"> {
   readonly resource: string;
+  readonly tracer: RequestTracer;
   sessionEnded(session: number): void;
 }
 
@@ -60,15 +62,18 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   readonly leased: LeasedReads<PreparedReply, ItemRead>;
   readonly sessionEnded: (session: number) => void;
   readonly #services: ItemServices;
+  readonly #tracer: RequestTracer;
   /** For searches and other lists that are not cached. */
   readonly #limiter: ConcurrencyLimiter;
 
-  constructor(services: ItemServices, { entries, resource, sessionEnded }: CacheOptions) {
+  constructor(services: ItemServices, { entries, resource, tracer, sessionEnded }: CacheOptions) {
     this.#services = services;
     const limits = { ...listLimits, assumedStepMs: pacingLimits.searchStepMs };
     this.#limiter = new ConcurrencyLimiter(limits, services.changeMonitor);
     this.sessionEnded = sessionEnded;
     this.leased = new LeasedReads({ entries, urlsOf: cachedUrls(resource) }, this);
+    this.#tracer = tracer;
+    this.leased.cache.observer = tracer;
   }
 
   /** To be called every few milliseconds. */
@@ -177,12 +182,20 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   }
 
   #answer(
-    { exchange, consistency, show }: ItemRead,
+    { exchange, query, consistency, show }: ItemRead,
     content: Content,
     cache: "hit" | "miss" | "bypass",
     tierTimes: TierTimes,
   ): void {
     exchange.metrics.reads.answered++;
+    const trace = exchange.logged?.trace;
+    if (trace !== undefined)
+      this.#tracer.itemsRead(
+        trace,
+        cache,
+        isList(query) ? (query.topic ?? "") : content.rows[0]?.id,
+        content,
+      );
     const timing = serverTiming(this.#services.now(), exchange.startedMs, tierTimes);
     const hides = content.rows.some(isHidden) && isPublic(exchange.caller);
     // An absent item is never a hit.
@@ -268,6 +281,7 @@ function decodeContent(found: ReadResult, limit: number): Content | undefined {
       position: found.position,
       rows: rows.length > limit ? rows.slice(0, limit) : rows,
       more: found.more || rows.length > limit,
+      from: found.from,
     };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;

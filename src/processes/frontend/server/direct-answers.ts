@@ -39,12 +39,12 @@ export function createDirectAnswers(host: DirectHost, findCachedReply: FindCache
   };
   return (head, body, sendPlainly, peer) => {
     if (isTranslated?.(head.method, head.url)) return false;
-    const logged = accessLog?.begin(head.requestId, head.method);
-    const send = withId(head, cors === undefined ? sendPlainly : withCors(head, sendPlainly), logged);
+    const sendWithCors = cors === undefined ? sendPlainly : withCors(head, sendPlainly);
     if (head.method === "GET") {
       const found = body.length === 0 ? findCachedReply(head.url, head, peer) : undefined;
       if (found === undefined) return false;
       const { beforeTiming, afterTiming, body: text } = found.reply;
+      const send = withId(head, sendWithCors, accessLog?.begin(head.requestId, head.method));
       send(beforeTiming + found.timing + afterTiming, text, "latin1");
       return true;
     }
@@ -54,6 +54,9 @@ export function createDirectAnswers(host: DirectHost, findCachedReply: FindCache
     if (body.length === 0 && header(head, "origin") !== undefined) return false;
     const caller = host.gate.pass(head, peer, found.route.allow);
     if (caller === undefined) return false;
+    // A request that is left to Node's server must not be traced here too, so its record begins only now.
+    const logged = accessLog?.begin(head.requestId, head.method);
+    const send = withId(head, sendWithCors, logged);
     const exchange = new DirectExchange(send, head, body, found.route, caller, host);
     exchange.logged = logged;
     logged?.routed(found.route, found.segment);

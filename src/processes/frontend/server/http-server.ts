@@ -28,6 +28,7 @@ import { answerPreflight, createCors } from "../connections/cors.ts";
 import { type HttpListener, type ListenerOptions, openHttpListener } from "../connections/http-listener.ts";
 import type { CacheContext, PreparedReply } from "../reads/cached-replies.ts";
 import { createCacheResponder, createReplyFinder } from "../reads/cached-replies.ts";
+import type { RequestTracer } from "../trace/request-tracer.ts";
 import { createDirectAnswers } from "./direct-answers.ts";
 import type { ServedRoute } from "./router.ts";
 import { type RouteMatch, Router } from "./router.ts";
@@ -44,6 +45,7 @@ interface HttpOptions extends CacheContext, Pick<ListenerOptions, "tls" | "keepA
   readonly connections: ClientConnections;
   /** Set if there is an access log. */
   readonly logRequest: ((record: RequestRecord) => void) | undefined;
+  readonly tracer: RequestTracer;
   answerUnknownPath(exchange: HttpExchange, path: string, showsProcesses: boolean): void;
   fatal(error: unknown): void;
 }
@@ -58,7 +60,7 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
   const { address, connections, tls, keepAliveMs, dialect, logRequest, now } = given;
   const router = new Router(given.routes);
   const routeOf = (url: string): string | undefined => router.find("GET", splitUrl(url).path)?.route.path;
-  const accessLog = logRequest && new AccessLog({ write: logRequest, routeOf, now });
+  const accessLog = new AccessLog({ write: logRequest, tracer: given.tracer, routeOf, now });
   const options = { ...given, accessLog };
   const serve = createServe(options, router);
   const findCachedReply = createReplyFinder(options);
@@ -70,7 +72,7 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
 
   const identify = (request: IncomingMessage, response: ServerResponse): void => {
     const sent = usableRequestId(header(request, requestIdHeader));
-    const id = accessLog?.follow(request, response, sent).id ?? sent;
+    const id = accessLog.follow(request, response, sent)?.id ?? sent;
     if (id !== undefined) response.setHeader(requestIdHeader, id);
   };
 

@@ -71,6 +71,7 @@ export class SupervisedHost implements ProcessHost {
   );
   certificate: Certificate | undefined;
   repeatedCrash: Crash | undefined;
+  tracesRequests = false;
   #name = "";
   #highestPosition = 0;
   #verdict: { readonly fitness: Fitness; readonly untilMs: number } = { fitness: "fit", untilMs: 0 };
@@ -239,6 +240,7 @@ export class SupervisedHost implements ProcessHost {
       }
       case "watch":
         this.#watched = message.on;
+        this.tracesRequests = message.requests === true;
         return;
       case "stop":
         void this.#stop();

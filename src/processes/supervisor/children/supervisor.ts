@@ -9,6 +9,7 @@ import { type LinkRules, noLinkRules } from "../../../lib/net/link-faults.ts";
 import { within } from "../../../lib/waiting.ts";
 import type { ProcessMetrics, Sample } from "../../../protocol/metrics.ts";
 import type { Certificate, ClusterStatus, DiskUsage, ProcessConfig } from "../../../protocol/process.ts";
+import { highestLevel, isRequestEvent, type WatchLevel } from "../../../protocol/request-events.ts";
 import type { ObservedEvent, TimelineEvent } from "../../../protocol/timeline.ts";
 import type { NamedDigest } from "../control/control.ts";
 import { digestWithinMs } from "../control/control.ts";
@@ -65,8 +66,7 @@ export class Supervisor {
   readonly #started: PromiseWithResolvers<void> = Promise.withResolvers();
   #links = noLinkRules;
   #drainingSinceMs: number | undefined;
-  #watched = false;
-  readonly #watchers = new Set<Watcher>();
+  readonly #watchers = new Map<Watcher, WatchLevel>();
   /** The order replicas of this host, if they have changed since the start, and of the others. */
   #orders: readonly ServiceAddress[] | undefined;
   #ordersElsewhere: readonly ServiceAddress[] = [];
@@ -94,7 +94,10 @@ export class Supervisor {
   #create(plan: ProcessPlan): SupervisedProcess {
     const process = new SupervisedProcess(plan, {
       reached: (position) => this.reached(position),
-      onEvent: (event) => plan.log.logEvent(this.#publish(event)),
+      onEvent: (observed) => {
+        const published = this.#publish(observed);
+        if (!isRequestEvent(observed.event)) plan.log.logEvent(published);
+      },
       changed: () => this.#changed(),
       cluster: () => this.wholeStatus(),
       metrics: () => this.wholeMetrics(),
@@ -135,7 +138,7 @@ export class Supervisor {
     process.set({ kind: "start", config, hearsSignals: true });
     if (this.#ordersElsewhere.length > 0)
       process.replicasChanged([...(this.#orders ?? []), ...this.#ordersElsewhere]);
-    process.set({ kind: "watch", on: this.#watched });
+    this.#sendWatchLevel(process);
   }
 
   /** Stop a process, and remove it from the list. */
@@ -220,13 +223,15 @@ export class Supervisor {
     this.emit("supervisor", { kind: "warning", message: `this host is ${on ? "" : "no longer "}draining` });
   }
 
-  setWatched(watches: boolean, by: Watcher = "here"): void {
-    if (watches) this.#watchers.add(by);
-    else this.#watchers.delete(by);
-    const on = this.#watchers.size > 0;
-    if (on === this.#watched) return;
-    this.#watched = on;
-    for (const process of this.#processes) process.set({ kind: "watch", on });
+  setWatched(level: WatchLevel, by: Watcher = "here"): void {
+    if (level === (this.#watchers.get(by) ?? "off")) return;
+    this.#watchers.set(by, level);
+    for (const process of this.#processes) this.#sendWatchLevel(process);
+  }
+
+  #sendWatchLevel(process: SupervisedProcess): void {
+    const level = highestLevel([...this.#watchers.values()]);
+    process.set({ kind: "watch", on: level !== "off", requests: level === "requests" });
   }
 
   /** The links that were cut or slowed on purpose. */

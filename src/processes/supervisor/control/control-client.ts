@@ -5,6 +5,7 @@ import { join, resolve as resolvePath } from "node:path";
 import { CommandFailure, exitCodes } from "../../../lib/command-line/command-failure.ts";
 import { LineReader } from "../../../lib/line-reader.ts";
 import type { ClusterStatus } from "../../../protocol/process.ts";
+import type { WatchLevel } from "../../../protocol/request-events.ts";
 import { readSupervisorFile } from "../data-directory/supervisor-file.ts";
 import { type ControlReply, type ControlRequest, controlLimits, digestWithinMs } from "./control.ts";
 
@@ -120,10 +121,12 @@ export async function watchSupervisor(
   from: string | Socket,
   receive: (reply: Extract<ControlReply, { kind: "event" | "dropped" }>) => void,
   stop?: AbortSignal,
+  level: WatchLevel = "events",
 ): Promise<void> {
+  const request = { verb: "watch", requests: level === "requests" } as const;
   const take = (reply: ControlReply): "more" => {
     if (reply.kind === "event" || reply.kind === "dropped") receive(reply);
     return "more";
   };
-  await converse(typeof from === "string" ? await open(from) : from, { verb: "watch" }, take, stop);
+  await converse(typeof from === "string" ? await open(from) : from, request, take, stop);
 }

@@ -9,6 +9,7 @@ import { LineReader } from "../../../lib/line-reader.ts";
 import type { Address } from "../../../lib/net/address.ts";
 import { secureServer } from "../../../lib/net/secure-link.ts";
 import { closeServer, listen } from "../../../lib/net/server-socket.ts";
+import { highestLevel, isRequestEvent, type WatchLevel } from "../../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../../protocol/timeline.ts";
 import {
   type ControlReply,
@@ -22,8 +23,8 @@ import {
 
 export interface ControlEvents {
   request(request: ControlRequest<Exclude<ControlVerb, "watch">>): Promise<ControlReply>;
-  /** Called when the first watcher connects and when the last one disconnects. */
-  watched(on: boolean): void;
+  /** Called with the highest level of all watchers, whenever one connects or disconnects. */
+  watched(level: WatchLevel): void;
 }
 
 export class ControlServer {
@@ -32,8 +33,8 @@ export class ControlServer {
   readonly #server: Server;
   readonly #events: ControlEvents;
   readonly #sockets = new Set<Socket>();
-  /** For each watcher, the number of events that were skipped since its last one. */
-  readonly #watchers = new Map<Socket, number>();
+  /** `missed`: the number of events that were skipped since the watcher's last one. */
+  readonly #watchers = new Map<Socket, { readonly level: WatchLevel; missed: number }>();
 
   private constructor(path: string, server: Server, events: ControlEvents) {
     this.path = path;
@@ -70,16 +71,15 @@ export class ControlServer {
   }
 
   publish(event: TimelineEvent): void {
-    for (const [watcher, missed] of this.#watchers) {
-      if (watcher.writableLength > controlLimits.watcherBytes) {
-        this.#watchers.set(watcher, missed + 1);
+    for (const [socket, watcher] of this.#watchers) {
+      if (watcher.level !== "requests" && isRequestEvent(event.event)) continue;
+      if (socket.writableLength > controlLimits.watcherBytes) {
+        watcher.missed++;
         continue;
       }
-      if (missed > 0) {
-        this.#watchers.set(watcher, 0);
-        this.#reply(watcher, { kind: "dropped", count: missed });
-      }
-      this.#reply(watcher, { kind: "event", event });
+      if (watcher.missed > 0) this.#reply(socket, { kind: "dropped", count: watcher.missed });
+      watcher.missed = 0;
+      this.#reply(socket, { kind: "event", event });
     }
   }
 
@@ -100,7 +100,7 @@ export class ControlServer {
     socket.on("error", () => undefined);
     socket.on("close", () => {
       this.#sockets.delete(socket);
-      if (this.#watchers.delete(socket) && this.#watchers.size === 0) this.#events.watched(false);
+      if (this.#watchers.delete(socket)) this.#watchersChanged();
     });
   }
 
@@ -111,8 +111,8 @@ export class ControlServer {
       return;
     }
     if (request.verb === "watch") {
-      if (this.#watchers.size === 0) this.#events.watched(true);
-      this.#watchers.set(socket, 0);
+      this.#watchers.set(socket, { level: request.requests ? "requests" : "events", missed: 0 });
+      this.#watchersChanged();
       this.#reply(socket, done("watching"));
       return;
     }
@@ -120,6 +120,10 @@ export class ControlServer {
       (reply) => this.#reply(socket, reply),
       (error: unknown) => this.#reply(socket, refused(String(error))),
     );
+  }
+
+  #watchersChanged(): void {
+    this.#events.watched(highestLevel(Array.from(this.#watchers.values(), ({ level }) => level)));
   }
 
   #reply(socket: Socket, reply: ControlReply): void {

@@ -11,6 +11,7 @@ import type { TimelineEvent } from "../../../protocol/timeline.ts";
 
 const text = (value: unknown): value is string => typeof value === "string";
 const flag = (value: unknown): value is boolean => typeof value === "boolean";
+const optionalFlag = (value: unknown): value is boolean | undefined => value === undefined || flag(value);
 const upTo =
   (max: number) =>
   (value: unknown): value is number =>
@@ -23,7 +24,8 @@ const isLinkRules = (value: unknown): value is LinkRules =>
 const requestFields = {
   status: {},
   digests: {},
-  watch: {},
+  /** Older programs do not send `requests`, and ignore it. */
+  watch: { requests: optionalFlag },
   kill: { name: text, stayDown: flag },
   start: { name: text },
   pause: { name: text },

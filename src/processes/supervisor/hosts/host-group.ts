@@ -4,6 +4,7 @@
 import { createHmac } from "node:crypto";
 import type { Address, ServiceAddress } from "../../../lib/net/address.ts";
 import type { ProcessMetrics } from "../../../protocol/metrics.ts";
+import type { WatchLevel } from "../../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../../protocol/timeline.ts";
 import { type ObservedEngine, observeEngine } from "../../../replication/external/observed-engine.ts";
 import { openEngine } from "../../../replication/external/open-engine.ts";
@@ -77,7 +78,7 @@ export class HostGroup implements Elsewhere {
     const { market, supervisor } = options;
     const server = await ControlServer.openToHosts(options.control, {
       request: (request) => handleControlRequest(market(), request),
-      watched: (on) => supervisor.setWatched(on, "elsewhere"),
+      watched: (level) => supervisor.setWatched(level, "elsewhere"),
     });
     const group = new HostGroup(options, server);
     await group.#registry.start();
@@ -131,8 +132,8 @@ export class HostGroup implements Elsewhere {
   }
 
   /** Somebody watches this host, or nobody does any more. */
-  setWatched(on: boolean): void {
-    this.#others.setWatching(on);
+  setWatched(level: WatchLevel): void {
+    this.#others.setWatching(level);
   }
 
   /** An event of this host, for supervisors that watch it. */

@@ -6,6 +6,7 @@
 import type { Socket } from "node:net";
 import { connectTo } from "../../../lib/net/secure-link.ts";
 import type { ProcessMetrics } from "../../../protocol/metrics.ts";
+import type { WatchLevel } from "../../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../../protocol/timeline.ts";
 import type { HostStatus } from "../children/joined-status.ts";
 import type { NamedDigest } from "../control/control.ts";
@@ -22,7 +23,7 @@ export class OtherHosts {
   readonly #publish: (event: TimelineEvent) => void;
   readonly #watched = new Map<string, () => void>();
   #hosts: readonly KnownHost[] = [];
-  #isWatching = false;
+  #level: WatchLevel = "off";
 
   /** `key`: of the connections between hosts. `publish`: called with their events while somebody watches. */
   constructor(key: string, publish: (event: TimelineEvent) => void) {
@@ -35,8 +36,12 @@ export class OtherHosts {
     this.#followEvents();
   }
 
-  setWatching(on: boolean): void {
-    this.#isWatching = on;
+  setWatching(level: WatchLevel): void {
+    if (level === this.#level) return;
+    this.#level = level;
+    // A connection keeps the level with which it began.
+    for (const stop of this.#watched.values()) stop();
+    this.#watched.clear();
     this.#followEvents();
   }
 
@@ -83,7 +88,7 @@ export class OtherHosts {
 
   close(): void {
     this.#hosts = [];
-    this.#isWatching = false;
+    this.#level = "off";
     this.#followEvents();
   }
 
@@ -102,7 +107,7 @@ export class OtherHosts {
   /** Watches every host that is up while somebody watches here. */
   #followEvents(): void {
     const meant = new Map(
-      this.#isWatching
+      this.#level !== "off"
         ? this.#hosts.flatMap(({ record, isUp }) => (isUp ? [[record.name, record]] : []))
         : [],
     );
@@ -114,13 +119,14 @@ export class OtherHosts {
     for (const [name, record] of meant) {
       if (this.#watched.has(name)) continue;
       const socket = this.#connect(record);
-      this.#watched.set(name, () => socket.destroy());
+      const stop = (): unknown => socket.destroy();
+      this.#watched.set(name, stop);
       const receive = (reply: ControlReply) => reply.kind === "event" && this.#publish(reply.event);
       const ended = (): void => {
-        this.#watched.delete(name);
+        if (this.#watched.get(name) === stop) this.#watched.delete(name);
       };
       // If it ends early, the next change of the hosts begins it again.
-      watchSupervisor(socket, receive).then(ended, ended);
+      watchSupervisor(socket, receive, undefined, this.#level).then(ended, ended);
     }
   }
 }

@@ -1,0 +1,84 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { TimelineEvent } from "../../protocol/timeline.ts";
+import { RequestTraces } from "./request-traces.ts";
+import { stepLines, traceLines } from "./trace-text.ts";
+
+type Reported = readonly [at: number, process: string, event: TimelineEvent["event"]];
+
+function tracesOf(...reported: readonly Reported[]): RequestTraces {
+  const traces = new RequestTraces();
+  for (const [at, process, event] of reported) traces.add({ at, process, event }, 0);
+  return traces;
+}
+
+const request = "frontend-1#1";
+const one = (name: string) => ({ first: [{ name, quantity: 2 }], more: 0 });
+const received: Reported = [0, "frontend-1", { kind: "request-received", request }];
+const sent: Reported = [1, "frontend-1", { kind: "command-sent", request, to: "order-3", isRepeated: false }];
+const answer = { kind: "request-answered", request, route: "POST /orders", status: 200 } as const;
+
+test("a trace has its steps by time, the invalidations of its own entry, and the reason for a delay", () => {
+  const traces = tracesOf(
+    [
+      300,
+      "order-3",
+      {
+        kind: "entry-appended",
+        request,
+        action: "buy",
+        lines: one("fox"),
+        entry: 7,
+        position: 9,
+        commands: 3,
+      },
+    ],
+    received,
+    sent,
+    [2, "order-2", { kind: "process-paused" }],
+    [299, "frontend-2", { kind: "cache-invalidated", position: 6, replies: one("lego") }],
+    [301, "frontend-2", { kind: "cache-invalidated", position: 9, replies: one("fox") }],
+    [302, "frontend-1", answer],
+    [303, "order-3", { kind: "entry-stored", request, entry: 7, follower: "order-1" }],
+  );
+  assert.deepEqual(
+    traces.take(1_000).flatMap((trace) => stepLines(trace, false)),
+    [
+      "      1.0 ms  frontend-1  sends the request to the leader, order-3",
+      '    300.0 ms  order-3     appends entry 7 to the log: buy 2 of "fox", with 2 other commands',
+      '    301.0 ms  frontend-2  invalidation: drops "fox" from its cache',
+      "    302.0 ms  frontend-1  answers 200",
+      "    303.0 ms  order-3     gets the acknowledgement of order-1: entry 7 is on its disk",
+      "              It probably waited because order-2 was paused (SIGSTOP).",
+    ],
+  );
+});
+
+test("a read is not shown before an earlier order that still waits for late acknowledgements", () => {
+  const read = "frontend-1#2";
+  const traces = tracesOf(
+    received,
+    sent,
+    [2, "frontend-1", answer],
+    [3, "frontend-1", { kind: "request-received", request: read }],
+    [4, "frontend-1", { ...answer, request: read }],
+  );
+  assert.deepEqual(traces.take(50), []);
+  assert.deepEqual(
+    traces.take(100).map((trace) => trace.request),
+    [request, read],
+  );
+});
+
+test("a trace ends with its front-end, and one without a beginning is not shown", () => {
+  const traces = tracesOf(
+    received,
+    sent,
+    [2, "frontend-2", { ...answer, request: "frontend-2#5" }],
+    [3, "frontend-1", { kind: "process-exited", code: 1, signal: null, wanted: false, restartInMs: 0 }],
+  );
+  assert.deepEqual(
+    traces.take(0).map((trace) => traceLines(trace, false)[0]?.slice(14)),
+    ["a request whose answer was not seen  (frontend-1#1)"],
+  );
+});

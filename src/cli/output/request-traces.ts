@@ -1,0 +1,85 @@
+/** Assembles the steps that the processes report into one trace for each request. Pure: the clock is an argument. */
+import { isRequestEvent } from "../../protocol/request-events.ts";
+import type { TimelineEvent } from "../../protocol/timeline.ts";
+
+/** After the answer to a change, a trace waits this long for the replicas that the majority did not need. */
+const lateStepsMs = 100;
+/** A request whose answer was not seen by then is shown without it. The feed of changes may answer after a minute. */
+const unansweredMs = 90_000;
+const recentEventsMax = 1_000;
+
+export interface RequestTrace {
+  readonly request: string;
+  /** Sorted by time. The first is `request-received`. */
+  readonly steps: readonly TimelineEvent[];
+  /** What else happened in the market meanwhile, such as an election. */
+  readonly events: readonly TimelineEvent[];
+}
+
+type Event = TimelineEvent["event"];
+type EventOfKind<Kind> = TimelineEvent & { readonly event: Extract<Event, { readonly kind: Kind }> };
+
+export function ofKind<Kind extends Event["kind"]>(
+  events: readonly TimelineEvent[],
+  ...kinds: readonly Kind[]
+): readonly EventOfKind<Kind>[] {
+  return events.filter((each): each is EventOfKind<Kind> => kinds.some((kind) => kind === each.event.kind));
+}
+
+/** Whether the event is shown only as a step of a trace. */
+export const isStep = ({ event }: TimelineEvent): boolean =>
+  isRequestEvent(event) && ("request" in event || "position" in event);
+
+export class RequestTraces {
+  readonly #open = new Map<string, { readonly steps: TimelineEvent[]; dueMs: number }>();
+  /** The newest events that name no request. */
+  #recent: TimelineEvent[] = [];
+
+  /** Takes any event. Those of different processes may come in any order. */
+  add(given: TimelineEvent, nowMs: number): void {
+    const { process, event } = given;
+    if (isRequestEvent(event) && "request" in event) {
+      const open = this.#open.get(event.request) ?? { steps: [], dueMs: nowMs + unansweredMs };
+      this.#open.set(event.request, open);
+      open.steps.push(given);
+      if (event.kind === "request-answered")
+        open.dueMs = nowMs + (ofKind(open.steps, "command-sent").length > 0 ? lateStepsMs : 0);
+      return;
+    }
+    if (this.#recent.push(given) > 2 * recentEventsMax) this.#recent = this.#recent.slice(-recentEventsMax);
+    if (event.kind !== "process-exited") return;
+    for (const [request, open] of this.#open) if (request.startsWith(`${process}#`)) open.dueMs = nowMs;
+  }
+
+  /** The traces that are complete, in the order of their answers. Those whose beginning was not seen are left out. */
+  take(nowMs: number): readonly RequestTrace[] {
+    const answeredAt = (steps: readonly TimelineEvent[]): number =>
+      ofKind(steps, "request-answered")[0]?.at ?? 0;
+    const ended = [...this.#open].filter(([, { dueMs }]) => dueMs <= nowMs + lateStepsMs);
+    const traces: RequestTrace[] = [];
+    for (const [request, { steps, dueMs }] of ended.sort(
+      ([, a], [, b]) => answeredAt(a.steps) - answeredAt(b.steps),
+    )) {
+      // A read must not be shown before the order that it has seen.
+      if (dueMs > nowMs) break;
+      this.#open.delete(request);
+      const [received] = ofKind(steps, "request-received");
+      if (received !== undefined) traces.push({ request, ...this.#assemble(received, steps) });
+    }
+    return traces;
+  }
+
+  #assemble(received: TimelineEvent, steps: readonly TimelineEvent[]): Omit<RequestTrace, "request"> {
+    const positions = ofKind(steps, "entry-appended").map(({ event }) => event.position);
+    const since = this.#recent.filter(({ at }) => at >= received.at);
+    const ofCaches = ofKind(since, "cache-invalidated", "cache-refilled").filter(({ event }) =>
+      positions.includes(event.position),
+    );
+    const later = [...steps.filter((step) => step !== received), ...ofCaches].sort((a, b) => a.at - b.at);
+    const until = ofKind(steps, "request-answered")[0]?.at ?? Number.POSITIVE_INFINITY;
+    return {
+      steps: [received, ...later],
+      events: since.filter(({ at, event }) => at <= until && !isRequestEvent(event)),
+    };
+  }
+}

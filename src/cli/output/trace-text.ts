@@ -1,0 +1,35 @@
+/** Formats the trace of a request for `watch --requests` and `demo`. Pure. */
+import { disturbanceIn, slowMs } from "../../ui/model/trace.ts";
+import { eventLine, eventParts, timeOfDay } from "./event-text.ts";
+import { ofKind, type RequestTrace } from "./request-traces.ts";
+
+/** As wide as a time of day. */
+const timeWidth = 12;
+
+function answerOf({ steps }: RequestTrace) {
+  const [answer] = ofKind(steps, "request-answered");
+  return answer && { ...answer.event, tookMs: answer.at - (steps[0]?.at ?? 0) };
+}
+
+/** One line for each step after the request's arrival, with the time since then, and the reason for a delay. */
+export function stepLines(trace: RequestTrace, coloured: boolean): readonly string[] {
+  const [received, ...steps] = trace.steps;
+  const lines = steps.map((step) => {
+    const sinceMs = step.at - (received?.at ?? 0);
+    return eventLine(step, coloured, `${sinceMs.toFixed(1)} ms`.padStart(timeWidth));
+  });
+  // Without a step before its answer, a request may have waited on purpose, as one for the next change does.
+  const isDelayed = steps.length > 1 && (answerOf(trace)?.tookMs ?? 0) >= slowMs;
+  const reason = isDelayed ? disturbanceIn(trace.events.map(eventParts)) : undefined;
+  return reason === undefined ? lines : [...lines, `${" ".repeat(timeWidth)}  ${reason}`];
+}
+
+/** A heading, the steps, and an empty line. */
+export function traceLines(trace: RequestTrace, coloured: boolean): readonly string[] {
+  const route = answerOf(trace)?.route ?? "a request whose answer was not seen";
+  return [
+    `${timeOfDay(trace.steps[0]?.at ?? 0)}  ${route}  (${trace.request})`,
+    ...stepLines(trace, coloured),
+    "",
+  ];
+}

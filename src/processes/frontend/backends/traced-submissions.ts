@@ -1,0 +1,43 @@
+/** The submissions in flight whose requests are traced (protocol/request-events.ts). */
+import type { OnSettled } from "../../../api/http/services/replica-client.ts";
+import type { TracedRequest } from "../../../protocol/request-events.ts";
+import type { PendingSubmission } from "./outbox.ts";
+
+export class TracedSubmissions {
+  readonly #traces = new Map<OnSettled, TracedRequest>();
+  /** The requests whose items belong to the next claim. */
+  #claiming: TracedRequest[] = [];
+
+  get size(): number {
+    return this.#traces.size;
+  }
+
+  /** Returns the callback to submit instead of `settled`. */
+  add(trace: TracedRequest, settled: OnSettled, claims: boolean): OnSettled {
+    if (claims) this.#claiming.push(trace);
+    const traced: OnSettled = (result, nowMs) => {
+      this.#traces.delete(traced);
+      settled(result, nowMs);
+    };
+    this.#traces.set(traced, trace);
+    return traced;
+  }
+
+  claimed(isClaimed: boolean): void {
+    if (this.#claiming.length === 0) return;
+    if (isClaimed) for (const trace of this.#claiming) trace.step({ kind: "items-claimed" });
+    this.#claiming = [];
+  }
+
+  /** Reports that these submissions are being sent. Returns the frames that tell the leader which of them are traced. */
+  sending(
+    submissions: readonly PendingSubmission<OnSettled>[],
+    to: string,
+  ): readonly { correlationId: number; request: number }[] {
+    return submissions.flatMap(({ correlationId, request, sent }) => {
+      const trace = this.#traces.get(request);
+      trace?.step({ kind: "command-sent", to, isRepeated: sent });
+      return trace === undefined ? [] : { correlationId, request: trace.number };
+    });
+  }
+}

@@ -1,0 +1,31 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { ProcessEvent } from "../../../protocol/process.ts";
+import { RequestTracer, traceLimits } from "./request-tracer.ts";
+
+test("nothing is reported without a watcher, and under load a sample with the number of the others", () => {
+  const { burst, perSecond } = traceLimits;
+  const events: ProcessEvent[] = [];
+  const process = { tracesRequests: false, emit: (event: ProcessEvent) => events.push(event) };
+  let nowMs = 0;
+  const tracer = new RequestTracer({
+    name: "frontend-1",
+    process,
+    now: () => nowMs,
+    hasTracedCommands: () => false,
+    cachedAt: () => undefined,
+  });
+  const tracedInOneSecond = (): number => {
+    const traced = Array.from({ length: 1_000 }, () => tracer.begin()).filter(Boolean).length;
+    nowMs += 1_000;
+    tracer.tick(nowMs);
+    return traced;
+  };
+  assert.deepEqual([tracedInOneSecond(), events.length], [0, 0]);
+  process.tracesRequests = true;
+  assert.deepEqual([tracedInOneSecond(), tracedInOneSecond()], [burst, perSecond]);
+  assert.deepEqual(
+    events.flatMap((event) => (event.kind === "requests-skipped" ? event.skipped : [])),
+    [1_000 - burst, 1_000 - perSecond],
+  );
+});

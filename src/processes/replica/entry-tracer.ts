@@ -1,0 +1,125 @@
+/** The leader's part of `watch --requests`: reports what happens to the commands that front-ends have marked as traced. */
+import type { Command, Reply } from "../../app/schema.ts";
+import { schema } from "../../app/schema.ts";
+import type { ItemId, LogIndex, Position, ReplicaId } from "../../lib/units.ts";
+import { lookUpItem } from "../../market/items/item-table.ts";
+import type { Market } from "../../market/state/market.ts";
+import type { ProcessHost } from "../../protocol/process.ts";
+import { excerpt } from "../../protocol/request-events.ts";
+import type { ReplicatedLog } from "../../replication/log/port.ts";
+import type { AppliedEntry } from "./applier.ts";
+
+/** A command is followed for at least this long, unless it was applied `lateCopyMs` ago. */
+const followedMs = 10_000;
+/** Followers that the majority did not need acknowledge an entry after it was applied. */
+const lateCopyMs = 500;
+
+interface Traced {
+  readonly request: string;
+  readonly storedBy: Set<ReplicaId>;
+  entry?: LogIndex;
+  untilMs: number;
+}
+
+export interface EntryTracerHost {
+  readonly process: Pick<ProcessHost, "emit" | "tracesRequests">;
+  readonly log: Pick<ReplicatedLog, "leadership" | "onStored">;
+  readonly market: Market;
+  /** Monotonic milliseconds. */
+  now(): number;
+}
+
+/** A command's own description is not used, because it may have the id of a hold or a text of the client's. */
+function summaryOf(command: Command, market: Market) {
+  const items = schema.kindOf(command).claims?.(command) ?? [];
+  const quantities: readonly { readonly quantity: number }[] = ("lines" in command && command.lines) || [];
+  const lines = items.map((item, i) => ({ item, quantity: quantities[i]?.quantity ?? 0 }));
+  return {
+    action: command.kind === "place" ? command.side : command.kind,
+    lines: excerpt(lines, ({ item, quantity }) => ({ name: lookUpItem(market, item)?.name, quantity })),
+  };
+}
+
+function outcomeOf(reply: Reply) {
+  return {
+    outcome: reply.kind,
+    reason: reply.kind === "refused" ? reply.refusal.reason : undefined,
+    order: "order" in reply ? reply.order.number : undefined,
+  };
+}
+
+const isRestock = (change: { kind: string }): change is { kind: string; item: ItemId; units: number } =>
+  change.kind === "item-restocked";
+
+export class EntryTracer {
+  readonly #host: EntryTracerHost;
+  /** The sampling of the front-ends bounds its size. */
+  readonly #traced = new Map<Command, Traced>();
+
+  constructor(host: EntryTracerHost) {
+    this.#host = host;
+    host.log.onStored?.((replica, through) => this.#stored(replica, through));
+  }
+
+  follow(command: Command, request: string): void {
+    this.#forgetExpired();
+    this.#traced.set(command, { request, storedBy: new Set(), untilMs: this.#host.now() + followedMs });
+  }
+
+  /** Another leader may put other commands into the same entries. */
+  termEnded(): void {
+    this.#traced.clear();
+  }
+
+  /** `position`: of the entry's last command. */
+  appended(entry: LogIndex, position: Position, commands: readonly Command[]): void {
+    if (this.#traced.size === 0) return;
+    const { process, market } = this.#host;
+    for (const [command, traced] of this.#traced) {
+      if (traced.entry !== undefined || !commands.includes(command)) continue;
+      traced.entry = entry;
+      const step = { request: traced.request, entry, position, commands: commands.length };
+      process.emit({ kind: "entry-appended", ...step, ...summaryOf(command, market) });
+    }
+  }
+
+  #stored(replica: ReplicaId, through: LogIndex): void {
+    if (this.#traced.size === 0) return;
+    const { process, log } = this.#host;
+    for (const { request, entry, storedBy } of this.#traced.values()) {
+      if (entry === undefined || entry > through || storedBy.has(replica)) continue;
+      storedBy.add(replica);
+      const follower = replica === log.leadership.leader ? undefined : `order-${replica}`;
+      process.emit({ kind: "entry-stored", request, entry, follower });
+    }
+  }
+
+  /** To be called for the entries that this replica has proposed. */
+  applied({ index: entry, commands, replies, journal }: AppliedEntry): void {
+    const { process, now } = this.#host;
+    if (process.tracesRequests === true) this.#reportRestocks(journal);
+    if (this.#traced.size === 0) return;
+    for (const [command, traced] of this.#traced) {
+      const reply = traced.entry === entry ? replies[commands.indexOf(command)] : undefined;
+      if (reply === undefined) continue;
+      traced.untilMs = now() + lateCopyMs;
+      process.emit({ kind: "entry-applied", request: traced.request, entry, ...outcomeOf(reply) });
+    }
+    this.#forgetExpired();
+  }
+
+  #reportRestocks(journal: AppliedEntry["journal"]): void {
+    const { process, market } = this.#host;
+    const restocks = journal.flatMap(({ entries }) => entries.filter(isRestock));
+    if (restocks.length === 0) return;
+    const items = excerpt(restocks, ({ item: id, units }) => {
+      return { name: lookUpItem(market, { kind: "id", id })?.name ?? "", quantity: units };
+    });
+    process.emit({ kind: "items-restocked", items });
+  }
+
+  #forgetExpired(): void {
+    const nowMs = this.#host.now();
+    for (const [command, { untilMs }] of this.#traced) if (untilMs < nowMs) this.#traced.delete(command);
+  }
+}

@@ -1,0 +1,194 @@
+/**
+ * The events of `watch --requests`. Processes report them only while somebody watches requests, and no log file has them.
+ *
+ * They contain no text of the client's, because that may name a customer or be a secret. A request is shown by the pattern
+ * of its route, and an item by its name in the market.
+ */
+import { type EventKind, type EventOf, good, notable, quiet } from "../lib/event.ts";
+import { count } from "./process-events.ts";
+
+/** What a watcher receives. `requests` includes `events`. */
+export type WatchLevel = "off" | "events" | "requests";
+
+export function highestLevel(levels: readonly WatchLevel[]): WatchLevel {
+  return (["requests", "events"] as const).find((level) => levels.includes(level)) ?? "off";
+}
+
+export const requestTopic = "requests";
+
+/** The first elements of a list, and the number of the others. */
+export interface Excerpt<T> {
+  readonly first: readonly T[];
+  readonly more: number;
+}
+
+const excerptLength = 3;
+
+export function excerpt<T, Shown>(all: readonly T[], show: (element: T) => Shown): Excerpt<Shown> {
+  return { first: all.slice(0, excerptLength).map(show), more: Math.max(0, all.length - excerptLength) };
+}
+
+function listed<T>({ first, more }: Excerpt<T>, text: (element: T) => string): string {
+  return first.map(text).join(", ") + (more > 0 ? ` and ${more} more` : "");
+}
+
+export interface ItemUnits {
+  readonly name: string;
+  readonly quantity: number;
+}
+
+/** What a read of items has found. */
+export type Found = ItemUnits | { readonly listed: number; readonly topic?: string | undefined };
+
+function nameOf(found: Found): string {
+  if ("name" in found) return `"${found.name}"`;
+  const items = count(found.listed, "item");
+  return found.topic === undefined ? `a list of ${items}` : `the topic "${found.topic}" (${items})`;
+}
+
+const withStock = (found: Found): string =>
+  "name" in found ? `${nameOf(found)} (${found.quantity} in stock)` : nameOf(found);
+
+interface ItemsRead {
+  readonly cache: "hit" | "miss" | "bypass";
+  /** Absent: the item does not exist. */
+  readonly found?: Found | undefined;
+  /** The process that was asked. Absent: the leader has pushed the item. */
+  readonly from?: string | undefined;
+}
+
+function itemsReadText({ cache, found, from = "the leader" }: ItemsRead): string {
+  const outcome = cache === "bypass" ? "cache not used" : `cache ${cache.toUpperCase()}`;
+  if (found === undefined) return `${outcome}: asks ${from}, which knows no such item`;
+  return cache === "hit"
+    ? `${outcome}: ${withStock(found)}`
+    : `${outcome}: gets ${withStock(found)} from ${from}`;
+}
+
+interface Appended {
+  /** `buy` or `sell` for an order, and otherwise the kind of the command. */
+  readonly action: string;
+  /** A line without a name is of an item that does not exist. */
+  readonly lines: Excerpt<{ readonly name?: string | undefined; readonly quantity: number }>;
+  readonly entry: number;
+  /** The position of the entry's last command. */
+  readonly position: number;
+  readonly commands: number;
+}
+
+function appendedText({ action, lines, entry, commands }: Appended): string {
+  const units = listed(
+    lines,
+    ({ name, quantity }) => `${quantity} of ${name ? `"${name}"` : "an unknown item"}`,
+  );
+  const others = commands > 1 ? `, with ${count(commands - 1, "other command")}` : "";
+  return `appends entry ${entry} to the log: ${`${action} ${units}`.trim()}${others}`;
+}
+
+interface Applied {
+  readonly entry: number;
+  /** The kind of the reply. */
+  readonly outcome: string;
+  readonly reason?: string | undefined;
+  readonly order?: number | undefined;
+}
+
+function appliedText({ entry, outcome, reason, order }: Applied): string {
+  const start = `commits entry ${entry} and applies it`;
+  if (outcome === "replayed") return `${start}: the request was decided before, and gets the same answer`;
+  if (reason !== undefined) return `${start}: refused (${reason})`;
+  return `${start}: ${order === undefined ? outcome : `order ${order} ${outcome}`}`;
+}
+
+interface Answered {
+  /** The method, with the pattern of the route if there is one. */
+  readonly route: string;
+  readonly status: number;
+  readonly reason?: string | undefined;
+}
+
+/** Identifies a traced request in all processes. */
+export const traceId = (frontend: string, number: number): string => `${frontend}#${number}`;
+
+/** `request` is a `traceId`. */
+type Step<Fields = unknown> = Fields & { readonly request: string };
+
+const answered: EventKind<Step<Answered>> = {
+  topic: requestTopic,
+  tone: ({ status, reason }) => (status >= 500 ? "bad" : reason === undefined ? "good" : "notable"),
+  text: ({ status, reason }) => `answers ${status}${reason === undefined ? "" : ` (${reason})`}`,
+};
+
+/** The steps of one request. */
+const steps = {
+  "request-received": quiet<Step>(requestTopic, "receives the request"),
+  "items-read": notable<Step<ItemsRead>>(requestTopic, itemsReadText),
+  "cache-evicted": notable<Step<{ replies: Excerpt<Found> }>>(requestTopic, ({ replies }) => {
+    return `cache full: evicts ${listed(replies, nameOf)}, the least recently used`;
+  }),
+  "row-read": notable<Step<{ what: string; from: string; exists: boolean }>>(
+    requestTopic,
+    ({ what, from, exists }) =>
+      exists ? `gets ${what} from ${from}` : `asks ${from}, which does not find ${what}`,
+  ),
+  "leader-awaited": notable<Step>(requestTopic, "knows no leader, and keeps the request until there is one"),
+  "items-claimed": quiet<Step>(
+    requestTopic,
+    "holds back reads of the items until their invalidation arrives",
+  ),
+  "command-sent": quiet<Step<{ to: string; isRepeated: boolean }>>(requestTopic, ({ to, isRepeated }) => {
+    return `${isRepeated ? "resends" : "sends"} the request to the leader, ${to}${isRepeated ? ", with the same id" : ""}`;
+  }),
+  "entry-appended": quiet<Step<Appended>>(requestTopic, appendedText),
+  /** The leader reports it for itself and for each `follower`. */
+  "entry-stored": quiet<Step<{ entry: number; follower?: string | undefined }>>(
+    requestTopic,
+    ({ entry, follower }) => {
+      return follower === undefined
+        ? `has entry ${entry} on its own disk`
+        : `gets the acknowledgement of ${follower}: entry ${entry} is on its disk`;
+    },
+  ),
+  "entry-applied": good<Step<Applied>>(requestTopic, appliedText),
+  "request-answered": answered,
+};
+
+/** What the entry that ends at `position` has done to a front-end's cache. */
+type CacheChange = { position: number; replies: Excerpt<Found> };
+
+export const requestEvents = {
+  ...steps,
+  "cache-invalidated": notable<CacheChange>(requestTopic, ({ replies }) => {
+    return `invalidation: drops ${listed(replies, nameOf)} from its cache`;
+  }),
+  "cache-refilled": quiet<CacheChange>(requestTopic, ({ replies }) => {
+    return `caches ${listed(replies, withStock)}, pushed by the leader`;
+  }),
+  "cache-emptied": notable(
+    requestTopic,
+    "empties its cache: an entry may change any item, as a restock does",
+  ),
+  "items-restocked": good<{ items: Excerpt<ItemUnits> }>(requestTopic, ({ items }) => {
+    return `restocks ${listed(items, ({ name, quantity }) => `"${name}" with ${count(quantity, "unit")}`)}`;
+  }),
+  "requests-skipped": notable<{ skipped: number; perSecond: number }>(
+    requestTopic,
+    ({ skipped, perSecond }) => {
+      return `sampling ${perSecond} requests a second: ${count(skipped, "other")} not shown`;
+    },
+  ),
+};
+
+export type RequestEvent = EventOf<typeof requestEvents>;
+
+export const isRequestEvent = (event: { readonly kind: string }): event is RequestEvent =>
+  Object.hasOwn(requestEvents, event.kind);
+
+type WithoutRequest<Event> = Event extends unknown ? Omit<Event, "request"> : never;
+
+/** A request that a front-end has chosen to trace. */
+export interface TracedRequest {
+  /** Counts the traced requests of one front-end. */
+  readonly number: number;
+  step(step: WithoutRequest<EventOf<typeof steps>>): void;
+}
