@@ -5,6 +5,14 @@ import { faultNames } from "../../protocol/fault-names.ts";
 import { anyNumber, replicaCounts, subcommand } from "./subcommand-spec.ts";
 
 export const labSubcommands = {
+  demo: subcommand({
+    summary:
+      "play the scenarios of the published systems, with a trace of each request; exit code 3 if one fails",
+    flags: { dialect: choice(dialectNames, "play only this system (default: all four)") },
+    notes: [
+      "It starts temporary markets of its own. A scene that an earlier system has shown takes one line, unless it fails.",
+    ],
+  }),
   lesson: subcommand({
     summary: "check whether you have completed a lesson of docs/course; exit code 3 if not",
     operands: ["[N]"],

@@ -1,0 +1,40 @@
+/** `demo`: plays the scenarios of the published systems, and shows each request's way through the tiers. */
+import { invocationOf } from "../../../src/cli/arguments/invocation.ts";
+import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
+import { useColours } from "../../../src/cli/output/event-text.ts";
+import { killedCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
+import { CommandFailure, type ExitCode, exitCodes } from "../../../src/lib/command-line/command-failure.ts";
+import { dialectNames } from "../../../src/protocol/dialects.ts";
+import { playSystem } from "../../demo/main.ts";
+import { joined } from "../../demo/scene.ts";
+import { Transcript } from "../../demo/transcript.ts";
+
+export async function run({ dialect }: FlagsOf<"demo">): Promise<ExitCode> {
+  const { stdout, env } = process;
+  const transcript = new Transcript((line) => stdout.write(`${line}\n`), useColours(stdout, env));
+  const stopped = new AbortController();
+  onStopSignals({
+    stop: () => stopped.abort(new CommandFailure(exitCodes.failure, "The demo was stopped.")),
+    kill: () => process.exit(killedCode),
+  });
+  transcript.add(
+    "Bazaar plays the scenarios of published course systems, on real processes in a temporary directory.",
+    "→ is the client's request, and ← the reply. The lines between them are reported by the processes,",
+    "with the time since the request arrived.",
+  );
+  const names = dialect === undefined ? dialectNames : [dialect];
+  for (const name of names) {
+    if (await playSystem(name, transcript, stopped.signal)) continue;
+    transcript.add(transcript.styled("red", `FAILED: ${name}.`));
+    return exitCodes.verification;
+  }
+  const seconds = Math.round(performance.now() / 1_000);
+  transcript.add(
+    "",
+    transcript.styled("green", `PASSED: ${joined(names)}; ${transcript.met} expectations in ${seconds} s.`),
+  );
+  if (dialect === undefined)
+    transcript.add(`To see all of one system:  ${invocationOf("demo", env)} --dialect toystore`);
+  transcript.add(`To trace a running market: ${invocationOf("watch", env)} --requests`);
+  return exitCodes.ok;
+}

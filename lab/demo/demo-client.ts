@@ -1,0 +1,124 @@
+/**
+ * The client of a published system. It is the market's only one, so it knows what each stock must be, and throws at any
+ * reply that says otherwise.
+ */
+import { dialects as servers } from "../../src/api/dialects/all.ts";
+import { ofKind } from "../../src/cli/output/request-traces.ts";
+import type { Side } from "../../src/client/types.ts";
+import { present } from "../../src/lib/assert.ts";
+import { builtinMarkets } from "../../src/market/definition/builtin-markets.ts";
+import type { ItemDefinition } from "../../src/market/definition/definition.ts";
+import type { DialectName } from "../../src/protocol/dialects.ts";
+import { dialects } from "../shopper/dialects/all.ts";
+import type { Call, Dialect } from "../shopper/dialects/dialect.ts";
+import type { ShownItem } from "../shopper/port/service.ts";
+import { systems } from "./systems.ts";
+import type { TracedAnswer, TracedMarket } from "./traced-market.ts";
+
+export interface OwnOrder {
+  readonly number: number;
+  readonly side: Side;
+  readonly quantity: number;
+  /** The item's name in the market. */
+  readonly name: string;
+}
+
+/** How the front-end has answered a read of items. */
+function readIn({ steps }: TracedAnswer) {
+  const evicted = ofKind(steps, "cache-evicted").flatMap(({ event }) => event.replies.first);
+  return { ...ofKind(steps, "items-read")[0]?.event, evicted };
+}
+
+export class DemoClient {
+  readonly dialect: Dialect;
+  /** The orders that were acknowledged. */
+  readonly orders: OwnOrder[] = [];
+  readonly #name: DialectName;
+  readonly #market: TracedMarket;
+  readonly #items: readonly ItemDefinition[];
+  /** The units that were added to the initial stock of each item, or taken from it. */
+  readonly #added = new Map<string, number>();
+
+  constructor(name: DialectName, market: TracedMarket) {
+    this.dialect = dialects[name];
+    this.#name = name;
+    this.#market = market;
+    this.#items = present(builtinMarkets.get(servers[name].market), "the dialect's market").items;
+  }
+
+  /** `item`: a name or an id, as in all methods. */
+  definitionOf(item: string): ItemDefinition {
+    return present(
+      this.#items.find(({ name }, i) => name === item || `${i + 1}` === item),
+      item,
+    );
+  }
+
+  stockOf(item: string): number {
+    return this.definitionOf(item).quantity + (this.#added.get(item) ?? 0);
+  }
+
+  addStock(item: string, units: number): void {
+    this.#added.set(item, (this.#added.get(item) ?? 0) + units);
+  }
+
+  /** `value` is undefined unless the status is 200. `reason` is that of a refusal. */
+  async ask<About, Value>({ ask, read }: Call<About, Value>, about: About) {
+    const answer = await this.#market.send(ask(about));
+    const reason = ofKind(answer.steps, "request-answered")[0]?.event.reason;
+    return { ...answer, reason, value: answer.status === 200 ? read(answer.body) : undefined };
+  }
+
+  async lookUp(item: string) {
+    const answer = await this.ask(this.dialect.item, item);
+    this.#checkStock(item, answer.value);
+    return readIn(answer);
+  }
+
+  /** Searches for the topic of this item. */
+  async search(item: string) {
+    const { name, quantity, topic } = this.definitionOf(item);
+    const answer = await this.ask(present(this.dialect.search, "a search"), { name, quantity, topic });
+    this.#checkStock(
+      item,
+      answer.value?.find((book) => book.name === item),
+    );
+    return readIn(answer);
+  }
+
+  #checkStock(item: string, shown: Pick<ShownItem, "quantity"> | undefined): void {
+    const expected = this.stockOf(item);
+    if (shown?.quantity === expected) return;
+    const { name } = this.definitionOf(item);
+    throw new Error(
+      `The stock of "${name}" must be ${expected}, but the reply shows ${shown?.quantity ?? "none"}.`,
+    );
+  }
+
+  /** Orders `units`, or as many as one order of this system can have. */
+  async order(item: string, units: number, side: Side = "buy") {
+    const quantity = Math.min(units, this.dialect.quantityMax ?? units);
+    const { value, steps } = await this.ask(this.dialect.order, { name: item, quantity, type: side });
+    const number = this.orders.length;
+    if (typeof value !== "object") throw new Error("The order had to succeed, but it failed.");
+    if ((value.number ?? number) !== number)
+      throw new Error(`The order must have the number ${number}, but has ${value.number}.`);
+    this.orders.push({ number, side, quantity, name: this.definitionOf(item).name });
+    this.addStock(item, side === "buy" ? -quantity : quantity);
+    const applied = present(ofKind(steps, "entry-applied").at(-1), "the commit in the order's trace");
+    const stored = ofKind(steps, "entry-stored").filter(
+      ({ at, process, event }) =>
+        at <= applied.at && process === applied.process && event.entry === applied.event.entry,
+    );
+    return {
+      number,
+      leader: applied.process,
+      storedBy: stored.map(({ process, event }) => event.follower ?? process),
+    };
+  }
+
+  async invalidate(item: string): Promise<void> {
+    const { method, path } = systems[this.#name].invalidation;
+    await this.#market.send({ method, path: path + item });
+  }
+}

@@ -1,0 +1,64 @@
+/** Plays the scenarios of one published system on a temporary market of real processes. */
+import type { DialectName } from "../../src/protocol/dialects.ts";
+import { Market } from "../harness/market.ts";
+import { DemoClient } from "./demo-client.ts";
+import { deadCatalog, deadFollower, deadLeader, equalOrderLogs, finalComparison } from "./failure-scenes.ts";
+import { cacheEntries, joined } from "./scene.ts";
+import { systems } from "./systems.ts";
+import { TracedMarket } from "./traced-market.ts";
+import {
+  eviction,
+  freshAfterTrade,
+  missThenHit,
+  periodicRestock,
+  refusals,
+  restockByUpdate,
+  searchByTopic,
+} from "./trading-scenes.ts";
+import type { Transcript } from "./transcript.ts";
+
+/** The periodic restock comes late, so that most of its ten seconds have passed. */
+const scenes = [
+  missThenHit,
+  freshAfterTrade,
+  eviction,
+  searchByTopic,
+  refusals,
+  restockByUpdate,
+  deadFollower,
+  deadLeader,
+  deadCatalog,
+  periodicRestock,
+  equalOrderLogs,
+  finalComparison,
+];
+
+/** Returns whether all expectations were met; it stops at the first that is not. Rejects if `signal` is aborted. */
+export async function playSystem(
+  name: DialectName,
+  transcript: Transcript,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const system = systems[name];
+  transcript.add("", transcript.styled("bold", `══ ${name}: ${system.title} `.padEnd(100, "═")));
+  const shape = { orders: 3, catalogs: 2, frontends: 1, cache: cacheEntries };
+  const market = await Market.start({ ...shape, words: ["--dialect", name], freshStatusWithinMs: 10_000 });
+  try {
+    const traced = await TracedMarket.watch(market, transcript, signal);
+    const { processes, leader } = await market.untilHealthy();
+    transcript.add(`Started ${joined(processes.map((row) => row.name))}. The leader is ${leader}.`, "");
+    const context = { ...system, market, traced, transcript, client: new DemoClient(name, traced) };
+    for (const [i, scene] of scenes.filter(({ only }) => only?.includes(name) ?? true).entries()) {
+      transcript.beginScene(i + 1, scene.title, scene.introduction);
+      await scene.play(context);
+      transcript.endScene();
+    }
+    return true;
+  } catch (error) {
+    signal.throwIfAborted();
+    transcript.fail(error instanceof Error ? error.message : String(error));
+    return false;
+  } finally {
+    await market.close();
+  }
+}

@@ -1,0 +1,38 @@
+/** What the demo needs to know of each published system, besides the requests of its client (lab/shopper/dialects). */
+import type { DialectName } from "../../src/protocol/dialects.ts";
+
+export interface PublishedSystem {
+  readonly title: string;
+  /** Four of its items, and one that does not exist, as its client names them. */
+  readonly items: readonly [string, string, string, string];
+  readonly unknownItem: string;
+  /** The call with which its catalog invalidates an item in the front-end's cache. The item follows the path. */
+  readonly invalidation: { readonly method: "GET" | "DELETE"; readonly path: string };
+}
+
+export const systems: Readonly<Record<DialectName, PublishedSystem>> = {
+  asterix: {
+    title: '"Asterix and Double Trouble", a stock bazaar',
+    items: ["FishCo", "BoarCo", "MenhirCo", "GameStart"],
+    unknownItem: "RomanCo",
+    invalidation: { method: "GET", path: "/cache_invalid/" },
+  },
+  toystore: {
+    title: "the toy store",
+    items: ["bicycle", "fox", "lego", "tux"],
+    unknownItem: "unicorn",
+    invalidation: { method: "DELETE", path: "/delete/" },
+  },
+  pygmy: {
+    title: '"Pygmy", a book store',
+    items: ["2", "6", "7", "5"],
+    unknownItem: "99",
+    invalidation: { method: "GET", path: "/invalidate?item=" },
+  },
+  flask: {
+    title: "the stock bazaar on Flask",
+    items: ["Stock1", "Stock2", "Stock3", "Stock4"],
+    unknownItem: "Stock99",
+    invalidation: { method: "GET", path: "/rm?stock_name=" },
+  },
+};

@@ -1,0 +1,140 @@
+/** A running market for the demo: sends it one request at a time, and prints each with its trace and the market's events. */
+import { eventLine } from "../../src/cli/output/event-text.ts";
+import { type RequestTrace, RequestTraces } from "../../src/cli/output/request-traces.ts";
+import { stepLines } from "../../src/cli/output/trace-text.ts";
+import { poll } from "../../src/lib/waiting.ts";
+import { watchSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
+import type { TimelineEvent } from "../../src/protocol/timeline.ts";
+import { type Answer, call } from "../harness/http.ts";
+import type { Market } from "../harness/market.ts";
+import type { Transcript } from "./transcript.ts";
+
+export interface DemoRequest {
+  readonly method?: string;
+  readonly path: string;
+  readonly body?: object;
+}
+
+export type TracedAnswer = Answer & Pick<RequestTrace, "steps">;
+
+const waiting = { withinMs: 30_000, everyMs: 5 };
+const shownBodyLength = 104;
+/** A longer reply is reduced to these fields. */
+const mainFields = [
+  "data",
+  "books",
+  "error",
+  "order_number",
+  "name",
+  "type",
+  "price",
+  "quantity",
+  "title",
+  "stock",
+  "message",
+];
+/** The column of times is empty for lines without one. */
+const noTime = " ".repeat(12);
+
+const shownKinds: ReadonlySet<TimelineEvent["event"]["kind"]> = new Set([
+  "process-killed",
+  "process-paused",
+  "process-ready",
+  "process-failed",
+  "vote-granted",
+  "leadership-transferred",
+  "lease-lapsed",
+  "feed-following",
+  "cache-emptied",
+  "items-restocked",
+] as const);
+
+const isShown = ({ event }: TimelineEvent): boolean =>
+  event.kind === "state-changed"
+    ? event.state === "candidate" || event.leader !== null
+    : shownKinds.has(event.kind);
+
+function shortened(body: string): string {
+  if (body.length <= shownBodyLength) return body;
+  const main = body.startsWith("{")
+    ? JSON.stringify(JSON.parse(body), mainFields).replaceAll(/(?<![}\]])}/g, ",…}")
+    : body;
+  return main.length > shownBodyLength ? `${main.slice(0, shownBodyLength)}…` : main;
+}
+
+export class TracedMarket {
+  /** All events so far, in the order of their arrival. */
+  readonly events: TimelineEvent[] = [];
+  readonly #market: Market;
+  readonly #transcript: Transcript;
+  readonly #signal: AbortSignal;
+  readonly #traces = new RequestTraces();
+  #printed = 0;
+
+  private constructor(market: Market, transcript: Transcript, signal: AbortSignal) {
+    this.#market = market;
+    this.#transcript = transcript;
+    this.#signal = signal;
+  }
+
+  /** Watches until the market stops. Waits reject once `signal` is aborted. */
+  static async watch(market: Market, transcript: Transcript, signal: AbortSignal): Promise<TracedMarket> {
+    const traced = new TracedMarket(market, transcript, signal);
+    const receive: Parameters<typeof watchSupervisor>[1] = (reply) => {
+      if (reply.kind !== "event") return;
+      traced.events.push(reply.event);
+      traced.#traces.add(reply.event, performance.now());
+    };
+    // If the connection breaks, the next wait for a trace fails.
+    watchSupervisor(market.data, receive, undefined, "requests").catch(() => undefined);
+    // Messages are handled in order, so a process that has answered this one knows that it is watched.
+    await market.status();
+    return traced;
+  }
+
+  /** Resolves to the first value of `find`. Rejects if there is none in time. */
+  async until<T>(what: string, find: () => T | undefined): Promise<T> {
+    const found = await poll(waiting, async () => {
+      this.#signal.throwIfAborted();
+      return find();
+    });
+    if (found === undefined) throw new Error(`Expected ${what} within ${waiting.withinMs / 1_000} s.`);
+    return found;
+  }
+
+  /** Prints the statement if it holds, and throws otherwise. */
+  expect(holds: boolean, statement: string): void {
+    this.#print(this.#takeEvents());
+    if (!holds) throw new Error(`Expected, but not so: ${statement}`);
+    this.#transcript.pass(statement);
+  }
+
+  async send({ method = "GET", path, body }: DemoRequest): Promise<TracedAnswer> {
+    const answer = await call(this.#market.url + path, { method, body });
+    const trace = await this.until(`the trace of ${path}`, () => this.#traces.take(performance.now())[0]);
+    const startedAt = trace.steps[0]?.at ?? 0;
+    const events = this.#takeEvents();
+    this.#print(events.filter(({ at }) => at <= startedAt));
+    const steps = [...trace.steps, ...events.filter(({ at }) => at > startedAt)].sort((a, b) => a.at - b.at);
+    const transcript = this.#transcript;
+    transcript.add(
+      "",
+      transcript.styled("bold", `  → ${method} ${path}${body ? ` ${JSON.stringify(body)}` : ""}`),
+      ...stepLines({ ...trace, steps, events: [] }, transcript.coloured),
+      `  ← ${answer.status} ${shortened(answer.body.trim())}`,
+      "",
+    );
+    return { ...answer, steps: trace.steps };
+  }
+
+  /** The events worth showing that were not printed yet. */
+  #takeEvents(): readonly TimelineEvent[] {
+    const events = this.events.slice(this.#printed).filter(isShown);
+    this.#printed = this.events.length;
+    return events.sort((a, b) => a.at - b.at);
+  }
+
+  #print(events: readonly TimelineEvent[]): void {
+    this.#transcript.add(...events.map((event) => eventLine(event, this.#transcript.coloured, noTime)));
+  }
+}

@@ -1,0 +1,173 @@
+/** The scenes in which every process works: the cache, orders, refusals and restocks. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { ofKind } from "../../src/cli/output/request-traces.ts";
+import { present } from "../../src/lib/assert.ts";
+import { cacheEntries, joined, type Scene, type SceneContext } from "./scene.ts";
+
+/** A book has five copies, and a later scene buys one. */
+const tradesMax = 4;
+const pauseMs = 1_000;
+
+/**
+ * Returns the result of `reads` from a run in which the cache was in use and kept its content. A restock empties it, and so
+ * does a lease that ends because the machine is busy. Only such an event leads to a repetition, and never the result.
+ */
+async function withSteadyCache<T>(
+  { traced, transcript }: SceneContext,
+  reads: () => Promise<T>,
+  attemptsMax = 15,
+): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    const start = traced.events.length;
+    const result = await reads();
+    const events = traced.events.slice(start);
+    const isDisturbed =
+      ofKind(events, "lease-lapsed", "cache-emptied").length > 0 ||
+      ofKind(events, "items-read").some(({ event }) => event.cache === "bypass");
+    if (!isDisturbed || attempt === attemptsMax) return result;
+    transcript.add(
+      "  The cache was emptied or had no lease meanwhile, so the client repeats these requests.",
+      "",
+    );
+    await sleep(pauseMs);
+  }
+}
+
+export const missThenHit: Scene = {
+  title: "A miss, then a hit",
+  introduction: "The front-end's cache starts empty. The client looks the same item up twice.",
+  async play(context) {
+    const { client, traced, items } = context;
+    let attempts = 0;
+    const [first, second] = await withSteadyCache(context, async () => {
+      if (attempts++ > 0) await client.invalidate(items[0]);
+      return [await client.lookUp(items[0]), await client.lookUp(items[0])] as const;
+    });
+    traced.expect(
+      first.cache === "miss" && second.cache === "hit",
+      `The first look-up went to ${first.from}, and the cache answered the second.`,
+    );
+  },
+};
+
+export const freshAfterTrade: Scene = {
+  title: "Fresh after a trade",
+  introduction:
+    "An order changes the cached item. It must be replicated, and the old stock must not be shown again.",
+  async play(context) {
+    const { client, traced, transcript, items } = context;
+    const trade = async (): Promise<void> => {
+      await client.lookUp(items[0]);
+      const { number, storedBy } = await client.order(items[0], 5);
+      traced.expect(
+        storedBy.length >= 2,
+        `Before its answer, order ${number} was on the disks of a majority: ${joined(storedBy)}.`,
+      );
+      await client.lookUp(items[0]);
+    };
+    await withSteadyCache(context, trade, tradesMax);
+    transcript.pass(`The look-up shows the new stock of ${client.stockOf(items[0])}.`);
+  },
+};
+
+export const eviction: Scene = {
+  title: "A full cache",
+  introduction: `This cache has room for ${cacheEntries} items. The client looks up a second item, the first again, and a third.`,
+  async play(context) {
+    const { client, traced, items } = context;
+    const { evicted } = await withSteadyCache(context, async () => {
+      await client.lookUp(items[1]);
+      await client.lookUp(items[0]);
+      return await client.lookUp(items[2]);
+    });
+    const { name } = client.definitionOf(items[1]);
+    traced.expect(
+      evicted.some((found) => "name" in found && found.name === name),
+      `The cache evicted "${name}", which had been unused for longest.`,
+    );
+  },
+};
+
+export const searchByTopic: Scene = {
+  title: "Search by topic",
+  introduction: "Searches are cached too. Buying a book must invalidate its topic.",
+  only: ["pygmy"],
+  async play(context) {
+    const { client, traced, items } = context;
+    const repeated = await withSteadyCache(context, async () => {
+      await client.search(items[0]);
+      return await client.search(items[0]);
+    });
+    traced.expect(repeated.cache === "hit", "The cache answered the second search.");
+    await client.order(items[0], 1);
+    const { cache, from } = await client.search(items[0]);
+    traced.expect(
+      cache !== "hit",
+      `The next search went to ${from}, and shows ${client.stockOf(items[0])} copies.`,
+    );
+  },
+};
+
+export const refusals: Scene = {
+  title: "Refusals",
+  introduction: "The client asks for what does not exist, and for more than there is.",
+  async play({ client, traced, unknownItem, items: [, , , item] }) {
+    const { dialect } = client;
+    const unknown = await client.ask(dialect.item, unknownItem);
+    traced.expect(
+      unknown.value === undefined && unknown.reason === "item-not-found",
+      "An unknown item is not found.",
+    );
+    if (dialect.query !== undefined) {
+      const { value, reason } = await client.ask(dialect.query, 9_999_999);
+      traced.expect(value === undefined && reason === "order-not-found", "An unknown order is not found.");
+    }
+    while (client.stockOf(item) >= (dialect.quantityMax ?? Number.POSITIVE_INFINITY))
+      await client.order(item, 1);
+    const stock = client.stockOf(item);
+    const { value, reason } = await client.ask(dialect.order, {
+      name: item,
+      quantity: stock + 1,
+      type: "buy",
+    });
+    await client.lookUp(item);
+    traced.expect(
+      typeof value !== "object" && reason === "insufficient-stock",
+      `An order for ${stock + 1} was refused, and the stock is still ${stock}.`,
+    );
+  },
+};
+
+export const periodicRestock: Scene = {
+  title: "Restock",
+  introduction:
+    "Every ten seconds, sold-out toys are restocked. The client buys all units of one, and waits.",
+  only: ["toystore"],
+  async play({ client, traced, items: [, , , item] }) {
+    const { to } = present(client.dialect.restock, "a rule for restocks");
+    await client.order(item, client.stockOf(item));
+    const { event } = await traced.until("a restock", () => ofKind(traced.events, "items-restocked")[0]);
+    client.addStock(item, to);
+    await client.lookUp(item);
+    traced.expect(
+      event.items.first.length === 1,
+      `Only "${item}" was restocked, and it has ${to} units again.`,
+    );
+  },
+};
+
+export const restockByUpdate: Scene = {
+  title: "Restock by an update",
+  introduction: "The book store's client adds two copies of the sold-out book.",
+  only: ["pygmy"],
+  async play({ client, traced, items: [, , , item] }) {
+    const { status } = await traced.send({
+      method: "POST",
+      path: `/update?item=${item}`,
+      body: { delta: 2 },
+    });
+    client.addStock(item, 2);
+    await client.lookUp(item);
+    traced.expect(status === 200, `The look-up shows ${client.stockOf(item)} copies.`);
+  },
+};

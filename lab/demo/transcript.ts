@@ -1,0 +1,61 @@
+/** The demo's output. A scene that was shown before takes one line, unless it fails. */
+import { styleText } from "node:util";
+
+export class Transcript {
+  readonly coloured: boolean;
+  readonly #write: (line: string) => void;
+  readonly #shownScenes = new Set<string>();
+  /** The lines of the current scene, if it is shown only briefly. */
+  #withheld: string[] | undefined;
+  #heading = "";
+  #lastLine = "";
+  #met = 0;
+
+  constructor(write: (line: string) => void, coloured: boolean) {
+    this.#write = write;
+    this.coloured = coloured;
+  }
+
+  /** The number of expectations that were met. */
+  get met(): number {
+    return this.#met;
+  }
+
+  styled(style: "bold" | "green" | "red", text: string): string {
+    return this.coloured ? styleText(style, text, { validateStream: false }) : text;
+  }
+
+  /** Consecutive empty lines become one. */
+  add(...lines: readonly string[]): void {
+    if (this.#withheld !== undefined) this.#withheld.push(...lines);
+    else
+      for (const line of lines) {
+        if (line !== "" || this.#lastLine !== "") this.#write(line);
+        this.#lastLine = line;
+      }
+  }
+
+  beginScene(number: number, title: string, introduction: string): void {
+    this.#withheld = this.#shownScenes.has(title) ? [] : undefined;
+    this.#shownScenes.add(title);
+    this.#heading = `${number}. ${title}`;
+    this.add("", this.styled("bold", `── ${this.#heading} `.padEnd(100, "─")), introduction, "");
+  }
+
+  endScene(): void {
+    const wasBrief = this.#withheld !== undefined;
+    this.#withheld = undefined;
+    this.add(wasBrief ? `  ${this.styled("green", "✓")} ${this.#heading}` : "");
+  }
+
+  pass(statement: string): void {
+    this.#met++;
+    this.add(this.styled("green", `  ✓ ${statement}`), "");
+  }
+
+  fail(message: string): void {
+    const withheld = this.#withheld ?? [];
+    this.#withheld = undefined;
+    this.add(...withheld, this.styled("red", `  ✗ ${message}`), "");
+  }
+}
