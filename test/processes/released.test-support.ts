@@ -3,15 +3,18 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { callUntilServed } from "../../lab/harness/http.ts";
+import { call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { latestRules } from "../../src/app/schema.ts";
 
-export const releasedFile = (format: number, name: string): string =>
+/** The end of a folder's name. */
+export type Format = number | `${number}-${string}`;
+
+export const releasedFile = (format: Format, name: string): string =>
   fileURLToPath(new URL(`../released/format-${format}/${name}`, import.meta.url));
 
-export function unpack(format: number, data: string, name = "data.tar.gz"): void {
+export function unpack(format: Format, data: string, name = "data.tar.gz"): void {
   mkdirSync(data);
   const archive = releasedFile(format, name);
   execFileSync("tar", ["-xzf", archive, "-C", data, "--strip-components=1", "--no-same-owner"]);
@@ -26,7 +29,7 @@ interface Exchange {
   readonly reply: unknown;
 }
 
-function readExchanges(format: number): readonly Exchange[] {
+function readExchanges(format: Format): readonly Exchange[] {
   const file: unknown = JSON.parse(readFileSync(releasedFile(format, "expected.json"), "utf8"));
   return Object.values(file as object)
     .filter(Array.isArray)
@@ -52,7 +55,7 @@ async function assertChanges(
 ): Promise<void> {
   const changes: unknown[] = [];
   for (let after = 0; after < Number(expected.next); ) {
-    const { data, next } = JSON.parse((await callUntilServed(`${url}&after=${after}`)).body);
+    const { data, next } = JSON.parse((await call(`${url}&after=${after}`)).body);
     // A restore adds later changes: it pauses the sales.
     changes.push(...data.filter(({ position }: { position: number }) => position <= Number(expected.next)));
     after = Number(next);
@@ -60,7 +63,7 @@ async function assertChanges(
   assert.deepEqual(alike(expected.data, changes), expected.data, url);
 }
 
-export async function answersAsReleased({ url }: Market, format: number): Promise<void> {
+export async function answersAsReleased({ url }: Market, format: Format): Promise<void> {
   const exchanges = readExchanges(format);
   assert.ok(exchanges.length > 30);
   for (const { method, path, body, key, status, reply } of exchanges) {
@@ -69,7 +72,7 @@ export async function answersAsReleased({ url }: Market, format: number): Promis
       continue;
     }
     const given = { method, ...(body !== undefined && { body }), ...(key !== undefined && { key }) };
-    const answer = await callUntilServed(`${url}${path}`, given);
+    const answer = await call(`${url}${path}`, given);
     const what = `${method} ${path} ${key ?? ""}`;
     assert.deepEqual(alike(reply, JSON.parse(answer.body)), reply, what);
     assert.equal(answer.status, status, what);

@@ -18,6 +18,7 @@ import {
   adoptsNewestRules,
   agree,
   answersAsReleased,
+  type Format,
   releasedFile,
   rulesOf,
   unpack,
@@ -26,10 +27,13 @@ import {
 async function restored(t: TestContext, backup: string): Promise<Market> {
   const { code, stderr } = await bazaar("restore", backup, "--data", `${backup}.restored`, "--orders", "1");
   assert.equal(code, 0, stderr);
-  return await startMarket(t, { catalogs: 0, prepare: (data) => renameSync(`${backup}.restored`, data) });
+  return await startMarket(t, {
+    words: ["--standalone"],
+    prepare: (data) => renameSync(`${backup}.restored`, data),
+  });
 }
 
-async function opensWhole(t: TestContext, format: number, rules: number): Promise<void> {
+async function opensWhole(t: TestContext, format: Format, rules: number): Promise<void> {
   const held = { release: (): void => undefined };
   const market = await startMarket(t, {
     catalogs: 1,
@@ -82,7 +86,8 @@ for (const { format, rules } of [
   { format: 2, rules: 4 },
   { format: 6, rules: 8 },
   { format: 7, rules: 9 },
-]) {
+  { format: "7-stocks", rules: 9 },
+] as const) {
   test(`a data directory of format ${format} is opened whole, and answers as it did`, (t) =>
     opensWhole(t, format, rules));
 
@@ -95,7 +100,7 @@ for (const { format, rules } of [
   });
 }
 
-for (const format of [6, 7]) {
+for (const format of [6, 7, "7-stocks"] as const) {
   test(`an archive of format ${format} is restored whole`, async (t) => {
     const archive = join(temporaryDirectory(t), "archive");
     unpack(format, archive, "archive.tar.gz");
@@ -105,7 +110,7 @@ for (const format of [6, 7]) {
   });
 }
 
-for (const format of [1, 2, 6, 7]) {
+for (const format of [1, 2, 6, 7, "7-stocks"] as const) {
   test(`a stopped replica of format ${format} is backed up as it is`, async (t) => {
     const [data, backup] = ["data", "backup"].map((name) => join(temporaryDirectory(t), name)) as [
       string,
