@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { logIndex, term } from "../../lib/units.ts";
 import { bootstrapMembership, encodeMembership } from "./membership.ts";
 import { acknowledge, Replica } from "./one-replica.test-support.ts";
+import { raftTimes } from "./raft-times.ts";
 
 /** A candidate of term 1 whose term and vote are not durable yet. */
 function candidateOfASlowDisk(): Replica {
@@ -110,4 +111,25 @@ test("a recovered replica votes once its recovery is on disk", () => {
   replica.receive("vote-request", 2, 3, asked);
   const ballots = replica.takeSent("vote-reply").map(({ ballot }) => ballot);
   assert.deepEqual(ballots, ["abstained", "granted"]);
+});
+
+test("after a common start, a replica waits a limited time for the preferred leader to campaign", () => {
+  const replica = new Replica({ isCommonStart: true });
+  replica.tick(raftTimes.commonStartMs);
+  assert.equal(replica.raft.role, "follower");
+  replica.tick(100);
+  assert.equal(replica.raft.role, "pre-candidate");
+
+  const alone = new Replica({ isCommonStart: true, members: 1 });
+  alone.tick(10);
+  assert.equal(alone.raft.role, "leader");
+});
+
+test("that wait ends when the preferred leader's log proves too old, or a leader was heard", () => {
+  for (const kind of ["vote-request", "append"] as const) {
+    const replica = new Replica({ isCommonStart: true, log: [1, 1] });
+    replica.receive(kind, 3, 2);
+    replica.tick(600);
+    assert.equal(replica.raft.role, "pre-candidate", kind);
+  }
 });

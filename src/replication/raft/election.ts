@@ -90,11 +90,13 @@ export function recordLeaderContact(raft: Raft, leader: ReplicaId): void {
   assert(raft.role !== "leader", () => `two leaders in term ${raft.term}: ${raft.config.id} and ${leader}`);
   if (raft.role !== "follower" || raft.leader !== leader) becomeFollower(raft, raft.term, leader);
   raft.leaderContactAt = raft.now;
+  raft.yieldsUntil = raft.now;
   resetElectionTimer(raft);
 }
 
 /** Ask whether an election could be won, without disturbing the group (PreVote). */
 export function startPreVote(raft: Raft): void {
+  if (raft.now < raft.yieldsUntil) return;
   const changed = raft.role !== "pre-candidate" || raft.leader !== undefined;
   raft.role = "pre-candidate";
   raft.leader = undefined;
@@ -234,6 +236,8 @@ export function handleVoteRequest(raft: Raft, message: VoteRequest): void {
   const leasesDrained = !message.pre && hasDrainedLeases(raft, message.term);
   if (!message.pre && message.term > raft.term) becomeFollower(raft, message.term, undefined);
   const ballot = ballotFor(raft, message);
+  // The preferred leader's log may be too old to win.
+  if (ballot === "refused") raft.yieldsUntil = raft.now;
   const reply = {
     ...envelope(raft, message.from),
     kind: "vote-reply",

@@ -18,6 +18,7 @@ interface Start {
   readonly log?: readonly number[];
   readonly members?: number;
   readonly leaseMs?: number;
+  readonly isCommonStart?: boolean;
   readonly recovering?: boolean;
 }
 
@@ -93,6 +94,7 @@ export class Replica {
         incarnation: 1,
         random: () => 0.5,
         leaseMs: start.leaseMs ?? 0,
+        isCommonStart: start.isCommonStart,
       },
       {
         hardState: { term: term(start.term ?? lastTerm), votedFor },

@@ -20,6 +20,8 @@ export const raftTimes = {
   diskHangsLongMs: 3_000,
   /** After a disk hang, a replica is not made leader for this long. */
   diskSuspectMs: 15_000,
+  /** When all replicas start together, the others wait at most this long for the preferred leader to campaign. */
+  commonStartMs: 2_000,
   transferStableMs: 3_000,
   transferCooldownMs: 10_000,
 } as const;

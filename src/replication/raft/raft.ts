@@ -14,6 +14,7 @@ import { isVoter, type Membership } from "./membership.ts";
 import type { Ballot, DiskSpace, Envelope, Message } from "./message.ts";
 import { countsTowardMajority, type Progress } from "./progress.ts";
 import { largestOfMajority, majority } from "./quorum.ts";
+import { raftTimes } from "./raft-times.ts";
 
 export interface RaftConfig {
   readonly id: ReplicaId;
@@ -24,6 +25,8 @@ export interface RaftConfig {
   readonly random: Random;
   /** The longest duration of a lease in milliseconds; 0 if there are no lease holders. */
   readonly leaseMs: number;
+  /** Whether the other replicas are starting now too. */
+  readonly isCommonStart?: boolean | undefined;
 }
 
 /**
@@ -144,6 +147,8 @@ export interface Raft {
   /** The newest round that this follower confirmed before its entries were durable. */
   confirmed: { readonly term: Term; readonly round: number };
   electionAt: number;
+  /** Until then this replica does not campaign, because the preferred leader may still be starting. */
+  yieldsUntil: number;
   ballots: Map<ReplicaId, Ballot>;
   /** Elections begun since the last known leader. */
   electionAttempts: number;
@@ -198,6 +203,7 @@ export function createRaft(config: RaftConfig, restored: InitialState, now: numb
   const applied = restored.doubtful ? 0 : restored.commit;
   const commit = logIndex(Math.max(applied, restored.log.base.index));
   assert(commit <= restored.log.lastIndex, "the store is not ahead of the log");
+  const rank = votersAbove(restored.log.members, config.id, undefined);
   return {
     config,
     now,
@@ -215,7 +221,9 @@ export function createRaft(config: RaftConfig, restored: InitialState, now: numb
     confirmed: { term: restored.hardState.term, round: 0 },
     // When a group starts, replicas campaign in turn, highest id first. So the preferred leader wins, and
     // votes are not split.
-    electionAt: now + firstElectionStepMs * votersAbove(restored.log.members, config.id, undefined),
+    electionAt: now + firstElectionStepMs * rank,
+    yieldsUntil:
+      config.isCommonStart && rank > 0 ? now + raftTimes.commonStartMs + firstElectionStepMs * rank : now,
     ballots: new Map(),
     electionAttempts: 0,
     leasesDrained: false,
