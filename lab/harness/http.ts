@@ -1,4 +1,4 @@
-/** Plain HTTP: a request is sent exactly as given, and repeated only by `callUntilServed`. */
+/** Plain HTTP: a request is sent exactly as given, and only once. */
 import { connect } from "node:net";
 import { eventually } from "./wait.ts";
 
@@ -39,17 +39,6 @@ export async function call(url: string, request: Request = {}): Promise<Answer> 
   const answer = await reply.text();
   const tookMs = performance.now() - started;
   return { status: reply.status, headers: new Map(reply.headers), body: answer, tookMs };
-}
-
-/**
- * Like `call`, but repeats a request that got 503, which changed nothing. On a busy machine that happens during an election,
- * and to a replica's first list, which has to start a thread.
- */
-export function callUntilServed(url: string, request: Request = {}): Promise<Answer> {
-  return eventually(`another status than 503 from ${url}`, async () => {
-    const answer = await call(url, request);
-    return answer.status !== 503 && answer;
-  });
 }
 
 /** The reply's `data`. Throws if it is an error. */

@@ -1,7 +1,7 @@
 /** Keys and buyers' tokens for markets of real processes. */
 import assert from "node:assert/strict";
 import { SignJWT, UnsecuredJWT } from "jose";
-import { type Answer, callUntilServed } from "../../lab/harness/http.ts";
+import { type Answer, call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 
 export interface Key {
@@ -36,9 +36,9 @@ export function outcome({ status, body }: Answer): string {
   return status < 400 ? `${status}` : `${status} ${JSON.parse(body).error.reason}`;
 }
 
-/** The outcome of a hold of one FishCo, as soon as the front-end can tell. */
+/** The outcome of a hold of one FishCo. */
 export function holdOutcome(url: string, token: string): Promise<string> {
-  return callUntilServed(`${url}/holds`, { body: { name: "FishCo", quantity: 1 }, token }).then(outcome);
+  return call(`${url}/holds`, { body: { name: "FishCo", quantity: 1 }, token }).then(outcome);
 }
 
 /** Credentials that no front-end may accept, by what is wrong with them. `revoked` is a key that the caller revokes. */

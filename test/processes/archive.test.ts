@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync, globSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { call, callUntilServed, dataOf, metric } from "../../lab/harness/http.ts";
+import { call, dataOf, metric } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { archiveOf, caughtUp, loseEverything, startRestored } from "./archive.test-support.ts";
 import { Ledger } from "./ledger.test-support.ts";
@@ -67,7 +67,7 @@ test("a restore to the moment before a wrong import has the old prices, and toda
   await t.test("the numbers of dropped orders name no other order", async () => {
     await succeed(earlier, "access", "open");
     const orders = `${earlier.url}/orders`;
-    assert.equal((await callUntilServed(`${orders}?after=3`)).status, 200);
+    assert.equal((await call(`${orders}?after=3`)).status, 200);
     assert.equal(dataOf(await call(orders, { body: { name: "FishCo", quantity: 1 } })).number, 4);
     assert.equal((await call(`${orders}/2`)).status, 404);
     assert.equal((await call(`${orders}/2/cancel`, { body: {} })).status, 404);

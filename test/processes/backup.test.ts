@@ -15,7 +15,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { test } from "node:test";
-import { type Answer, call, callUntilServed, dataOf } from "../../lab/harness/http.ts";
+import { type Answer, call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
@@ -52,7 +52,7 @@ test("exports are equal, and a backup under load has every order acknowledged be
   const shopping = market.run("shop", "--iterations", "150", "--clients", "8");
   await placed(market, 200);
   await market.strikeLeader("kill");
-  const cancelled = await callUntilServed(`${market.url}/orders/0/cancel`, { body: {} });
+  const cancelled = await call(`${market.url}/orders/0/cancel`, { body: {} });
   assert.equal(cancelled.status, 200);
   await placed(market, 400);
 
@@ -117,7 +117,7 @@ test("exports are equal, and a backup under load has every order acknowledged be
   }
   const first = await order(next);
   assert.equal(dataOf(first).number, Number(orders));
-  const known = await callUntilServed(`${next.url}/orders?customer=Ada&atLeast=${positionOf(first)}`);
+  const known = await call(`${next.url}/orders?customer=Ada&atLeast=${positionOf(first)}`);
   assert.match(known.body, new RegExp(`^{"data":\\[{"number":${orders},`));
   // Their databases were not made from the log.
   await next.untilHealthy();

@@ -3,7 +3,7 @@
  * unknown outcome can be repeated. Every purchase is followed by a sale of the same units, so that nothing sells out.
  */
 import assert from "node:assert/strict";
-import { type Answer, call, callUntilServed } from "../../lab/harness/http.ts";
+import { type Answer, call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
@@ -98,9 +98,7 @@ export class Ledger {
     let found = 0;
     let lowest = Number.POSITIVE_INFINITY;
     for (let before = ""; all || found < newestOrders; before = `&before=${lowest}`) {
-      const { status, body } = await callUntilServed(
-        `${this.#market.url}/orders?limit=${pageOrders}${before}`,
-      );
+      const { status, body } = await call(`${this.#market.url}/orders?limit=${pageOrders}${before}`);
       assert.equal(status, 200, body);
       const page = (JSON.parse(body) as { data: readonly Facts[] }).data;
       for (const { number, order_number: _, ...facts } of page) {

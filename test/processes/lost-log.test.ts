@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { cpSync, rmSync } from "node:fs";
 import { type TestContext, test } from "node:test";
-import { call, callUntilServed, dataOf } from "../../lab/harness/http.ts";
+import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { entry } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
@@ -74,7 +74,7 @@ test("after etcd has lost its data, no new or emptied replica bootstraps the mar
   const a = await firstHost(t, etcd.url(), { environment: { BAZAAR_TOKEN: "sesame" } });
   const b = await joinMarket(t, "b", etcd.url(), secretOf(a));
   assert.equal((await call(`${b.url}/orders`)).status, 401, "a host that joins is protected too");
-  assert.equal((await callUntilServed(`${b.url}/orders`, { token: "sesame" })).status, 200);
+  assert.equal((await call(`${b.url}/orders`, { token: "sesame" })).status, 200);
   await sellEverything(b);
   await a.untilHealthy();
   await etcd.wipe(member);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { callUntilServed, dataOf } from "../../lab/harness/http.ts";
+import { call, dataOf } from "../../lab/harness/http.ts";
 import { root, Terminal } from "./terminal.test-support.ts";
 
 test("the guide leads to a closed market with a paid order", async (t) => {
@@ -23,6 +23,6 @@ test("the guide leads to a closed market with a paid order", async (t) => {
   assert.equal((await send(confirm, (await send(hold)).data.id)).data.number, 0);
   assert.equal((await send(stranger)).error.code, 401);
   const from = new Date(Date.now() - 86_400_000).toISOString().slice(0, 10);
-  const { total } = dataOf(await callUntilServed(`${url}/reports/sales?from=${from}`, { token }));
+  const { total } = dataOf(await call(`${url}/reports/sales?from=${from}`, { token }));
   assert.partialDeepStrictEqual(total, { revenueMinor: 2_500, orders: 1 });
 });

@@ -5,7 +5,7 @@ import { hash } from "node:crypto";
 import { globSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { call, callUntilServed, dataOf } from "../../lab/harness/http.ts";
+import { call, dataOf } from "../../lab/harness/http.ts";
 import { bazaar, entry, exitOf, outputOf } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import type { RehearsalReport } from "../../lab/rehearse/report.ts";
@@ -77,7 +77,7 @@ test("tomorrow's sale is rehearsed on a copy of the running market, which stays 
     }),
   );
   await sale("create", "drop", "--product", "Air", "--opens-at", tomorrow, "--admission-seconds", "10");
-  const feed = async (): Promise<unknown> => dataOf(await callUntilServed(`${url}/changes`));
+  const feed = async (): Promise<unknown> => dataOf(await call(`${url}/changes`));
   const before = await feed();
 
   const shares =

@@ -7,7 +7,7 @@ import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
-import { call, callUntilServed } from "../../lab/harness/http.ts";
+import { call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { lockDirectory } from "../../src/storage/sqlite/file/directory-lock.ts";
 import { startMarket } from "./market.test-support.ts";
@@ -53,7 +53,7 @@ async function outgrow(market: Market): Promise<void> {
 /** Changes orders and items of the released version in ways that it did not know. */
 async function useLaterFeatures(market: Market): Promise<void> {
   const ask = async (method: string, path: string, body?: object): Promise<unknown> => {
-    const answer = await callUntilServed(`${market.url}${path}`, { method, ...(body && { body }) });
+    const answer = await call(`${market.url}${path}`, { method, ...(body && { body }) });
     assert.equal(answer.status, 200, `${method} ${path}: ${answer.body}`);
     return (JSON.parse(answer.body) as { readonly data: unknown }).data;
   };

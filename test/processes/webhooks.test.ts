@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { call, callUntilServed, dataOf } from "../../lab/harness/http.ts";
+import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { startReceiver } from "../../src/api/routes/webhooks/receiver-example.test-support.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
@@ -19,9 +19,7 @@ interface Page {
 async function changesAfter(url: string, position: string): Promise<readonly string[]> {
   const ids: string[] = [];
   for (let after = position; ; ) {
-    const { data, next } = JSON.parse(
-      (await callUntilServed(`${url}/changes?after=${after}&limit=1000`)).body,
-    ) as Page;
+    const { data, next } = JSON.parse((await call(`${url}/changes?after=${after}&limit=1000`)).body) as Page;
     if (data.length === 0) return ids;
     ids.push(...data.map(({ id }) => id));
     after = next;

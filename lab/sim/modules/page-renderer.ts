@@ -3,13 +3,9 @@
  * itself.
  */
 
-import { type ListPage, renderPage } from "../../../src/api/http/pages/render-page.ts";
-import { DecodeError } from "../../../src/lib/bytes.ts";
+import { type ListPage, type RenderedPage, renderPage } from "../../../src/api/http/pages/render-page.ts";
 import { createRenderer, type Renderer } from "../../../src/market/changes/renderer.ts";
-import type {
-  CurrencyFormat,
-  RenderedPage,
-} from "../../../src/processes/frontend/pages/page-renderer-thread.ts";
+import type { CurrencyFormat } from "../../../src/processes/frontend/pages/page-renderer-thread.ts";
 
 export class PageRenderer {
   readonly #renderer: Renderer;
@@ -19,12 +15,7 @@ export class PageRenderer {
   }
 
   async render(page: ListPage): Promise<RenderedPage> {
-    try {
-      return new TextEncoder().encode(renderPage(this.#renderer, page));
-    } catch (error) {
-      if (error instanceof DecodeError) return undefined;
-      throw error;
-    }
+    return renderPage(this.#renderer, page);
   }
 
   async close(): Promise<void> {}

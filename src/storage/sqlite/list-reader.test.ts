@@ -8,23 +8,42 @@ import type { ReadThread } from "./store-thread.ts";
 const nobodyElse = Number.POSITIVE_INFINITY;
 const page: OrdersPage = { numbers: [], rows: new Uint8Array(), next: undefined };
 
-/** Threads whose requests end when the test says so. */
+/** Threads whose requests end when the test says so. The shared one has the number 0. */
 class Threads {
   started = 0;
-  readonly asked: { readonly filter: OrderFilter; end(): void; fail(): void }[] = [];
+  nowMs = 0;
+  /** Ends the start of the newest thread. */
+  becomeReady = (): void => {};
+  readonly asked: { readonly thread: number; readonly filter: OrderFilter; end(): void; fail(): void }[] = [];
+  readonly reader = new ListReader(
+    this.#thread(0, () => {}),
+    (onFailure) => this.#thread(++this.started, onFailure),
+    () => this.nowMs,
+  );
 
-  readonly start = (onFailure: () => void): ReadThread => {
-    this.started++;
-    const call = (_name: "orders", filter: OrderFilter): Promise<OrdersPage> =>
+  #thread(thread: number, onFailure: () => void): ReadThread {
+    const call = (name: string, filter: OrderFilter): Promise<OrdersPage> =>
       new Promise((resolve, reject) => {
+        const end = (): void => resolve(page);
         const fail = (): void => {
           onFailure();
           reject(new OperatingFailure("storage", "the thread died"));
         };
-        this.asked.push({ filter, end: () => resolve(page), fail });
+        if (name === "orders") this.asked.push({ thread, filter, end, fail });
+        else this.becomeReady = end;
       });
     return { call, close: async () => {} } as unknown as ReadThread;
-  };
+  }
+
+  /** Reads a list that takes `ms`. Returns the number of the thread that read it. */
+  async list(ms: number, outcome: "end" | "fail" = "end"): Promise<number | undefined> {
+    const read = this.reader.orders({ limit: 1 }, nobodyElse);
+    await turn();
+    this.nowMs += ms;
+    this.asked.at(-1)?.[outcome]();
+    await read;
+    return this.asked.at(-1)?.thread;
+  }
 }
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -32,7 +51,7 @@ const unavailable = { code: "unavailable" };
 
 test("lists are read one after another; a bounded number may wait, and further ones are refused at once", async () => {
   const threads = new Threads();
-  const reader = new ListReader(threads.start);
+  const { reader } = threads;
   const reads: readonly Promise<OrdersPage>[] = Array.from({ length: 33 }, (_, limit) =>
     reader.orders({ limit }, nobodyElse),
   );
@@ -46,18 +65,16 @@ test("lists are read one after another; a bounded number may wait, and further o
     await turn();
   }
   assert.equal((await Promise.all(reads)).length, 33);
-  assert.equal(threads.started, 1);
 });
 
 test("a list whose deadline has passed is not read", async () => {
   const threads = new Threads();
-  let nowMs = 0;
-  const reader = new ListReader(threads.start, () => nowMs);
+  const { reader } = threads;
   const first = reader.orders({ limit: 1 }, 100);
   const late = reader.orders({ limit: 2 }, 100);
   const last = reader.orders({ limit: 3 }, 200);
   await turn();
-  nowMs = 100;
+  threads.nowMs = 100;
   threads.asked[0]?.end();
   await Promise.all([first, assert.rejects(late, unavailable)]);
   await turn();
@@ -69,16 +86,32 @@ test("a list whose deadline has passed is not read", async () => {
   );
 });
 
-test("when a thread fails, its current list is rejected, and the next list gets a new thread", async () => {
+test("no list waits for a thread to start, and a few short lists start none", async () => {
   const threads = new Threads();
-  const reader = new ListReader(threads.start);
-  const lost = reader.orders({ limit: 1 }, nobodyElse);
-  const next = reader.orders({ limit: 2 }, nobodyElse);
+  assert.deepEqual([await threads.list(99), threads.started], [0, 0]);
+  assert.deepEqual([await threads.list(1), threads.started], [0, 1]);
+  assert.deepEqual([await threads.list(5_000), threads.started], [0, 1]);
+  threads.becomeReady();
+  assert.deepEqual([await threads.list(1), threads.started], [1, 1]);
+});
+
+test("when a thread fails, its current list is rejected, and later lists get a new thread", async () => {
+  const threads = new Threads();
+  await threads.list(100);
+  threads.becomeReady();
+  await assert.rejects(threads.list(1, "fail"), { code: "storage" });
+  assert.equal(await threads.list(1), 0);
+  threads.becomeReady();
+  assert.equal(await threads.list(1), 2);
+});
+
+test("a list that ends after the store was closed starts no thread", async () => {
+  const threads = new Threads();
+  const read = threads.reader.orders({ limit: 1 }, nobodyElse);
   await turn();
-  threads.asked[0]?.fail();
-  await assert.rejects(lost, { code: "storage" });
-  await turn();
-  threads.asked[1]?.end();
-  await next;
-  assert.equal(threads.started, 2);
+  await threads.reader.close();
+  threads.nowMs = 100;
+  threads.asked[0]?.end();
+  await read;
+  assert.equal(threads.started, 0);
 });

@@ -1,6 +1,9 @@
 /**
- * Reads lists of orders and of changes, or reports, in a separate thread, one at a time, in the order of the requests. No
- * other reads use that thread, and it runs at a lower priority.
+ * Reads lists of orders and of changes, or reports, one at a time, in the order of the requests. They get a thread of their own,
+ * which runs at a lower priority.
+ *
+ * On a busy machine, starting a thread takes longer than a request may wait. So the store's reader for single orders answers
+ * until that thread is ready.
  */
 
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -13,19 +16,27 @@ import { Turns } from "./turns.ts";
 /** A list takes up to 60 ms. Behind this many, a request would wait about as long as a front-end's deadline. */
 const waitingMax = 32;
 
+/** The thread is started once lists have taken this long in total. A few short lists cost less than its start. */
+const sharedMsMax = 100;
+
 /** Starts a thread and registers a callback for its failure. */
 type StartThread = (onFailure: () => void) => ReadThread;
 
 export class ListReader {
+  readonly #shared: ReadThread;
   readonly #start: StartThread;
   readonly #now: () => number;
   #thread: ReadThread | undefined;
+  #isThreadReady = false;
+  #sharedMs = 0;
   readonly #turns = new Turns();
   /** The lists that are being read or waiting. */
   #count = 0;
   #closed = false;
 
-  constructor(start: StartThread, now: () => number = () => performance.now()) {
+  /** `shared`: the store's running reader, which the caller closes. */
+  constructor(shared: ReadThread, start: StartThread, now: () => number = () => performance.now()) {
+    this.#shared = shared;
     this.#start = start;
     this.#now = now;
   }
@@ -52,19 +63,32 @@ export class ListReader {
     try {
       if (this.#closed) throw unavailable("the store is closed");
       if (this.#now() >= deadlineMs) throw unavailable("the deadline for this list has passed");
-      return await read(this.#reader());
+      if (this.#thread !== undefined && this.#isThreadReady) return await read(this.#thread);
+      const beganMs = this.#now();
+      const page = await read(this.#shared);
+      this.#sharedMs += this.#now() - beganMs;
+      if (this.#sharedMs >= sharedMsMax && !this.#closed) this.#thread ??= this.#startThread();
+      return page;
     } finally {
       this.#count--;
       endTurn();
     }
   }
 
-  /** A failed thread is replaced at the next request. */
-  #reader(): ReadThread {
-    this.#thread ??= this.#start(() => {
+  /** A failed thread is replaced after the next request. */
+  #startThread(): ReadThread {
+    const thread = this.#start(() => {
       this.#thread = undefined;
+      this.#isThreadReady = false;
     });
-    return this.#thread;
+    // The thread answers this empty query when it has loaded its code and opened the file.
+    thread.call("ordersNumbered", []).then(
+      () => {
+        this.#isThreadReady = this.#thread === thread;
+      },
+      () => {},
+    );
+    return thread;
   }
 
   /** The current list is read to its end; those that wait are rejected. */

@@ -107,9 +107,9 @@ export class SqliteStore implements Store {
   readonly #reader: ReadThread;
   /** For reads that are needed to apply entries. It has its own thread, so that other queries do not delay it. */
   #applyReader: ReadThread | undefined;
-  readonly #lists = this.#listReader();
+  readonly #lists: ListReader;
   /** A report may take much longer than a list, so it must not hold up the feed. */
-  readonly #reports = this.#listReader();
+  readonly #reports: ListReader;
   readonly #snapshots: SnapshotPool;
   /** Of searches in a large buffer. */
   readonly #searches = new Turns();
@@ -138,6 +138,8 @@ export class SqliteStore implements Store {
     this.#lock = lock;
     this.#writer = writer;
     this.#reader = reader;
+    this.#lists = this.#listReader();
+    this.#reports = this.#listReader();
     this.#appended = extent.index;
     this.#flushed = extent.index;
     this.#size = extent.size;
@@ -358,7 +360,7 @@ export class SqliteStore implements Store {
   }
 
   #listReader(): ListReader {
-    return new ListReader((onFailure) =>
+    return new ListReader(this.#reader, (onFailure) =>
       this.#startReader((failure) => {
         onFailure();
         this.#failIfDamaged(failure);

@@ -1,11 +1,23 @@
 /** Renders a list as a reply's body. */
+import { DecodeError } from "../../../lib/bytes.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import { type ChangePage, renderChangePage } from "./render-change-page.ts";
 import { type OrderPage, renderOrderPage } from "./render-order-page.ts";
 
 export type ListPage = OrderPage | ChangePage;
 
-/** Throws `DecodeError` if the rows cannot be decoded. */
-export function renderPage(renderer: Renderer, page: ListPage): string {
-  return "limit" in page ? renderOrderPage(renderer, page) : renderChangePage(renderer, page);
+/** In UTF-8; `undefined` if the rows cannot be decoded. */
+export type RenderedPage = Uint8Array<ArrayBuffer> | undefined;
+
+const encoder = new TextEncoder();
+
+export function renderPage(renderer: Renderer, page: ListPage): RenderedPage {
+  try {
+    return encoder.encode(
+      "limit" in page ? renderOrderPage(renderer, page) : renderChangePage(renderer, page),
+    );
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
 }

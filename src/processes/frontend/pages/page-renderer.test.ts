@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { ByteWriter } from "../../../lib/bytes.ts";
 import { itemId, orderNumber, position } from "../../../lib/units.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
@@ -27,24 +28,34 @@ function rowsOf(numbers: readonly number[]): Uint8Array {
   return rows.finish();
 }
 
-test("lists are rendered in turn, and one that cannot be decoded does not affect others", async (t) => {
-  const pages = new PageRenderer({ currency: "USD", digits: 2 });
-  t.after(() => pages.close());
-  const render = async (rows: Uint8Array, limit: number) => {
-    const page = await pages.render({ rows, position: position(9), more: false, limit });
-    return page && JSON.parse(Buffer.from(page).toString());
-  };
-  const rows = rowsOf([5, 4, 3]);
-  const [whole, damaged, first] = await Promise.all([
-    render(rows, 3),
-    render(rows.subarray(0, rows.length - 1), 3),
-    render(rows, 2),
-  ]);
-  assert.deepEqual(
-    whole.data.map(({ number, customer }: Record<string, unknown>) => [number, customer]),
-    [5, 4, 3].map((number) => [number, "Zoë"]),
-  );
-  assert.equal(whole.next, undefined);
-  assert.equal(damaged, undefined);
-  assert.deepEqual([first.data.length, first.next], [2, "4"]);
-});
+for (const { length, threads } of [
+  { length: 3, threads: 0 },
+  { length: 3_000, threads: 1 },
+])
+  test(`lists of ${length} orders start ${threads} threads, and one that cannot be decoded does not affect others`, async (t) => {
+    const started = t.mock.fn();
+    process.on("worker", started);
+    t.after(() => process.off("worker", started));
+    const pages = new PageRenderer({ currency: "USD", digits: 2 });
+    t.after(() => pages.close());
+    const render = async (rows: Uint8Array, limit: number) => {
+      const page = await pages.render({ rows, position: position(9), more: false, limit });
+      return page && JSON.parse(Buffer.from(page).toString());
+    };
+    const numbers = Array.from({ length }, (_, i) => length - i);
+    const rows = rowsOf(numbers);
+    const [whole, damaged, first] = await Promise.all([
+      render(rows, length),
+      render(rows.subarray(0, rows.length - 1), length),
+      render(rows, 2),
+    ]);
+    assert.deepEqual(
+      whole.data.map(({ number, customer }: Record<string, unknown>) => [number, customer]),
+      numbers.map((number) => [number, "Zoë"]),
+    );
+    assert.equal(whole.next, undefined);
+    assert.equal(damaged, undefined);
+    assert.deepEqual([first.data.length, first.next], [2, `${length - 1}`]);
+    await setImmediate();
+    assert.equal(started.mock.callCount(), threads);
+  });

@@ -3,29 +3,43 @@
  * would delay each order by tens of milliseconds.
  */
 import type { Worker } from "node:worker_threads";
-import type { ListPage } from "../../../api/http/pages/render-page.ts";
+import { type ListPage, type RenderedPage, renderPage } from "../../../api/http/pages/render-page.ts";
 import type { ListRenderer } from "../../../api/http/route-context.ts";
 import { moduleUrl } from "../../../lib/module-url.ts";
 import { loadThread, startThread } from "../../../lib/threads/start-thread.ts";
-import type { CurrencyFormat, RenderedPage } from "./page-renderer-thread.ts";
+import { createRenderer, type Renderer } from "../../../market/changes/renderer.ts";
+import type { CurrencyFormat } from "./page-renderer-thread.ts";
 
 const threadModule = moduleUrl("./page-renderer-thread.ts", import.meta.url);
 
 /** A page is garbage as soon as it is sent. */
 const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 128 } as const;
 
+/**
+ * The first short pages are rendered without the thread, whose start takes seconds on a busy machine. Their rows have at most
+ * this many bytes in total, which take about ten milliseconds.
+ */
+const inlineBytesMax = 32 * 1024;
+
 export class PageRenderer implements ListRenderer {
   readonly #format: CurrencyFormat;
+  readonly #renderer: Renderer;
+  #inlineBytesLeft = inlineBytesMax;
   #thread: Worker | undefined;
   /** Callers, in the order in which their pages were sent. */
   #waiting: ((page: RenderedPage) => void)[] = [];
 
   constructor({ currency, digits }: CurrencyFormat) {
     this.#format = { currency, digits };
+    this.#renderer = createRenderer(currency, digits);
     loadThread(threadModule);
   }
 
   render(page: ListPage): Promise<RenderedPage> {
+    if (page.rows.length <= this.#inlineBytesLeft) {
+      this.#inlineBytesLeft -= page.rows.length;
+      return Promise.resolve(renderPage(this.#renderer, page));
+    }
     this.#thread ??= this.#start();
     const thread = this.#thread;
     // The rows are part of a larger network buffer, so only a copy can be transferred.
