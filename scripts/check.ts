@@ -83,9 +83,9 @@ function runCheck(check: Check): Promise<Finished> {
 }
 
 /** Run the checks, with one for each core at a time, and print their results. */
-export async function runChecks(which: "quick" | "long" | "all"): Promise<CheckTally> {
+export async function runChecks(which: "quick" | "all"): Promise<CheckTally> {
   const started = performance.now();
-  const waiting = checks.filter(({ isLong }) => which === "all" || which === (isLong ? "long" : "quick"));
+  const waiting = checks.filter(({ isLong }) => which === "all" || !isLong);
   const finished: Finished[] = [];
   const lane = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {

@@ -1,6 +1,6 @@
 /**
  * Tools that some tests and benchmarks need besides npm packages. As root on Debian they are installed automatically.
- * Elsewhere a message says how to install them, and the tests that need them are skipped.
+ * Elsewhere a message says how to install them, and the tests that need them are skipped. With CI=true the run fails instead.
  */
 import { spawnSync } from "node:child_process";
 import { accessSync, constants, globSync } from "node:fs";
@@ -37,6 +37,9 @@ const tools: readonly Tool[] = [
   { debianPackage: "prometheus", isThere: () => isInstalled("promtool") },
   { debianPackage: "etcd-server", isThere: () => isInstalled("etcd") },
   { debianPackage: "postgresql", isThere: () => findPostgresPrograms() !== undefined },
+  { debianPackage: "wrk", isThere: () => isInstalled("wrk") },
+  { debianPackage: "openssl", isThere: () => isInstalled("openssl") },
+  { debianPackage: "e2fsprogs", isThere: () => isInstalled("mkfs.ext4") },
   { debianPackage: "pgbouncer", isThere: () => isInstalled("pgbouncer") },
   {
     debianPackage: "faketime",
@@ -47,7 +50,7 @@ const tools: readonly Tool[] = [
 function install(names: readonly string[]): boolean {
   const run = (...words: string[]): boolean => {
     const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" };
-    return spawnSync("apt-get", words, { env, stdio: "ignore" }).status === 0;
+    return spawnSync("apt-get", words, { env, stdio: ["ignore", "ignore", "inherit"] }).status === 0;
   };
   const installed = (): boolean => run("install", "--yes", "--no-install-recommends", ...names);
   // The package lists may be missing or out of date.
@@ -63,11 +66,9 @@ export function installMissing(wanted: readonly Tool[]): readonly string[] {
   return mayInstall && install(names) ? names : [];
 }
 
-/** Install missing tools for tests, or print how to do so. */
-export function provideTools(): void {
+/** Install missing tools for tests. Returns the packages that are still missing. */
+export function provideTools(): readonly string[] {
   const installed = installMissing(tools);
   if (installed.length > 0) console.log(`installed ${installed.join(", ")}, which some tests need`);
-  const missing = tools.filter(isMissing).map(({ debianPackage }) => debianPackage);
-  if (missing.length > 0)
-    console.log(`some tests will be skipped; to run them: apt-get install ${missing.join(" ")}`);
+  return tools.filter(isMissing).map(({ debianPackage }) => debianPackage);
 }

@@ -14,7 +14,11 @@ const program = `
 `;
 
 /** Run test files with these sources, from another process because a test cannot run other tests. */
-async function tallyOf(sources: string | readonly string[], limitMs = 20_000): Promise<FileTally> {
+async function tallyOf(
+  sources: string | readonly string[],
+  limitMs = 20_000,
+  isCi = false,
+): Promise<FileTally> {
   const folder = mkdtempSync(join(tmpdir(), "bazaar-test-file-"));
   try {
     const files = [sources].flat().map((source, i) => {
@@ -29,7 +33,12 @@ async function tallyOf(sources: string | readonly string[], limitMs = 20_000): P
     const runner = join(folder, "runner.mjs");
     writeFileSync(runner, program);
     const child = spawn(process.execPath, [runner], {
-      env: { ...inherited, PLANTED_FILES: JSON.stringify(files), PLANTED_LIMIT_MS: String(limitMs) },
+      env: {
+        ...inherited,
+        CI: `${isCi}`,
+        PLANTED_FILES: JSON.stringify(files),
+        PLANTED_LIMIT_MS: String(limitMs),
+      },
       stdio: ["ignore", "pipe", "inherit"],
     });
     return JSON.parse(await text(child.stdout)) as FileTally;
@@ -67,6 +76,16 @@ longTest("skipped tests and suites are named, with the reason", async () => {
     skipped.map((name) => name.replace(/^.*: /, "")),
     ["needs strace (no strace here)", "all of it", "some day"],
   );
+});
+
+longTest("with CI=true a skipped test or suite has failed, unless it needs root", async () => {
+  const source = `
+    test("mounts", { skip: "needs Linux and root" }, () => {});
+    suite("on etcd", { skip: "etcd is not installed" }, () => { test("inside", () => {}); });
+    test("without a reason", (t) => t.skip());`;
+  const { failed, skipped, report } = await tallyOf(source, undefined, true);
+  assert.deepEqual([failed, skipped.length], [2, 1]);
+  assert.match(report[0] ?? "", /on etcd\n.*skipped \(etcd is not installed\)/);
 });
 
 longTest("a file without tests, with an error while loading, or with an early exit has failed", async () => {

@@ -22,6 +22,11 @@ export interface FileTally {
   readonly seconds: Record<string, number>;
 }
 
+export const isCi = process.env.CI === "true";
+
+/** With CI=true, a skipped test has failed unless its reason names something that no installation provides. */
+const excusedSkip = /\b(root|Linux|git does not have)\b/;
+
 /** The number of lines that are shown of a failed file's output. */
 const outputLinesMax = 200;
 
@@ -62,6 +67,12 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
     tally.failed++;
     tally.report.push(`✖ ${file}: ${title}\n${indented(details)}`);
   };
+  const skip = (title: string, given: string | boolean | undefined): void => {
+    const reason = typeof given === "string" && given !== "" ? ` (${given})` : "";
+    if (isCi && !excusedSkip.test(reason))
+      fail(title, `It was skipped${reason}, which CI=true does not allow.`);
+    else tally.skipped.push(`${current.file}: ${title}${reason}`);
+  };
   const end = (): void => {
     if (results() === current.results)
       fail("holds no test", "A file that tests nothing must not look like one that passed.");
@@ -97,10 +108,7 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
         current = begin(waiting.shift() ?? "");
         timer.refresh();
       } else if (data.skip !== undefined || data.todo !== undefined) {
-        const reason = data.skip ?? data.todo;
-        tally.skipped.push(
-          `${current.file}: ${title}${typeof reason === "string" && reason !== "" ? ` (${reason})` : ""}`,
-        );
+        skip(title, data.skip ?? data.todo);
       } else if (type === "test:pass") {
         if (!isSuite) tally.passed++;
       } else if (failedByItself(data.details.error)) {

@@ -56,19 +56,6 @@ export const groups: readonly Group[] = [
   group("processes", /./, 600_000),
 ];
 
-/** Whether the sizes or the numbers of random cases in a test file, or in its support files, depend on the depth. */
-export function dependsOnDepth(file: string): boolean {
-  const source = readFileSync(resolve(root, file), "utf8");
-  const supports = Array.from(
-    source.matchAll(/(?:from |import\(\s*)"(\.[^"]*\.test-support\.ts)"/g),
-    ([, path = ""]) => path,
-  );
-  return (
-    /"fast-check"|\/depth\.test-support/.test(source) ||
-    supports.some((path) => dependsOnDepth(resolve(root, dirname(file), path)))
-  );
-}
-
 /** Signs that a test file changes or measures its whole process. */
 const needsOwnProcess = /process\.env\.\w+ = |"node:v8"|\/hooks\.ts"|^\/\/ Needs its own process/m;
 

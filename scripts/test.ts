@@ -1,11 +1,11 @@
 /**
  * Runs the static checks and the groups of test-plan.ts, and prints a table of results. The last line is
- * `N passed, N failed`. The exit code is 1 if anything failed or a group had no tests.
+ * `N passed, N failed`. The exit code is 1 if anything failed or a group had no tests. With CI=true, a missing program
+ * is a failure too.
  *
  *     node scripts/test.ts                  `npm test`: the checks and the quick groups, with small sizes
  *     node scripts/test.ts --changed        only the files that local changes can affect; also with --all or --only
  *     node scripts/test.ts --all            `npm run test:all`: standard sizes and the slow groups too; installs what they need
- *     node scripts/test.ts --slow           what `npm test` leaves out of `npm run test:all`
  *     node scripts/test.ts --only unit      one group (may be repeated)
  *     node scripts/test.ts FILE…            these files; with --all, at standard sizes
  *     node scripts/test.ts --full           `npm run prove`: the long programs, then all groups at full depth; also with --only
@@ -23,9 +23,8 @@ import { isOperatorsVariable } from "../src/lib/command-line/setting.ts";
 import { environment, root, runChecks } from "./check.ts";
 import { provideTools } from "./debian-tools.ts";
 import { affectedByChanges } from "./test-changes.ts";
-import { type FileTally, runProgram, runTestFiles } from "./test-file.ts";
+import { type FileTally, isCi, runProgram, runTestFiles } from "./test-file.ts";
 import {
-  dependsOnDepth,
   type Group,
   groups,
   longest,
@@ -41,7 +40,6 @@ const { values, positionals } = parseArgs({
     only: { type: "string", multiple: true },
     changed: { type: "boolean", default: false },
     all: { type: "boolean", default: false },
-    slow: { type: "boolean", default: false },
     full: { type: "boolean", default: false },
     "torture-minutes": { type: "string", default: "10" },
   },
@@ -131,7 +129,7 @@ function filesByGroup(): ReadonlyMap<string, readonly string[]> {
 
 async function checkRow(): Promise<Row> {
   const { passed, failed, seconds } = await runChecks(
-    process.env.BAZAAR_TEST_DEPTH === "quick" ? "quick" : values.slow ? "long" : "all",
+    process.env.BAZAAR_TEST_DEPTH === "quick" ? "quick" : "all",
   );
   return { name: "check", files: 0, passed, failed, skipped: [], failures: [], seconds };
 }
@@ -160,7 +158,7 @@ function summarize(rows: readonly Row[], seconds: number): boolean {
   return failed === 0 && idle.length === 0;
 }
 
-const { only, all, slow, full } = values;
+const { only, all, full } = values;
 const parts = full ? programs(Number(values["torture-minutes"])) : {};
 const quickNames = ["check", ...quickStages.flatMap((stage) => stage.groups)];
 const slowNames = [...Object.keys(parts), ...slowStages.flatMap((stage) => stage.groups)];
@@ -171,11 +169,11 @@ if (unknown.length > 0) {
   console.error(`no group ${unknown.join(", ")}; there are ${names.join(", ")}`);
   process.exit(2);
 }
-const selected = new Set(only ?? (all || full || slow ? names : quickNames));
+const selected = new Set(only ?? (all || full ? names : quickNames));
 // Test files and their child processes use the same Node and tools as under npm.
 Object.assign(process.env, environment, full && { BAZAAR_TEST_DEPTH: "full" });
 // The slow groups have no quick form.
-const hasSlow = all || slow || slowNames.some((name) => selected.has(name));
+const hasSlow = all || slowNames.some((name) => selected.has(name));
 process.env.BAZAAR_TEST_DEPTH ??= hasSlow ? "standard" : "quick";
 for (const name of Object.keys(process.env).filter(isOperatorsVariable)) delete process.env[name];
 if (full) {
@@ -188,8 +186,13 @@ if (positionals.length > 0) {
   const jobs = positionals.map((file) => testFiles([relative(root, resolve(file))], "files", 600_000));
   rows.push(...(await runJobs(jobs, 1)));
 } else {
+  const missing = [...slowNames, ...proveNames].some((name) => selected.has(name)) ? provideTools() : [];
+  if (missing.length > 0) {
+    const problem = isCi ? "FAILED: programs are missing, and CI=true" : "some tests will be skipped";
+    console.log(`${problem}; to run all tests: apt-get install ${missing.join(" ")}`);
+    if (isCi) process.exit(1);
+  }
   if (selected.has("check")) rows.push(await checkRow());
-  if ([...slowNames, ...proveNames].some((name) => selected.has(name))) provideTools();
   for (const [group, commands] of Object.entries(parts)) {
     const jobs = commands.map(
       (name): Job => ({ names: [name], group, run: () => runProgram(name, fullLimitMs) }),
@@ -199,12 +202,11 @@ if (positionals.length > 0) {
   const files = filesByGroup();
   const isWanted = values.changed ? affectedByChanges(root) : () => true;
   for (const stage of [...quickStages, ...slowStages, ...proveStages]) {
-    const isDue = slow && quickStages.includes(stage) ? dependsOnDepth : () => true;
     const jobs = groups
       .filter(({ name }) => stage.groups.includes(name) && selected.has(name))
       .flatMap(({ name, limitMs }) =>
-        processesOf(name, present(files.get(name), `files of ${name}`).filter(isWanted).filter(isDue)).map(
-          (own) => testFiles(own, name, limitMs),
+        processesOf(name, present(files.get(name), `files of ${name}`).filter(isWanted)).map((own) =>
+          testFiles(own, name, limitMs),
         ),
       );
     if (jobs.length > 0) rows.push(...(await runJobs(jobs, stage.concurrency)));

@@ -15,16 +15,18 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 40
     # As root on Debian, the tests install the servers that they need (scripts/debian-tools.ts).
     container:
       image: node:24-bookworm
-      # Tests kill supervisors, whose orphans need an init process to reap them, and they run strace.
-      options: --init --cap-add SYS_PTRACE --shm-size 1g
+      # Tests kill supervisors, whose orphans need an init process to reap them. They also run strace and mount disks.
+      options: --init --privileged --shm-size 1g
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # One test runs an earlier release from the history.
+          fetch-depth: 0
       # The checkout belongs to the runner's user, and the tests run as root.
       - run: chown -R root:root .
       - run: .ci/run

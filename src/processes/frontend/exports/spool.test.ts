@@ -14,7 +14,7 @@ const directory = mkdtempSync(join(tmpdir(), "bazaar-spool-"));
 process.env.TMPDIR = directory;
 after(() => rmSync(directory, { recursive: true }));
 
-const skip = !existsSync("/proc/self/fd") && "the system does not list open files";
+const skip = !existsSync("/proc/self/fd") && "only Linux lists open files";
 
 function openFiles(): number {
   return readdirSync("/proc/self/fd").filter((number) => {

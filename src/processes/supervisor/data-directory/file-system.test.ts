@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileSystemProblem } from "./file-system.ts";
 
-const skip = process.platform === "linux" ? false : "other systems number them otherwise";
+const skip = process.platform === "linux" ? false : "only Linux numbers them this way";
 
 test("unsuitable file systems are detected", { skip }, () => {
   const problemOf = (type: number): string | undefined => fileSystemProblem("/", () => type);
