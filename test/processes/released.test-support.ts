@@ -29,6 +29,11 @@ interface Exchange {
   readonly reply: unknown;
 }
 
+interface ReleasedPage {
+  readonly data: unknown;
+  readonly next?: string;
+}
+
 function readExchanges(format: Format): readonly Exchange[] {
   const file: unknown = JSON.parse(readFileSync(releasedFile(format, "expected.json"), "utf8"));
   return Object.values(file as object)
@@ -49,10 +54,7 @@ function alike(expected: unknown, given: unknown): unknown {
 }
 
 /** A page of changes ends when its time is up, and its `next` is the market's newest position at the latest. */
-async function assertChanges(
-  url: string,
-  expected: { readonly data: unknown; readonly next: string },
-): Promise<void> {
+async function assertChanges(url: string, expected: ReleasedPage): Promise<void> {
   const changes: unknown[] = [];
   for (let after = 0; after < Number(expected.next); ) {
     const { data, next } = JSON.parse((await call(`${url}&after=${after}`)).body);
@@ -63,12 +65,29 @@ async function assertChanges(
   assert.deepEqual(alike(expected.data, changes), expected.data, url);
 }
 
+/** A search by status ends when its time is up, so this compares all orders down to where the released page ended. */
+async function assertSearch(url: string, expected: ReleasedPage): Promise<void> {
+  const lowest = Number(expected.next ?? 0);
+  const orders: unknown[] = [];
+  for (let before = ""; ; ) {
+    const { data, next = 0 } = JSON.parse((await call(`${url}${before}`)).body);
+    orders.push(...data.filter(({ number }: { number: number }) => number >= lowest));
+    if (Number(next) <= lowest) break;
+    before = `&before=${next}`;
+  }
+  assert.deepEqual(alike(expected.data, orders), expected.data, url);
+}
+
 export async function answersAsReleased({ url }: Market, format: Format): Promise<void> {
   const exchanges = readExchanges(format);
   assert.ok(exchanges.length > 30);
   for (const { method, path, body, key, status, reply } of exchanges) {
     if (path.startsWith("/changes?")) {
-      await assertChanges(`${url}${path}`, reply as Parameters<typeof assertChanges>[1]);
+      await assertChanges(`${url}${path}`, reply as ReleasedPage);
+      continue;
+    }
+    if (path.startsWith("/orders?status=")) {
+      await assertSearch(`${url}${path}`, reply as ReleasedPage);
       continue;
     }
     const given = { method, ...(body !== undefined && { body }), ...(key !== undefined && { key }) };

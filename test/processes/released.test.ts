@@ -13,7 +13,7 @@ import { flagsOf } from "../../src/cli/arguments/parse.ts";
 import * as client from "../../src/client/index.ts";
 import { metricFamilies } from "../../src/protocol/metrics.ts";
 import { lockDirectory } from "../../src/storage/sqlite/file/directory-lock.ts";
-import { startMarket, temporaryDirectory } from "./market.test-support.ts";
+import { isFullDepth, startMarket, temporaryDirectory } from "./market.test-support.ts";
 import {
   adoptsNewestRules,
   agree,
@@ -90,7 +90,10 @@ for (const { format, rules } of [
 ] as const) {
   test(`a data directory of format ${format} is opened whole, and answers as it did`, (t) =>
     opensWhole(t, format, rules));
+}
 
+// An archive begins with a backup, so the standard depth leaves out two of these.
+for (const format of isFullDepth ? ([2, 6, 7, "7-stocks"] as const) : ([2, "7-stocks"] as const)) {
   test(`a backup of format ${format} is restored whole`, async (t) => {
     const backup = join(temporaryDirectory(t), "market.backup");
     writeFileSync(backup, gunzipSync(readFileSync(releasedFile(format, "market.backup.gz"))));
@@ -110,7 +113,7 @@ for (const format of [6, 7, "7-stocks"] as const) {
   });
 }
 
-for (const format of [1, 2, 6, 7, "7-stocks"] as const) {
+for (const format of isFullDepth ? ([1, 2, 6, 7, "7-stocks"] as const) : [1]) {
   test(`a stopped replica of format ${format} is backed up as it is`, async (t) => {
     const [data, backup] = ["data", "backup"].map((name) => join(temporaryDirectory(t), name)) as [
       string,
