@@ -8,7 +8,7 @@
  */
 import { hash } from "node:crypto";
 import { appendFileSync, copyFileSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { build, type Plugin } from "esbuild";
 import { root } from "./check.ts";
 
@@ -21,7 +21,7 @@ const frontendThreads = [
 
 /** Each with the modules of its threads. */
 const programs: Readonly<Record<string, readonly string[]>> = {
-  "src/cli/main.ts": ["src/cli/startup/market-comparison-thread.ts"],
+  "src/cli/main.ts": ["src/cli/startup/market-comparison-thread.ts", ...orderThreads],
   "src/cli/programs/order.ts": orderThreads,
   "src/cli/programs/catalog.ts": [],
   "src/cli/programs/frontend.ts": frontendThreads,
@@ -31,7 +31,7 @@ const programs: Readonly<Record<string, readonly string[]>> = {
 /** Files that the programs read from their own folder. */
 const documents = ["src/ui/manual/reference.html", "src/ui/manual/manual.css"];
 
-/** Of the command line only this part keeps running. It has the programs of few subcommands: see src/cli/subcommand-program.ts. */
+/** Of the command line only this part keeps running. It never needs the other subcommands. */
 const supervisor = "src/cli/subcommands/up.ts";
 
 /** Parts that are needed only at the start. Loading them later would only cost memory. */
@@ -79,8 +79,9 @@ async function bundle(program: string, directory: string): Promise<readonly stri
   });
   const parts = Object.entries(metafile.outputs).filter(([, { entryPoint }]) => entryPoint !== undefined);
   const resident = parts.some(([, { entryPoint }]) => entryPoint === supervisor) ? supervisor : program;
+  const isSubcommand = (path: string): boolean => dirname(path) === dirname(supervisor);
   const later = parts.flatMap(([path, { entryPoint = "" }]) =>
-    [program, resident, ...startParts].includes(entryPoint) ? [] : [basename(path)],
+    [program, ...startParts].includes(entryPoint) || isSubcommand(entryPoint) ? [] : [basename(path)],
   );
   for (const [path, { entryPoint }] of parts)
     if (entryPoint === resident && later.length > 0) appendFileSync(join(root, path), loadLater(later));

@@ -3,10 +3,35 @@ import type { SubcommandProgram } from "./arguments/subcommand-spec.ts";
 import { loadLab } from "./programs/load-lab.ts";
 import { unbundledUrl } from "./programs/unbundled-url.ts";
 
+/**
+ * These imports make the programs parts of the command line's bundle (scripts/bundle.ts). `console` and `process` stay outside,
+ * because they share modules with the lab.
+ */
+const bundled: Readonly<Record<string, () => Promise<SubcommandProgram>>> = {
+  access: () => import("./subcommands/access.ts"),
+  "archive-upkeep": () => import("./subcommands/archive-upkeep.ts"),
+  archive: () => import("./subcommands/archive.ts"),
+  backup: () => import("./subcommands/backup.ts"),
+  check: () => import("./subcommands/check.ts"),
+  config: () => import("./subcommands/config.ts"),
+  doctor: () => import("./subcommands/doctor.ts"),
+  drain: () => import("./subcommands/drain.ts"),
+  export: () => import("./subcommands/export.ts"),
+  "forget-customer": () => import("./subcommands/forget-customer.ts"),
+  import: () => import("./subcommands/import.ts"),
+  key: () => import("./subcommands/key.ts"),
+  log: () => import("./subcommands/log.ts"),
+  restore: () => import("./subcommands/restore.ts"),
+  sale: () => import("./subcommands/sale.ts"),
+  status: () => import("./subcommands/status.ts"),
+  up: () => import("./subcommands/up.ts"),
+  watch: () => import("./subcommands/watch.ts"),
+  webhook: () => import("./subcommands/webhook.ts"),
+};
+
 export async function loadProgram(subcommand: string): Promise<SubcommandProgram> {
-  // These imports make the two programs a part of the command line's bundle (scripts/bundle.ts).
-  if (subcommand === "up") return await import("./subcommands/up.ts");
-  if (subcommand === "status") return await import("./subcommands/status.ts");
+  const load = bundled[subcommand];
+  if (load !== undefined) return await load();
   if (Object.hasOwn(labSubcommands, subcommand)) return await (await loadLab()).loadProgram(subcommand);
   return await import(unbundledUrl(`src/cli/subcommands/${subcommand}`));
 }
