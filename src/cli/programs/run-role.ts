@@ -1,5 +1,6 @@
 /** Runs one process of the market: takes its configuration from the supervisor, and starts its role. */
 import { flushCompileCache } from "node:module";
+import { setFlagsFromString } from "node:v8";
 import { assert } from "../../lib/assert.ts";
 import { type StartRole, SupervisedHost } from "../../processes/supervisor/children/process-host.ts";
 import type { CourseConfig } from "../../protocol/course.ts";
@@ -11,13 +12,29 @@ import type { ProcessConfig, ProcessHost, RunningProcess } from "../../protocol/
  */
 const cacheAfterMs = 3_000;
 
+/**
+ * These flags are set when the role has started. On the command line, like those in supervisor/children/layout.ts, they would make V8
+ * reject the precompiled code of Node's own modules, in every thread. V8 reads both anew at each collection.
+ */
+const collectorFlags = [
+  // V8 would create orders and their answers in the old generation, because many survive one collection. But they die
+  // soon after, and only collections of the whole heap would free them.
+  "--no-allocation-site-pretenuring",
+  // Under a light load V8 would mark the whole heap whenever it has grown by 8 MB, up to several times a second.
+  "--heap-growing-percent=100",
+];
+
 /** The published protocol for teaching has other programs. */
 type OwnConfig = Exclude<ProcessConfig, CourseConfig>;
 type ConfigOf<Role> = Extract<OwnConfig, { readonly role: Role }>;
 type Start<Role> = (config: ConfigOf<Role>, host: ProcessHost) => Promise<RunningProcess>;
 
 export function runRole<Role extends OwnConfig["role"]>(role: Role, start: Start<Role>): void {
-  new SupervisedHost(roleStarter(role, start));
+  new SupervisedHost(async (config, host) => {
+    const running = await roleStarter(role, start)(config, host);
+    setFlagsFromString(collectorFlags.join(" "));
+    return running;
+  });
 }
 
 /** Adapts `start` to the configurations that a supervisor sends. */

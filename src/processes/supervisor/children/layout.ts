@@ -30,11 +30,6 @@ import type { ProcessPlan } from "./supervised-process.ts";
  */
 const youngGeneration = "--max-semi-space-size=16";
 /**
- * V8 would create orders and their answers in the old generation, because many survive one collection. But they die
- * soon after, and only collections of the whole heap would free them.
- */
-const noPretenuring = "--no-allocation-site-pretenuring";
-/**
  * By default each process has four threads that compile and collect garbage, and stops until all of them have finished a
  * collection. With six processes on a busy machine, one of these threads is often waiting for a processor.
  */
@@ -44,8 +39,6 @@ const fewHelpers = ["--v8-pool-size=1", "--no-parallel-scavenge"];
  * orders for about 100 ms. Ordinary collections still free memory.
  */
 const noMemoryReducer = "--no-memory-reducer";
-/** Under a light load V8 would mark the whole heap whenever it has grown by 8 MB, up to several times a second. */
-const heapGrowth = "--heap-growing-percent=100";
 /** Node warns that its function for stripping types is experimental; see lib/threads/start-thread.ts. */
 const quiet = "--disable-warning=ExperimentalWarning";
 const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
@@ -178,16 +171,7 @@ function planOf(
   service: ServiceAddress,
 ): ProcessPlan {
   const { name } = service;
-  const program = [
-    process.execPath,
-    youngGeneration,
-    noPretenuring,
-    ...fewHelpers,
-    noMemoryReducer,
-    heapGrowth,
-    quiet,
-    entry,
-  ];
+  const program = [process.execPath, youngGeneration, ...fewHelpers, noMemoryReducer, quiet, entry];
   const kind = ["process", "--role", role, "--log", engine];
   const identity = ["--name", name, "--data", directory, "--run", run];
   const log = new ProcessLog(join(directory, "logs", `${name}.log`), name, output);
