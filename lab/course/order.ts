@@ -39,16 +39,14 @@ export interface ReplicaParts {
 
 export class OrderReplica {
   readonly #parts: ReplicaParts;
-  /** As in the file: a number may occur twice, or be missing. */
-  readonly #orders: CourseOrder[] = [];
+  /** By number, in the order of the file. Numbers may be missing. */
+  readonly #orders = new Map<number, CourseOrder>();
   readonly #hash = new HashSum();
   readonly #encoder = new TextEncoder();
-  /** The number of the last order written, whoever assigned it. */
+  /** The highest number written, whoever assigned it. */
   #lastNumber = -1;
   #leader: number | undefined;
   readonly #caughtUp = Promise.withResolvers<void>();
-  /** The orders that were copied at startup, as JSON. The leader may still be about to send the newest ones. */
-  readonly #copied = new Set<string>();
   /** The trades in progress, each with its order number once it has one. The simulator times its kills by them. */
   readonly executing = new Map<OrderRequest, number | undefined>();
 
@@ -58,7 +56,7 @@ export class OrderReplica {
 
   /**
    * Load the file, then ask the other replicas for later orders. `handle` must already be reachable, so that no order
-   * is missed meanwhile. Asterix achieves that with a lock on the leader's file.
+   * is missed meanwhile. For that, asterix locks the leader's file.
    */
   async load(): Promise<void> {
     const { lines, torn } = readLines<CourseOrder>(await this.#parts.files.read(orderFile));
@@ -86,10 +84,10 @@ export class OrderReplica {
         this.#follow(this.#leader ?? this.#parts.id);
         return await this.#trade(request.wish).finally(() => this.executing.delete(request.wish));
       case "record":
-        if (!this.#copied.delete(JSON.stringify(request.order))) await this.#append(request.order);
+        await this.#append(request.order);
         return { kind: "done" };
       case "query": {
-        const order = this.#orders.find(({ number }) => number === request.number);
+        const order = this.#orders.get(request.number);
         return order === undefined ? { kind: "none" } : { kind: "order", order };
       }
       case "missed":
@@ -100,16 +98,16 @@ export class OrderReplica {
   };
 
   #after(number: number): readonly CourseOrder[] {
-    return this.#orders.filter((order) => order.number > number).slice(0, missedMax);
+    return [...this.#orders.values()].filter((order) => order.number > number).slice(0, missedMax);
   }
 
   get state() {
     return {
       state: this.#leader === this.#parts.id ? "leader" : "follower",
       ...(this.#leader !== undefined && { leader: this.#leader }),
-      orders: this.#orders.length,
+      orders: this.#orders.size,
       // `check` compares replicas at equal positions: here the number of orders written.
-      position: this.#orders.length,
+      position: this.#orders.size,
       stateHash: formatHash(this.#hash.value()),
     } as const;
   }
@@ -139,30 +137,27 @@ export class OrderReplica {
 
   /** Copy the orders after the last own number. Whether earlier orders match is not checked. */
   async #catchUp(): Promise<void> {
-    let after = this.#lastNumber;
     for (const peer of this.#parts.peers.values()) {
       let orders: readonly CourseOrder[];
       do {
-        const reply = await tryToAsk(peer, { kind: "missed", after });
+        const reply = await tryToAsk(peer, { kind: "missed", after: this.#lastNumber });
         orders = reply?.kind === "orders" ? reply.orders : [];
-        for (const order of orders) {
-          after = Math.max(after, order.number);
-          this.#copied.add(JSON.stringify(order));
-          await this.#append(order);
-        }
+        for (const order of orders) await this.#append(order);
       } while (orders.length === missedMax);
     }
   }
 
   async #append(order: CourseOrder): Promise<void> {
-    this.#keep(order);
-    await this.#parts.files.append(orderFile, JSON.stringify(order));
+    if (this.#keep(order)) await this.#parts.files.append(orderFile, JSON.stringify(order));
   }
 
-  #keep(order: CourseOrder): void {
-    this.#orders.push(order);
-    this.#lastNumber = order.number;
+  /** Returns false for a known number. As in asterix's source, such an order is ignored, even if it differs. */
+  #keep(order: CourseOrder): boolean {
+    if (this.#orders.has(order.number)) return false;
+    this.#orders.set(order.number, order);
+    this.#lastNumber = Math.max(this.#lastNumber, order.number);
     this.#hash.add(hash128(this.#encoder.encode(JSON.stringify(order))));
+    return true;
   }
 
   #follow(id: number): void {

@@ -212,17 +212,11 @@ test("4. a leader that only slept gives an order the number that its successor g
   assert.equal(await first, 0);
   await assertRejected(client, "order buy 4 by 1", "order buy 1 by 2");
   const told = (replica: number) => world.log(replica).map(({ number, quantity }) => [number, quantity]);
-  assert.deepEqual(told(2), [
-    [0, 1],
-    [0, 4],
-  ]);
+  assert.deepEqual(told(2), [[0, 1]]);
   // The old leader restarts, asks for orders after its last number, and gets none.
   world.kill("order-3");
   await world.startReplica(3);
-  assert.deepEqual(told(3), [
-    [0, 4],
-    [0, 1],
-  ]);
+  assert.deepEqual(told(3), [[0, 4]]);
 });
 
 test("5. an item is shown as it was before an order that was confirmed, if one push was lost", async () => {

@@ -84,7 +84,7 @@ export function findViolations(whole: Recording, finalState: FinalState): Proven
   );
   report(
     "unrecorded",
-    ofEffects(({ taken, numbers, lines }) => taken > Math.max(numbers, lines)),
+    ofEffects(({ taken, numbers }) => taken > numbers),
   );
   const items = whole.header.initial ?? [];
   report(
@@ -99,18 +99,15 @@ export function findViolations(whole: Recording, finalState: FinalState): Proven
 interface Effects {
   /** How often its units were taken from the stock. */
   readonly taken: number;
-  /** Different order numbers in the logs. The same number twice in one log may have been copied twice. */
+  /** Different order numbers in the logs. */
   readonly numbers: number;
-  /** The most entries in any one log. */
-  readonly lines: number;
 }
 
 function effectsOf({ item = "", quantity = 1 }: Operation, { logs, taken }: FinalState): Effects {
-  const lines = logs.map((log) => log.filter((line) => line.name === item && line.quantity === quantity));
+  const lines = logs.flat().filter((line) => line.name === item && line.quantity === quantity);
   return {
     taken: Math.floor((taken.get(item) ?? 0) / quantity) % quantityOf(1),
-    numbers: new Set(lines.flat().map(({ number }) => number)).size,
-    lines: Math.max(0, ...lines.map(({ length }) => length)),
+    numbers: new Set(lines.map(({ number }) => number)).size,
   };
 }
 
