@@ -38,6 +38,8 @@ export interface OrderConfig {
   /** When the log is compacted, at least this much of it is kept, so that replicas can catch up after being down. */
   readonly keptLogBytes: number;
   readonly segmentBytes: number;
+  /** Whether the other replicas are starting now too. */
+  readonly isCommonStart?: boolean;
   /** The address of the external engine that keeps the log (replication/external/port/engine-url.ts); absent: the log is embedded. */
   readonly engine?: string;
   readonly archive?: ArchiveConfig;

@@ -1,7 +1,7 @@
 /**
  * Markets of real processes for tests. Each ends with its test, and shows what its processes wrote last if the test
  * failed: a process that exited unexpectedly is restarted so quietly that the failure itself does not mention it.
- * Any replica can win the first election, so a start also waits for the transfer of leadership that may follow.
+ * If the preferred replica starts too slowly to win the first election, a start also waits for the transfer of leadership to it.
  */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";

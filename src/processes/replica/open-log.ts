@@ -63,6 +63,7 @@ async function openEmbedded({ config, stored, random, host, onRoom }: OpenLogOpt
     stateMachineReady: !stored.copying,
     keptBytes: config.keptLogBytes,
     segmentBytes: config.segmentBytes,
+    isCommonStart: config.isCommonStart,
     random,
     onFatal: (error) => host.fatal(error),
     onEvent: (event) => {

@@ -27,6 +27,8 @@ export interface EmbeddedLogOptions {
   readonly keptBytes: number;
   readonly segmentBytes: number;
   readonly random: Random;
+  /** See `RaftConfig`. */
+  readonly isCommonStart?: boolean | undefined;
   /** Called when a write or sync has failed: this process must exit. */
   readonly onFatal: (error: unknown) => void;
   readonly onEvent: (event: EmbeddedEvent) => void;

@@ -104,7 +104,7 @@ export class EmbeddedLog implements ReplicatedLog {
       onFatal: options.onFatal,
     });
     const restored = { hardState, log, commit, doubtful, recovering, stateMachineReady };
-    this.#raft = createRaft(config, restored, this.#now());
+    this.#raft = createRaft({ ...config, isCommonStart: options.isCommonStart }, restored, this.#now());
     const reader = { raft: this.#raft, wal, pendingAppends: this.#pendingAppends, directory };
     this.#reader = new Reader(reader, logIndex(options.applied.index + 1));
     this.#leadership = this.#currentLeadership();

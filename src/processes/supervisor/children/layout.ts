@@ -240,9 +240,10 @@ export function configsOf(
   const market = { ...file.market, items: [] };
   const listen = ({ host, port }: ServiceAddress): Address => ({ host, port });
   return [
-    ...layout.orders.map((service) =>
-      orderConfig(options, configured, orders, service, outside.get(service.name)),
-    ),
+    ...layout.orders.map((service) => ({
+      ...orderConfig(options, configured, orders, service, outside.get(service.name)),
+      isCommonStart: true,
+    })),
     ...catalogs.map((service): ProcessConfig => {
       const { id, name } = service;
       return { role: "catalog", name, id, cluster, orders, listen: listen(service) };

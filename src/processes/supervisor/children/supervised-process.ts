@@ -431,6 +431,10 @@ export class SupervisedProcess {
     this.#child = undefined;
     this.#previous = child;
     this.#requests.abandon();
+    const start = this.#settings.get("start");
+    // A replica that is restarted may be needed for an election at once.
+    if (start?.kind === "start" && "isCommonStart" in start.config)
+      this.#settings.set("start", { ...start, config: { ...start.config, isCommonStart: false } });
     const { life, restartInMs } = exited(this.#life, performance.now());
     this.#life = life;
     this.emit({ kind: "process-exited", code, signal, wanted: life.desired === "down", restartInMs });
