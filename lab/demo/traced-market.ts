@@ -44,7 +44,6 @@ const shownKinds: ReadonlySet<TimelineEvent["event"]["kind"]> = new Set([
   "vote-granted",
   "leadership-transferred",
   "lease-lapsed",
-  "feed-following",
   "cache-emptied",
   "items-restocked",
 ] as const);

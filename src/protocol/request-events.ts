@@ -29,7 +29,8 @@ export function excerpt<T, Shown>(all: readonly T[], show: (element: T) => Shown
 }
 
 function listed<T>({ first, more }: Excerpt<T>, text: (element: T) => string): string {
-  return first.map(text).join(", ") + (more > 0 ? ` and ${more} more` : "");
+  const texts = [...first.map(text), ...(more > 0 ? [`${more} more`] : [])];
+  return texts.length > 1 ? `${texts.slice(0, -1).join(", ")} and ${texts.at(-1)}` : texts.join();
 }
 
 export interface ItemUnits {

@@ -6,10 +6,12 @@ import assert from "node:assert/strict";
 import { readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
+import { watchSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
 import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { joinMarket, secretOf } from "./hosts.test-support.ts";
 import { cleanUp, startMarket, succeed } from "./market.test-support.ts";
@@ -64,6 +66,23 @@ test("a market moves from one machine to three hosts, survives the loss of one w
     processes.filter(({ role }) => role === "order").map(({ host }) => host),
     [undefined, "a", "c"],
   );
+
+  // A trace has the steps of other hosts, also if they are already watched for other events.
+  await c.watch();
+  const kinds = new Set<string>();
+  const tracing = new AbortController();
+  const watched = watchSupervisor(
+    c.data,
+    (reply) => reply.kind === "event" && kinds.add(reply.event.event.kind),
+    tracing.signal,
+    "requests",
+  );
+  await eventually("the trace of an order at another host", async () => {
+    await call(`${b.url}/orders`, { body: { name: "FishCo", quantity: 9_999 } });
+    return kinds.has("request-answered") && kinds.has("entry-applied");
+  });
+  tracing.abort();
+  await watched;
 
   // A subcommand acts on the processes of any host.
   const { code, stderr } = await c.run("kill", "order-11");

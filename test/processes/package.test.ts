@@ -178,6 +178,13 @@ test("a simulated history goes the same way in the package as in a checkout", as
   assert.equal(last(await terminal.run(`npx --no-install bazaar ${words}`)), here);
 });
 
+test("the demo runs from the package", async () => {
+  assert.match(
+    await terminal.run("npx --no-install bazaar demo --dialect pygmy", installWithinMs),
+    /^PASSED: pygmy/m,
+  );
+});
+
 test("an older Node hands over to the project's own, or tells what is needed, what there is and what to do", async (t) => {
   const older = `Object.defineProperty(process, "versions", { value: { ...process.versions, node: "22.1.0" } });
     process.execPath = "/usr/bin/node";`;
