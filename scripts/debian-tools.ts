@@ -32,6 +32,7 @@ const isInstalled = (command: string): boolean => findProgram(command) !== undef
 const tools: readonly Tool[] = [
   { debianPackage: "strace", isThere: () => isInstalled("strace") },
   { debianPackage: "chromium", isThere: () => isInstalled("chromium") },
+  { debianPackage: "iproute2", isThere: () => isInstalled("ip") },
   { debianPackage: "nginx", isThere: () => isInstalled("nginx") },
   { debianPackage: "caddy", isThere: () => isInstalled("caddy") },
   { debianPackage: "prometheus", isThere: () => isInstalled("promtool") },

@@ -12,7 +12,7 @@ const itemCount = 100;
 
 const scales = {
   full: { sizes: [5, 10, 20, 35, 50, 75, 100], lookUps: 1_000 },
-  quick: { sizes: [10, 50], lookUps: 300 },
+  quick: { sizes: [10, 50], lookUps: 100 },
 } as const;
 
 /** Of the run with orders: the probability that a look-up is followed by an order of the same item. */
@@ -59,12 +59,13 @@ async function hitRate(
 }
 
 /** Each size needs a market of its own. A small one is enough: the cache is in the front-end. */
-export async function measureCacheSizes({ quick, signal }: Trial): Promise<CacheSizeResult> {
+export async function measureCacheSizes(trial: Trial): Promise<CacheSizeResult> {
+  const { quick, signal } = trial;
   const { sizes, lookUps } = quick ? scales.quick : scales.full;
   const rows: CacheSizeResult["rows"][number][] = [];
   for (const size of sizes) {
-    const small = trialMarket(itemCount, { cache: size, orders: 1, catalogs: 1 });
-    const rates = await withMarkets({ small }, signal, async (markets) => {
+    const small = trialMarket(itemCount, { cache: size, words: ["--standalone"] });
+    const rates = await withMarkets({ small }, trial, async (markets) => {
       const client = new TimedClient(markets.small.url);
       try {
         const popular = await hitRate("popular", client, lookUps, signal);
@@ -105,7 +106,7 @@ export function describeCacheSizes({ lookUps, rows }: CacheSizeResult): Section 
       "Further right, the cache has room for more items. Higher is better: more look-ups are answered by the front-end alone. The dashed line is what arithmetic predicts for clients that ask for all items alike: half of the items, half of the look-ups.",
     method: `One client looks up ${itemCount} items in random order, ${formatNumber(lookUps)} times for each point, after the cache has been filled. The front-end says in each reply whether it came from the cache (X-Cache). With popular items, the second is asked for half as often as the first, the third a third as often, and so on. With orders, one look-up in five is followed by an order of the same item. The cache drops the item and receives its new stock from the leader.`,
     published:
-      "No figures. The course asks for a cache that is smaller than the catalog, so that items have to be replaced.",
+      "None of the four systems measured this. The course's assignment asks for a cache that is smaller than the catalog, and the toy store's cache replaces the least recently used item.",
     figures: [
       {
         title: `Share of look-ups that the cache answered`,

@@ -14,7 +14,7 @@ import {
 } from "./timed-client.ts";
 import { caches, itemPath, type Pair, type Trial, topicPath, trialItems } from "./trial-market.ts";
 
-const buyCounts = { full: 1_000, quick: 60 } as const;
+const buyCounts = { full: 1_000, quick: 20 } as const;
 const turn = 20;
 const reads = ["search", "lookup"] as const;
 
@@ -24,6 +24,8 @@ export interface CoherenceResult {
   /** What the client waited for a read that came from the cache, and for the first read after a buy. */
   readonly hit: Readonly<Record<(typeof reads)[number], number | undefined>>;
   readonly firstRead: Readonly<Record<(typeof reads)[number], number | undefined>>;
+  /** The percentage of those first reads that the cache answered. */
+  readonly firstReadHits: Readonly<Record<(typeof reads)[number], number | undefined>>;
 }
 
 const mean = (values: readonly number[]): number | undefined =>
@@ -38,6 +40,7 @@ export async function measureCoherence(pair: Pair, { quick, signal }: Trial): Pr
   const buys = { cached: [] as TierTimes[], uncached: [] as TierTimes[] };
   const hits = { search: [] as number[], lookup: [] as number[] };
   const firstReads = { search: [] as number[], lookup: [] as number[] };
+  const firstReadHits = { search: [] as number[], lookup: [] as number[] };
   try {
     while (buys.uncached.length < count) {
       for (const cache of caches) {
@@ -46,11 +49,13 @@ export async function measureCoherence(pair: Pair, { quick, signal }: Trial): Pr
           signal.throwIfAborted();
           const kind = reads[i % reads.length] ?? "lookup";
           const first = await client.send(paths[kind]);
-          // Certainly from the cache, if there is one. So the next buy has something to remove.
+          // The first read has filled the cache, so the next buy has something to remove.
           const second = await client.send(paths[kind]);
-          if (cache === "cached" && buys.cached.length > 0) {
+          // The first read of a turn does not directly follow a buy.
+          if (cache === "cached" && i > 0) {
             firstReads[kind].push(first.times.client);
-            hits[kind].push(second.times.client);
+            firstReadHits[kind].push(first.cache === "hit" ? 100 : 0);
+            if (second.cache === "hit") hits[kind].push(second.times.client);
           }
           buys[cache].push((await client.send("/orders", { name: item.name, quantity: 1 })).times);
         }
@@ -68,6 +73,7 @@ export async function measureCoherence(pair: Pair, { quick, signal }: Trial): Pr
     buy: { cached: averageTimes(buys.cached), uncached: averageTimes(buys.uncached) },
     hit: of(hits),
     firstRead: of(firstReads),
+    firstReadHits: of(firstReadHits),
   };
 }
 
@@ -106,7 +112,7 @@ function overhead(cached: TierTimes, uncached: TierTimes, tier: (typeof tiers)[n
   return on === undefined || off === undefined ? undefined : (on / off - 1) * 100;
 }
 
-export function describeCoherence({ buys, buy, hit, firstRead }: CoherenceResult): Section {
+export function describeCoherence({ buys, buy, hit, firstRead, firstReadHits }: CoherenceResult): Section {
   const { buyWithInvalidation, buyWithoutInvalidation } = pygmy;
   const publishedHit = { search: pygmy.cached.search.client, lookup: pygmy.cached.lookup.client };
   const percent = (cached: TierTimes, uncached: TierTimes): string =>
@@ -115,7 +121,8 @@ export function describeCoherence({ buys, buy, hit, firstRead }: CoherenceResult
   const result =
     buy.cached.client > buy.uncached.client
       ? `took ${change} longer with coherent caches than without`
-      : `took no longer with coherent caches than without (${change}: less than the noise of this machine)`;
+      : `took no longer with coherent caches than without (${change})`;
+  const ms = (time: number | undefined): string => (time === undefined ? "–" : `${formatNumber(time)} ms`);
   const buyRows = (
     system: string,
     cells: (times: TierTimes) => Table["rows"][number],
@@ -129,12 +136,12 @@ export function describeCoherence({ buys, buy, hit, firstRead }: CoherenceResult
   return {
     id: "coherence",
     title: "What coherent caches cost",
-    finding: `For the client, a buy ${result}. Published: ${percent(buyWithInvalidation, buyWithoutInvalidation)} longer.`,
+    finding: `For the client, a buy ${result}. Published: ${percent(buyWithInvalidation, buyWithoutInvalidation)} longer. The first search after a buy took ${ms(firstRead.search)}, and a cached one ${ms(hit.search)}. Published: ${ms(pygmy.firstRead.search)} and ${ms(publishedHit.search)}.`,
     reading:
       "In the first plots, compare the two bars of each tier: the difference is what it costs to keep the caches correct. The other plots show what a reader pays who comes right after a buy. Each plot has a scale of its own.",
     method: `${formatNumber(buys)} buys of one item in each of two markets, one with a cache and one without, in turns of ${turn}. Before each buy the item is read, so that it is in the cache and has to be removed. Bazaar confirms a buy only after every cache has dropped the item, so that no later read is stale. Right after that, the leader sends the new stock of the item to the caches, so the next look-up is often answered by the cache again; a search has to ask a catalog. The tiers are measured as in the section above.`,
     published:
-      "The Pygmy system (table 4 and section 4.3 of its report): 1,000 sequential buys with and without the calls that invalidate the cache, and the first read after one. It compared these calls switched on and off. Bazaar cannot switch them off while it has a cache, so here the cache itself is off.",
+      "The Pygmy system (table 4 and section 4.3 of its report): 1,000 sequential buys with and without the calls that invalidate the cache, and the first read after one, which was always a miss. Bazaar cannot switch invalidations off while it has a cache, so here the cache itself is off. The times from the cache are those of table 3. Section 4.3 also gives 48.2 ms for a look-up, which seems to mean a buy.",
     figures: [
       {
         title: "A buy",
@@ -162,6 +169,7 @@ export function describeCoherence({ buys, buy, hit, firstRead }: CoherenceResult
           rows: [
             ["Bazaar: from the cache", hit.search, hit.lookup],
             ["Bazaar: first read after a buy", firstRead.search, firstRead.lookup],
+            ["Bazaar: cache hits among those, %", firstReadHits.search, firstReadHits.lookup],
             ["Published: from the cache", `${publishedHit.search}`, `${publishedHit.lookup}`],
             ["Published: first read after a buy", `${pygmy.firstRead.search}`, `${pygmy.firstRead.lookup}`],
           ],

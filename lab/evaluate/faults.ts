@@ -1,23 +1,29 @@
 /** What clients notice when a process is killed and revived under load, and whether the databases agree afterwards. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Market } from "../harness/market.ts";
+import { eventually } from "../harness/wait.ts";
 import { startShop } from "../shopper/main.ts";
 import type { ShopSnapshot } from "../shopper/progress.ts";
 import type { BarChart, LineChart } from "./charts.ts";
 import { formatNumber } from "./charts.ts";
 import { toyStoreLeaderKilled } from "./published.ts";
-import type { Section } from "./report.ts";
-import type { Trial } from "./trial-market.ts";
+import { type Section, sumOf } from "./report.ts";
+import { type Trial, trialMarket, withMarkets } from "./trial-market.ts";
+import { killByRole, type Victim } from "./victims.ts";
 
 const clients = 5;
 /** Rounds per second of all clients. Far below what the market can do, so that each gap is the fault's. */
-const rate = 100;
-const warmUpRounds = 40;
+const rateOf = (quick: boolean): number => (quick ? 20 : 100);
+const warmUpRounds = { full: 200, quick: 5 } as const;
+const items = 10;
+/** With room for all items, the catalogs would be idle, and killing one would show nothing. */
+const cacheSize = 3;
 const sampleMs = 250;
 /** Seconds before the kill, until the revival, and after it. */
-const phases = { full: [3, 6, 4], quick: [0.75, 1.5, 0.5] } as const;
+const phases = { full: [3, 6, 4], quick: [0.3, 0.5, 0.3] } as const;
 
-const faults = ["none", "replica", "leader", "catalog"] as const;
+/** The leader comes last, because it takes over again some time after its revival. */
+const faults = ["none", "replica", "catalog", "leader"] as const;
 const faultNames = {
   none: "nothing killed",
   replica: "replica killed",
@@ -27,10 +33,13 @@ const faultNames = {
 
 type Fault = (typeof faults)[number];
 
-export interface FaultRun {
+/** The victim's texts are empty if nothing was killed. */
+export interface FaultRun extends Victim {
   readonly fault: Fault;
-  /** The killed process; empty if there was none. */
-  readonly name: string;
+  /** Who led just before the revival, and in which term. */
+  readonly leaderAfter: string | undefined;
+  /** Look-ups that missed the cache. */
+  readonly misses: number;
   /** Seconds since the first sample. */
   readonly killedAt: number | undefined;
   readonly revivedAt: number | undefined;
@@ -48,16 +57,18 @@ export interface FaultRun {
 }
 
 export interface FaultResult {
+  /** Rounds per second. */
+  readonly rate: number;
+  readonly warmUp: Pick<FaultRun, "orders" | "errors" | "mismatches">;
   readonly runs: readonly FaultRun[];
   /** What a comparison of all order replicas found; empty: their databases are equal. */
   readonly differences: string;
   readonly replicas: readonly { readonly name: string; readonly position: number; readonly orders: number }[];
 }
 
-async function nameOf(fault: Fault, market: Market): Promise<string> {
-  if (fault === "leader") return await market.leader();
-  if (fault === "replica") return (await market.followers())[0] ?? "";
-  return fault === "catalog" ? ((await market.processes("catalog"))[0]?.name ?? "") : "";
+async function missesSoFar(market: Market): Promise<number> {
+  const counts = (await market.processes("frontend")).flatMap(({ cache }) => cache ?? []);
+  return sumOf(counts, "misses");
 }
 
 function ratesOf(samples: readonly ShopSnapshot[], startNs: number): FaultRun["rates"] {
@@ -72,23 +83,33 @@ function ratesOf(samples: readonly ShopSnapshot[], startNs: number): FaultRun["r
 async function runFault(fault: Fault, market: Market, { quick, signal }: Trial): Promise<FaultRun> {
   signal.throwIfAborted();
   const [before, down, after] = quick ? phases.quick : phases.full;
-  const name = await nameOf(fault, market);
+  const rate = rateOf(quick);
+  const missesBefore = await missesSoFar(market);
   const shop = startShop({ url: market.url, clients, p: 1, rate, seconds: 600, sides: "buy" });
   const samples = [shop.snapshot()];
   const startNs = samples[0]?.atNs ?? 0;
   const timer = setInterval(() => samples.push(shop.snapshot()), sampleMs);
-  const pause = (seconds: number) => sleep(seconds * 1_000, undefined, { signal });
+  // Each phase ends with a new order, so that the gap of a fault has both its ends even on a slow machine.
+  const pause = async (seconds: number): Promise<void> => {
+    await sleep(seconds * 1_000, undefined, { signal });
+    const { placed } = shop.snapshot();
+    await eventually("an order to be confirmed", () => signal.aborted || shop.snapshot().placed > placed);
+  };
   const now = (): number => (shop.snapshot().atNs - startNs) / 1e9;
+  let victim: Victim = { name: "", was: "" };
+  let leaderAfter: string | undefined;
   let killedAt: number | undefined;
   let revivedAt: number | undefined;
   try {
     await pause(before);
-    if (name !== "") {
+    if (fault !== "none") {
       killedAt = now();
-      await market.hold(name);
+      victim = await killByRole(market, fault);
       await pause(down);
+      const { leader, term } = await market.status();
+      leaderAfter = `${leader ?? "none"}, term ${term}`;
       revivedAt = now();
-      await market.start(name);
+      await market.start(victim.name);
       await market.untilHealthy();
     }
     await pause(after);
@@ -103,16 +124,26 @@ async function runFault(fault: Fault, market: Market, { quick, signal }: Trial):
   const { retriesLost, retries429, retries503, retries504, writeGapMs: longestGapMs } = report;
   const repeated = retriesLost + retries429 + retries503 + retries504;
   return {
-    ...{ fault, name, killedAt, revivedAt, rates: ratesOf(samples, startNs) },
+    ...victim,
+    leaderAfter,
+    misses: (await missesSoFar(market)) - missesBefore,
+    ...{ fault, killedAt, revivedAt, rates: ratesOf(samples, startNs) },
     ...{ orders, errors, mismatches, repeated, longestGapMs },
     slowestOrderMs: requests.order?.maxMs,
     slowestLookupMs: requests.lookup?.maxMs,
   };
 }
 
-export async function measureFaults(market: Market, trial: Trial): Promise<FaultResult> {
+export async function measureFaults(trial: Trial): Promise<FaultResult> {
+  const options = { market: trialMarket(items, { cache: cacheSize }) };
+  return await withMarkets(options, trial, ({ market }) => runFaults(market, trial));
+}
+
+async function runFaults(market: Market, trial: Trial): Promise<FaultResult> {
   // The first requests of a process are slow.
-  await startShop({ url: market.url, clients, p: 1, iterations: warmUpRounds, sides: "buy" }).done;
+  const iterations = trial.quick ? warmUpRounds.quick : warmUpRounds.full;
+  const first = await startShop({ url: market.url, clients, p: 1, iterations, sides: "buy" }).done;
+  const warmUp = { orders: first.ordersPlaced, errors: first.errors, mismatches: first.mismatchesTotal };
   const runs: FaultRun[] = [];
   for (const fault of faults) runs.push(await runFault(fault, market, trial));
   await market.untilHealthy();
@@ -122,17 +153,28 @@ export async function measureFaults(market: Market, trial: Trial): Promise<Fault
     position,
     orders,
   }));
-  return { runs, differences, replicas };
+  return { rate: rateOf(trial.quick), warmUp, runs, differences, replicas };
 }
 
-function timelineOf({ fault, name, rates, killedAt, revivedAt }: FaultRun): LineChart {
+/** What is wrong with the databases, unless they are equal and have as many orders as were confirmed. */
+export function databaseFault({ warmUp, runs, differences, replicas }: FaultResult): string | undefined {
+  if (differences !== "") return `the databases of the order replicas DIFFERED: ${differences}`;
+  const confirmed = sumOf([warmUp, ...runs], "orders");
+  const wrong = replicas.find(({ orders }) => orders !== confirmed);
+  return (
+    wrong &&
+    `${wrong.name} had ${formatNumber(wrong.orders)} orders, but ${formatNumber(confirmed)} were CONFIRMED.`
+  );
+}
+
+function timelineOf({ fault, name, was, rates, killedAt, revivedAt }: FaultRun, rate: number): LineChart {
   const marks = [
     ...(killedAt === undefined ? [] : [{ at: killedAt, label: "killed" }]),
     ...(revivedAt === undefined ? [] : [{ at: revivedAt, label: "revived" }]),
   ];
   return {
     kind: "lines",
-    title: name === "" ? faultNames[fault] : `${faultNames[fault]} (${name})`,
+    title: name === "" ? faultNames[fault] : `${name} killed: ${was}`,
     x: rates.map(({ at }) => at),
     xTicks: "scale",
     xLabel: "seconds",
@@ -143,8 +185,9 @@ function timelineOf({ fault, name, rates, killedAt, revivedAt }: FaultRun): Line
   };
 }
 
-export function describeFaults({ runs, differences, replicas }: FaultResult): Section {
-  const sum = (pick: (run: FaultRun) => number): number => runs.reduce((total, run) => total + pick(run), 0);
+export function describeFaults(result: FaultResult): Section {
+  const { rate, warmUp, runs, replicas } = result;
+  const total = (field: keyof typeof warmUp): string => formatNumber(sumOf([warmUp, ...runs], field));
   const leader = runs.find(({ fault }) => fault === "leader");
   const gaps: BarChart = {
     kind: "bars",
@@ -155,24 +198,22 @@ export function describeFaults({ runs, differences, replicas }: FaultResult): Se
       bars: [{ name: "longest gap", tone: "second", value: longestGapMs }],
     })),
   };
-  const counts = [...new Set(replicas.map(({ orders }) => formatNumber(orders)))].join(" or ");
   const verdict =
-    differences === ""
-      ? `In the end the databases of all ${replicas.length} order replicas were equal, with ${counts} orders in each.`
-      : `In the end the databases of the order replicas DIFFERED: ${differences}`;
+    databaseFault(result) ??
+    `the databases of all ${replicas.length} order replicas were equal, with the ${total("orders")} confirmed orders in each.`;
   return {
     id: "faults",
     title: "Processes killed under load",
-    finding: `Clients saw ${sum(({ errors }) => errors)} errors and ${sum(({ mismatches }) => mismatches)} wrong answers. After the leader was killed, no order was confirmed for ${formatNumber(leader?.longestGapMs ?? 0)} ms. ${verdict}`,
+    finding: `Clients saw ${total("errors")} errors and ${total("mismatches")} wrong answers. When ${leader?.name} was killed as ${leader?.was}, the longest time without a confirmed order was ${formatNumber(leader?.longestGapMs ?? 0)} ms. In the end ${verdict}`,
     reading:
       "The lines show how many orders were confirmed in each second. Vertical lines mark when a process was killed and when it was started again. A dip to 0 is a time in which clients waited. The bars show the longest such wait; with nothing killed, it is the normal distance between two orders.",
-    method: `${clients} clients look up and buy items, ${rate} times a second together, and query all their orders in the end. One process at a time is killed (SIGKILL), stays down, and is started again: an order replica that does not lead, the leader, a catalog. If the leader dies, the front-end sends the unanswered orders to the next one. The client library repeats a request that failed, under the same key; the table says how often it had to. In the end, each replica computes a hash of its database, and the hashes are compared.`,
-    published: `The toy store's output document shows a client that ordered while the leader was killed: ${toyStoreLeaderKilled.failedOrders} order failed with status 500, and the next leader served orders about ${toyStoreLeaderKilled.seconds} s later. The order files of its three replicas were equal afterwards. Asterix describes the same test and says that clients notice nothing, without a time. Pygmy looks for failed servers every 5 s.`,
+    method: `${clients} clients look up and buy items, ${rate} times a second together, and query all their orders in the end. One process at a time is killed (SIGKILL), stays down, and is started again: an order replica that does not lead, a catalog, the leader. The table has each victim's role at that moment, from the market's logs. The cache holds ${cacheSize} of the ${items} items, and the two catalogs answer its misses in turn. If the leader dies, the front-end sends the unanswered orders to the next one. The client library repeats a request that failed, under the same key; the table says how often it had to. In the end, each replica computes a hash of its database, and the hashes are compared.`,
+    published: `The toy store's output document shows a client that ordered while the leader was killed: ${toyStoreLeaderKilled.failedOrders} order failed with status 500, and a new leader was chosen within about ${toyStoreLeaderKilled.seconds} s of that. The time of the kill is not logged. The order files of its three replicas were equal afterwards. Asterix also stopped its leader under load, and gives no times. It says that clients notice nothing, assuming that the leader never crashes between executing an order and notifying the replicas. Pygmy looks for failed servers every 5 s.`,
     figures: [
       {
         title: "Orders per second",
         legend: [{ name: "confirmed orders per second", tone: "first" }],
-        charts: [...runs.map(timelineOf), gaps],
+        charts: [...runs.map((run) => timelineOf(run, rate)), gaps],
         table: {
           caption: "What clients noticed",
           columns: [
@@ -180,22 +221,22 @@ export function describeFaults({ runs, differences, replicas }: FaultResult): Se
             "orders",
             "errors",
             "wrong answers",
+            "victim",
+            "leader while it was down",
+            "cache misses",
             "repeated requests",
             "longest time without an order, ms",
             "slowest order, ms",
             "slowest look-up, ms",
           ],
           rows: [
+            ["warm-up", warmUp.orders, warmUp.errors, warmUp.mismatches],
             ...runs.map((run) => [
-              `Bazaar: ${faultNames[run.fault]}`,
-              ...[run.orders, run.errors, run.mismatches, run.repeated, run.longestGapMs],
-              ...[run.slowestOrderMs, run.slowestLookupMs],
+              ...[faultNames[run.fault], run.orders, run.errors, run.mismatches],
+              ...[run.fault === "none" ? undefined : `${run.name}, ${run.was}`, run.leaderAfter, run.misses],
+              ...[run.repeated, run.longestGapMs, run.slowestOrderMs, run.slowestLookupMs],
             ]),
-            [
-              "Published (toy store): leader killed",
-              ...[undefined, toyStoreLeaderKilled.failedOrders, undefined, undefined],
-              ...[`about ${formatNumber(toyStoreLeaderKilled.seconds * 1_000)}`, undefined, undefined],
-            ],
+            ["total", total("orders"), total("errors"), total("mismatches")],
           ],
         },
       },

@@ -1,129 +1,153 @@
 /** Latency of look-ups, orders and order queries, by how often clients order, with and without a cache. */
-import type { LatencySummary } from "../shopper/histogram.ts";
-import { startShop } from "../shopper/main.ts";
-import type { LineChart } from "./charts.ts";
-import { formatNumber } from "./charts.ts";
+import { BazaarClient } from "../../src/client/client.ts";
+import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-failure.ts";
+import { formatNumber, type LineChart } from "./charts.ts";
 import { asterixRequests } from "./published.ts";
-import type { Figure, Section, Table } from "./report.ts";
-import { caches, type Pair, type Trial } from "./trial-market.ts";
+import { type Figure, type Section, sumOf } from "./report.ts";
+import { cacheLegend, caches, type Pair, type Trial, trialItems } from "./trial-market.ts";
+import { clients, drawWorkload, type Kind, kinds, runWorkload, type WorkloadResult } from "./workload.ts";
 
 const probabilities = [0, 0.2, 0.4, 0.6, 0.8] as const;
-const clients = 5;
+const warmUpProbability = 0.5;
 /** A delay in each direction, so a question and its answer take 20 ms. */
 const oneWayMs = 10;
-const networks = ["loopback", "distant"] as const;
-const kinds = ["lookup", "order", "query"] as const;
 const kindNames = { lookup: "look-up", order: "order", query: "order query" } as const;
-/** For each point. The short form counts rounds of each client, so that a busy machine has orders to show too. */
-const lengths = { full: { seconds: 5 }, quick: { iterations: 10 } } as const;
+/** The rounds of each client for one point of a plot. */
+const roundCounts = { full: { loopback: 500, distant: 100 }, quick: { loopback: 10, distant: 3 } } as const;
+const networkTitles = {
+  loopback: "All processes on one machine",
+  distant: "With 20 ms of network between the front-end and the other tiers",
+  remote: "With the network between the clients and the market",
+} as const;
 
-type Network = (typeof networks)[number];
-type Kind = (typeof kinds)[number];
+type Network = keyof typeof networkTitles;
 
-export interface LatencyCell {
+export interface LatencyCell extends WorkloadResult {
   readonly network: Network;
   readonly cache: keyof Pair;
   readonly probability: number;
-  /** A kind that never occurred is absent. */
-  readonly requests: Partial<Record<Kind, LatencySummary>>;
-  readonly errors: number;
-  readonly mismatches: number;
 }
 
-export async function measureLatency(pair: Pair, { quick, signal }: Trial): Promise<readonly LatencyCell[]> {
-  const length = quick ? lengths.quick : lengths.full;
-  const shop = async (cache: keyof Pair, probability: number) => {
-    signal.throwIfAborted();
-    const running = startShop({ url: pair[cache].url, clients, p: probability, ...length, sides: "buy" });
-    signal.addEventListener("abort", running.stop, { once: true });
-    const report = await running.done;
-    signal.removeEventListener("abort", running.stop);
-    return report;
-  };
-  // The first requests of a process are slow.
-  for (const cache of caches) await shop(cache, 0.5);
+/** A market to measure. */
+export interface Target {
+  readonly cache: keyof Pair;
+  readonly client: BazaarClient;
+  readonly items: readonly string[];
+}
+
+/** The item of each order that `measureTargets` places in a market, including those of the warm-up. */
+export function plannedOrders(items: readonly string[], rounds: number): readonly string[] {
+  return [warmUpProbability, ...probabilities]
+    .flatMap((probability) => drawWorkload(items, probability, rounds).flat())
+    .flatMap(({ item, orders }) => (orders ? [item] : []));
+}
+
+/** The markets take turns at each probability. The first point with an error is the last one. */
+export async function measureTargets(
+  targets: readonly Target[],
+  network: Network,
+  rounds: number,
+  signal: AbortSignal,
+): Promise<readonly LatencyCell[]> {
+  const run = ({ client, items }: Target, probability: number): Promise<WorkloadResult> =>
+    runWorkload(client, drawWorkload(items, probability, rounds), signal);
+  for (const target of targets) {
+    // The first requests of a process or a connection are slow.
+    const { errors, mismatches, firstError = "an answer was wrong" } = await run(target, warmUpProbability);
+    if (errors + mismatches > 0)
+      throw new CommandFailure(exitCodes.verification, `The warm-up failed: ${firstError}.`);
+  }
   const cells: LatencyCell[] = [];
-  for (const network of networks) {
-    for (const cache of caches) {
-      const delayMs = network === "distant" ? oneWayMs : 0;
-      await pair[cache].ask({ verb: "slow", name: "frontends", delayMs, loss: 0 });
-    }
-    for (const probability of probabilities) {
-      for (const cache of caches) {
-        const { requests, errors, mismatchesTotal: mismatches } = await shop(cache, probability);
-        cells.push({ network, cache, probability, requests, errors, mismatches });
-      }
+  for (const probability of probabilities) {
+    for (const target of targets) {
+      const result = await run(target, probability);
+      cells.push({ network, cache: target.cache, probability, ...result });
+      if (result.errors > 0) return cells;
     }
   }
-  for (const cache of caches) await pair[cache].ask({ verb: "heal" });
   return cells;
 }
 
-function meanOf(
-  cells: readonly LatencyCell[],
-  kind: Kind,
-  ...[network, cache, probability]: [Network, keyof Pair, number]
-): number | undefined {
-  const isMeant = (one: LatencyCell): boolean =>
-    one.network === network && one.cache === cache && one.probability === probability;
-  return cells.find(isMeant)?.requests[kind]?.meanMs;
+export async function measureLatency(pair: Pair, { quick, signal }: Trial): Promise<readonly LatencyCell[]> {
+  const rounds = quick ? roundCounts.quick : roundCounts.full;
+  const items = trialItems(10).map(({ name }) => name);
+  const targets = caches.map((cache) => {
+    return { cache, items, client: new BazaarClient({ url: pair[cache].url, connections: clients }) };
+  });
+  try {
+    const near = await measureTargets(targets, "loopback", rounds.loopback, signal);
+    for (const cache of caches)
+      await pair[cache].ask({ verb: "slow", name: "frontends", delayMs: oneWayMs, loss: 0 });
+    const far = await measureTargets(targets, "distant", rounds.distant, signal);
+    for (const cache of caches) await pair[cache].ask({ verb: "heal" });
+    return [...near, ...far];
+  } finally {
+    for (const { client } of targets) client.close();
+  }
 }
 
-function figureOf(cells: readonly LatencyCell[], network: Network, title: string): Figure {
-  const mean = (kind: Kind, cache: keyof Pair, probability: number) =>
-    meanOf(cells, kind, network, cache, probability);
-  const legend = [
-    { name: "cache on", tone: "first" },
-    { name: "cache off", tone: "second" },
-  ] as const;
+/** `cells` are those of one network. */
+function figureOf(cells: readonly LatencyCell[], title: string): Figure {
+  const byCache = [...Map.groupBy(cells, ({ cache }) => cache)];
   const charts = kinds.map((kind): LineChart => {
-    const series = legend.map(({ name, tone }, i) => {
-      const cache = caches[i] ?? "cached";
-      return { name, tone, values: probabilities.map((probability) => mean(kind, cache, probability)) };
-    });
+    const series = byCache.map(([cache, own]) => ({
+      ...cacheLegend[cache],
+      values: own.map(({ requests }) => requests[kind]?.meanMs),
+    }));
     const labels = { xTicks: "values", xLabel: "order probability", yLabel: "ms" } as const;
     return { kind: "lines", title: kindNames[kind], x: probabilities, ...labels, series };
   });
-  const columns = kinds.flatMap((kind) => [`${kindNames[kind]}, cache on`, "cache off"]);
-  const rows: Table["rows"][number][] = probabilities.map((probability) => {
-    const cellsOf = kinds.flatMap((kind) => caches.map((cache) => mean(kind, cache, probability)));
-    return [String(probability), ...cellsOf];
-  });
-  if (network === "loopback") {
-    // Asterix had its cache on.
-    const requests = (place: 0 | 1) => kinds.flatMap((kind) => [asterixRequests[kind][place], undefined]);
-    rows.push(
-      ["Published log, first request", ...requests(0)],
-      ["Published log, second one", ...requests(1)],
-    );
-  }
-  const caption = `Average latency in milliseconds (${title.toLowerCase()})`;
-  return { title, legend, charts, table: { caption, columns: ["order probability", ...columns], rows } };
+  const columns = [
+    "order probability",
+    ...kinds.map((kind) => `${kindNames[kind]}, ms`),
+    ...["look-ups", "cache hits", "orders", "errors", "wrong answers"],
+  ];
+  const rows = cells.map(({ probability, cache, requests, hits, errors, mismatches }) => [
+    `${probability}, ${cacheLegend[cache].name}`,
+    ...kinds.map((kind) => requests[kind]?.meanMs),
+    ...[requests.lookup?.count ?? 0, hits, requests.order?.count ?? 0, errors, mismatches],
+  ]);
+  const legend = byCache.map(([cache]) => cacheLegend[cache]);
+  return {
+    title,
+    legend,
+    charts,
+    table: { caption: `Average latency (${title.toLowerCase()})`, columns, rows },
+  };
+}
+
+/** `cells` are those of one network. */
+function findingOf(cells: readonly LatencyCell[], title: string): string {
+  const times = (kind: Kind, at: number): string =>
+    cells
+      .flatMap(({ probability, cache, requests: { [kind]: measured } }) =>
+        probability === at && measured
+          ? `${formatNumber(measured.meanMs)} ms with the ${cacheLegend[cache].name}`
+          : [],
+      )
+      .join(" and ");
+  const error = cells.at(-1)?.firstError;
+  if (error !== undefined) return `${title}: the run ended early (${error}).`;
+  return `${title}: if nobody orders, a look-up takes ${times("lookup", 0)}. At probability 0.8, an order takes ${times("order", 0.8)}.`;
 }
 
 const milliseconds = (values: readonly number[]): string => `${values.map(formatNumber).join(" and ")} ms`;
 
 export function describeLatency(cells: readonly LatencyCell[]): Section {
-  /** With the cache and without it. */
-  const both = (kind: Kind, network: Network, probability: number): string => {
-    const [on, off] = caches.map((cache) => meanOf(cells, kind, network, cache, probability));
-    const shown = (value: number | undefined): string => (value === undefined ? "–" : formatNumber(value));
-    return `${shown(on)} ms with the cache and ${shown(off)} ms without it`;
-  };
-  const errors = cells.reduce((sum, cell) => sum + cell.errors, 0);
-  const mismatches = cells.reduce((sum, cell) => sum + cell.mismatches, 0);
+  const byNetwork = [...Map.groupBy(cells, ({ network }) => networkTitles[network])];
+  const findings = byNetwork.map(([title, own]) => findingOf(own, title));
+  const network = cells.some((cell) => cell.network === "remote")
+    ? "Each time includes a round trip over a connection that stays open."
+    : `For the second row of plots, everything between the front-end and the tiers behind it is delayed by ${oneWayMs} ms in each direction. The front-end claims the item ahead of each order, so an order does not wait for the cache to drop it. The connections of the clients are not delayed: evaluate --url measures over your own network.`;
   const { lookup, order, query } = asterixRequests;
   return {
     id: "latency",
     title: "Latency by order probability",
-    finding: `If nobody orders, a look-up takes ${both("lookup", "loopback", 0)}. With 20 ms of network behind the front-end, it takes ${both("lookup", "distant", 0)}, and an order takes ${both("order", "distant", 0.8)}. Clients saw ${errors} errors and ${mismatches} wrong answers.`,
+    finding: `${findings.join(" ")} Clients saw ${sumOf(cells, "errors")} errors and ${sumOf(cells, "mismatches")} wrong answers.`,
     reading:
       "Each plot shows one kind of request. Further right, clients order more often. Lower is faster. Each plot has a scale of its own. With probability 0 there are no orders, so their lines begin at 0.2.",
-    method: `${clients} clients run in parallel. Each looks up a random item of ten, orders it with the given probability, and repeats this without a pause. In the end it queries all its orders and compares them with what it ordered. The figures are averages, as the client measured them. For the second row of plots, everything between the front-end and the tiers behind it is delayed by ${oneWayMs} ms in each direction. The front-end claims the item ahead of each order, so an order does not wait for the cache to drop it. The connections of the clients are not delayed: add the round trip of your own network.`,
-    published: `The Asterix system was tested in the same way: five clients, the servers in a data centre. The documents that we have describe this test but do not contain its results. The only times in them are those of a short log, with client and servers on one machine: ${milliseconds(lookup)} for two look-ups, ${milliseconds(order)} for two orders, ${milliseconds(query)} for two order queries.`,
-    figures: [
-      figureOf(cells, "loopback", "All processes on one machine"),
-      figureOf(cells, "distant", "With 20 ms of network between the front-end and the other tiers"),
-    ],
+    method: `${clients} clients run in parallel, after a warm-up that is not shown. Each looks up a random item, buys one unit of it with the given probability, and repeats this without a pause. In the end it queries all its orders and compares them with their confirmations. The figures are averages, as the client measured them. ${network}`,
+    published: `The Asterix design document describes this experiment: the same probabilities, with and without the cache, the servers on AWS, and five clients on a local machine. Its results are in a document that we do not have. The output document has only the log of one client on the servers' machine: ${milliseconds(lookup)} for look-ups of two different stocks, of which the first also opened the connection, ${milliseconds(order)} for two orders, and ${milliseconds(query)} for two order queries.`,
+    figures: byNetwork.map(([title, own]) => figureOf(own, title)),
   };
 }

@@ -2,7 +2,7 @@
  * The figures that the published systems' documents give, as data. Times are averages in milliseconds.
  *
  * "Pygmy": the report "Turning the Pygmy into an Amazon" (B. Narasimhan, R. Zala, 2019), tables 2 to 4 and section
- * 4.3; its tiers ran on machines of a university laboratory. "Asterix": the output document of "Asterix and Double
+ * 4.3; its five servers ran on three laboratory machines. "Asterix": the output document of "Asterix and Double
  * Trouble" (A. Malgonde, S. Jindal, 2023), a client's log. "Toy store": the outputs of T. P. Joshi and M. Singh (2024),
  * with the times of their front-end's log.
  */
@@ -35,6 +35,6 @@ export const asterixRequests = {
 /** The leader was killed while a client ordered. */
 export const toyStoreLeaderKilled = {
   failedOrders: 1,
-  /** From the failed order to the first reply after the next leader was chosen; the log has whole seconds. */
+  /** From the failed order to the first look-up after the election, so an upper bound. The log has whole seconds. */
   seconds: 3,
 } as const;

@@ -39,7 +39,7 @@ test("each text is shown as it is, wherever it stands", () => {
   } as const;
   const figure: Figure = {
     ...{ title: evil, legend: [{ name: evil, tone: "first" }], charts: [chart] },
-    table: { caption: evil, columns: [evil], rows: [[evil, evil]] },
+    table: { caption: evil, columns: [evil, evil], rows: [[evil, evil]] },
   } as const;
   const texts = { id: evil, title: evil, finding: evil, reading: evil, method: evil, published: evil };
   const html = page([section({ ...texts, figures: [figure] })], {

@@ -41,6 +41,14 @@ export interface Page {
   readonly sections: readonly Section[];
 }
 
+/** The total of a column, for a finding. */
+export function sumOf<Field extends string>(
+  rows: readonly Readonly<Record<Field, number>>[],
+  field: Field,
+): number {
+  return rows.reduce((total, row) => total + row[field], 0);
+}
+
 const style = `
 :root { color-scheme: light dark; --page: #fff; --ink: #1c2430; --soft: #5a6675; --rule: #d9dee5;
   --first: #1f6fb5; --second: #d0660a; --third: #6d4aa8; --reference: #7d8793; }
@@ -92,7 +100,10 @@ function renderTable({ caption, columns, rows }: Table): string {
   const head = columns.map((column) => `<th scope="col">${escapeHtml(column)}</th>`).join("");
   const body = rows.map(([name = "", ...cells]) => {
     const shown = typeof name === "number" ? formatNumber(name) : name;
-    return `<tr><th scope="row">${escapeHtml(shown)}</th>${cells.map(cell).join("")}</tr>`;
+    return `<tr><th scope="row">${escapeHtml(shown)}</th>${columns
+      .slice(1)
+      .map((_, at) => cell(cells[at]))
+      .join("")}</tr>`;
   });
   // A wide table scrolls by itself on a phone, also with the keyboard.
   const label = escapeHtml(caption);

@@ -12,9 +12,17 @@ import {
   tierNames,
   tiers,
 } from "./timed-client.ts";
-import { caches, itemPath, type Pair, type Trial, topicPath, trialItems } from "./trial-market.ts";
+import {
+  cacheLegend,
+  caches,
+  itemPath,
+  type Pair,
+  type Trial,
+  topicPath,
+  trialItems,
+} from "./trial-market.ts";
 
-const requestCounts = { full: 1_000, quick: 100 } as const;
+const requestCounts = { full: 1_000, quick: 50 } as const;
 /** The two markets take turns after this many requests, so that both have the machine at its slow moments. */
 const turn = 50;
 
@@ -65,10 +73,7 @@ export async function measureTiers(pair: Pair, { quick, signal }: Trial): Promis
   }
 }
 
-const legend = [
-  { name: "cache on", tone: "first" },
-  { name: "cache off", tone: "second" },
-] as const;
+const legend = caches.map((cache) => cacheLegend[cache]);
 
 type AllTimes = Readonly<Record<keyof Pair, Readonly<Record<Operation, TierTimes>>>>;
 
@@ -100,9 +105,9 @@ export function describeTiers({ count, times }: TierResult): Section {
     finding: `A client waits ${client("cached", "lookup")} ms for a look-up with the cache and ${client("uncached", "lookup")} ms without it, and ${client("cached", "buy")} ms for a buy. Published: ${formatNumber(pygmy.cached.lookup.client)}, ${formatNumber(pygmy.uncached.lookup.client)} and ${formatNumber(pygmy.cached.buy.client)} ms.`,
     reading:
       "A bar is the average time of one request. Compare bars within one plot, because each plot has a scale of its own. The time of the front-end includes the times of the tiers behind it, and that of the client includes everything. A dash means that the tier was never asked.",
-    method: `One client sends ${formatNumber(count)} requests of each kind, one after the other, over one connection that stays open, always for the same item. Client: from before the request is sent until the whole reply has been read. Front-end: from the request's arrival until the reply is ready to be sent. Order and catalog: from the moment when the front-end asks that tier until it has the answer, so the way there and back is included. The front-end reports its times in the header Server-Timing of each reply. A request that does not reach a tier counts there as 0. Without a cache, each read first asks the order tier how new the answer must be, and then a catalog. A buy never asks a catalog: the order replicas reduce the stock themselves, and two of three have the order on disk before the client gets its answer.`,
+    method: `One client sends ${formatNumber(count)} requests of each kind, one after the other, over one connection that stays open, always for the same item. Client: from before the request is sent until the whole reply has been read. Front-end: from the request's arrival until the reply is ready to be sent. Order and catalog: from the moment when the front-end asks that tier until it has the answer, so the way there and back is included. The front-end reports its times in the header Server-Timing of each reply. A request that does not reach a tier counts there as 0. Without a cache, each read asks a catalog, as a miss does. A buy never asks a catalog: the order replicas reduce the stock themselves, and two of three have the order on disk before the client gets its answer.`,
     published:
-      "The Pygmy system (tables 2 and 3 of its report): 1,000 sequential requests of each kind. Its tiers ran on different machines of a laboratory, so each step includes a real network. Its catalog time is only the work inside the catalog. A buy there asked the catalog twice: for the stock, and to change it.",
+      "The Pygmy system (tables 2 and 3 of its report): 1,000 sequential requests of each kind. Its five servers ran on three machines of a laboratory, and its client on a fourth. Its catalog time leaves out the way there and back, but for a buy it includes the calls that invalidate the cache. A buy there asked the catalog twice: for the stock, and to change it.",
     figures: [
       {
         title: "Bazaar and the published system",

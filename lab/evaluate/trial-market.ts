@@ -31,7 +31,7 @@ export const topicPath = (topic: string): string => `/${resource}?topic=${encode
 /** Start these markets, use them, and stop them, whatever happens. */
 export async function withMarkets<Result, Name extends string>(
   options: Readonly<Record<Name, MarketOptions>>,
-  signal: AbortSignal,
+  { quick, signal }: Trial,
   use: (markets: Readonly<Record<Name, Market>>) => Promise<Result>,
 ): Promise<Result> {
   const started: Market[] = [];
@@ -42,6 +42,8 @@ export async function withMarkets<Result, Name extends string>(
       markets[name] = await Market.start(options[name]);
       started.push(markets[name]);
     }
+    // A transfer of leadership would disturb the figures. Those of the short form are rough anyway.
+    if (!quick) for (const market of started) await market.awaitPreferredLeader();
     signal.throwIfAborted();
     return await use(markets);
   } finally {
@@ -52,3 +54,7 @@ export async function withMarkets<Result, Name extends string>(
 /** The two markets that most experiments compare. Both run all the time, so that both have the same conditions. */
 export type Pair = Readonly<Record<"cached" | "uncached", Market>>;
 export const caches = ["cached", "uncached"] as const;
+export const cacheLegend = {
+  cached: { name: "cache on", tone: "first" },
+  uncached: { name: "cache off", tone: "second" },
+} as const;

@@ -5,10 +5,12 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
+import { type Evaluation, evaluate, evaluationPage, isSound } from "../../lab/evaluate/main.ts";
 import { bazaar, entry, exitOf, isMarked } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
+import type { longTest } from "../../src/lib/depth.test-support.ts";
 import { launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
-import { cleanUp, temporaryDirectory } from "./market.test-support.ts";
+import { cleanUp, isFullDepth, temporaryDirectory } from "./market.test-support.ts";
 
 /** Start it with its markets in `directory`, so that whatever it leaves can be found there. */
 function start(directory: string, ...words: readonly string[]) {
@@ -29,7 +31,52 @@ function remains(markets: string): readonly string[] {
 
 const count = (text: string, part: string): number => text.split(part).length - 1;
 
-test("the short form writes a complete page beside other files, and leaves no process", async (t) => {
+test("each experiment has its plots, each victim had its role, and the orders add up", async (t) => {
+  const evaluation = await evaluate({ quick: true, signal: t.signal }, () => {}, { orders: 1, catalogs: 0 });
+  const { faults, latency } = evaluation;
+  assert.ok(isSound(evaluation), JSON.stringify(evaluation));
+  assert.equal(latency.length, 20);
+  const page = evaluationPage(evaluation, "1", "evaluate");
+  for (const id of ["latency", "tiers", "coherence", "faults", "cache-size"]) {
+    const [, section = ""] = page.split(`<section id="${id}">`);
+    const [own = ""] = section.split("</section>");
+    assert.ok(count(own, "<figure>") > 0 && count(own, "<figure>") === count(own, "<table>"), id);
+    assert.match(own, /class="(line|fill) first"/, `${id} has a plot`);
+  }
+  assert.doesNotMatch(page, /no data|\bNaN\b|undefined|not measured/);
+  for (const published of ["15.623", "47.408", "36.735", "15.87"])
+    assert.ok(page.includes(`<td>${published}</td>`), published);
+  const victims = faults.runs.map(({ fault, name, was }) => `${fault}: ${name} ${was}`).join("\n");
+  assert.match(
+    victims,
+    /^replica: order-\d (?!leader).*\ncatalog: catalog-1 connected .*\nleader: order-\d leader in term/m,
+  );
+  assert.ok(
+    faults.runs.some(({ misses }) => misses > 0),
+    "the catalogs had work",
+  );
+  const rows = Array.from(
+    page.matchAll(/>(?:warm-up|\w+ killed)<\/th><td>([\d,]+)/g),
+    ([, orders = ""]) => orders,
+  );
+  const total = rows.reduce((sum, orders) => sum + Number(orders.replace(",", "")), 0);
+  assert.deepEqual(
+    faults.replicas.map(({ orders }) => orders),
+    [total, total, total],
+  );
+  assert.ok(
+    page.includes(
+      `all 3 order replicas were equal, with the ${total.toLocaleString("en-US")} confirmed orders`,
+    ),
+  );
+  const withLostOrder = faults.replicas.map((replica) => ({ ...replica, orders: total - 1 }));
+  assert.equal(isSound({ latency, faults: { ...faults, replicas: withLostOrder } }), false);
+});
+
+/** The command starts three whole markets, which only `npm run prove` can afford. */
+const fullTest: typeof longTest = isFullDepth ? test : () => {};
+
+fullTest("the short form writes a complete page beside other files, and leaves no process", async (t) => {
   const directory = temporaryDirectory(t);
   const report = join(directory, "report");
   mkdirSync(report);
@@ -41,24 +88,14 @@ test("the short form writes a complete page beside other files, and leaves no pr
   });
   const { code, stdout, stderr } = await ended;
   assert.equal(code, 0, stderr);
-  const { faults, latency } = JSON.parse(stdout);
+  const { faults, latency }: Evaluation = JSON.parse(stdout);
   assert.equal(latency.length, 20);
   assert.equal(faults.differences, "");
   assert.deepEqual(readdirSync(report).sort(), ["index.html", "notes.txt"]);
   assert.equal(readFileSync(join(report, "notes.txt"), "utf8"), "mine");
 
   const page = readFileSync(join(report, "index.html"), "utf8");
-  for (const id of ["latency", "tiers", "coherence", "faults", "cache-size"]) {
-    const [, section = ""] = page.split(`<section id="${id}">`);
-    const [own = ""] = section.split("</section>");
-    assert.ok(count(own, "<figure>") > 0 && count(own, "<figure>") === count(own, "<table>"), id);
-    assert.match(own, /class="(line|fill) first"/, `${id} has a plot`);
-  }
-  assert.doesNotMatch(page, /no data|\bNaN\b|undefined|not measured/);
-  for (const published of ["15.623", "47.408", "36.735", "15.87"])
-    assert.ok(page.includes(`<td>${published}</td>`), published);
   assert.match(page, /<dt>Command<\/dt><dd>bazaar evaluate --quick --json<\/dd>/);
-  assert.match(page, /databases of all 3 order replicas were equal/);
   assert.deepEqual(remains(markets), []);
 
   await t.test("a browser shows it without an error", { skip: withoutChromium }, async (t) => {

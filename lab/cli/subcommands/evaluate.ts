@@ -1,6 +1,7 @@
-/** `evaluate`: repeats the published systems' experiments on markets of its own, and writes a page with the results. */
+/** `evaluate`: repeats the published systems' experiments, and writes a page with the results. */
 import { renameSync, rmdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { createInterface } from "node:readline";
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
 import { killedCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
 import { exactVersion } from "../../../src/cli/output/version.ts";
@@ -13,6 +14,7 @@ import {
 import { systemCode } from "../../../src/lib/failure.ts";
 import { makeDirectory } from "../../../src/lib/files/sync-directory.ts";
 import { evaluate, evaluationPage, isSound } from "../../evaluate/main.ts";
+import { evaluateRemote, remotePage } from "../../evaluate/remote.ts";
 
 interface PageFile {
   readonly path: string;
@@ -60,7 +62,20 @@ function openPage(directory: string): PageFile {
   return { path, finish, discard };
 }
 
-export async function run({ out, quick, json }: FlagsOf<"evaluate">): Promise<ExitCode> {
+const tell = (line: string): void => void process.stderr.write(`${line}\n`);
+
+/** At a terminal, the user must also agree. */
+async function announce(text: string, signal: AbortSignal): Promise<void> {
+  tell(text);
+  if (!process.stdin.isTTY) return;
+  process.stderr.write("Continue? [y/N] ");
+  const lines = createInterface({ input: process.stdin, signal });
+  const { value: answer = "" } = await lines[Symbol.asyncIterator]().next();
+  lines.close();
+  if (!/^y(es)?$/i.test(answer.trim())) throw new CommandFailure(exitCodes.failure, "No order was placed.");
+}
+
+export async function run({ url: urls, out, quick, json }: FlagsOf<"evaluate">): Promise<ExitCode> {
   // The sources may be edited while the evaluation runs.
   const version = exactVersion();
   const file = openPage(out);
@@ -68,7 +83,7 @@ export async function run({ out, quick, json }: FlagsOf<"evaluate">): Promise<Ex
   const reason = new CommandFailure(exitCodes.failure, "The evaluation was stopped; there is no new report.");
   onStopSignals({
     stop: () => {
-      process.stderr.write("stopping the market\n");
+      tell("stopping");
       stopped.abort(reason);
     },
     kill: () => {
@@ -77,14 +92,23 @@ export async function run({ out, quick, json }: FlagsOf<"evaluate">): Promise<Ex
     },
   });
   try {
-    const evaluation = await evaluate({ quick, signal: stopped.signal }, (line) =>
-      process.stderr.write(`${line}\n`),
-    );
+    const { signal } = stopped;
+    const token = process.env.BAZAAR_TOKEN || undefined;
+    const evaluation =
+      urls.length === 0
+        ? await evaluate({ quick, signal }, tell)
+        : await evaluateRemote({ quick, signal, urls, token, announce: (text) => announce(text, signal) });
     const command = ["bazaar", ...process.argv.slice(2)].join(" ");
-    file.finish(evaluationPage(evaluation, version, command));
+    file.finish(
+      "markets" in evaluation
+        ? remotePage(evaluation, version, command)
+        : evaluationPage(evaluation, version, command),
+    );
     if (json) process.stdout.write(`${JSON.stringify({ version, command, ...evaluation }, undefined, 2)}\n`);
-    process.stderr.write(`written: ${file.path}\n`);
-    return isSound(evaluation) ? exitCodes.ok : exitCodes.verification;
+    tell(`written: ${file.path}`);
+    if (isSound(evaluation)) return exitCodes.ok;
+    tell("A client got an error or a wrong answer, or a database was wrong. The page has the details.");
+    return exitCodes.verification;
   } catch (error) {
     file.discard();
     throw error;

@@ -165,15 +165,20 @@ export const labSubcommands = {
     ],
   }),
   evaluate: subcommand({
-    summary: "repeat the published systems' experiments on a separate market, and write a page with plots",
+    summary: "repeat the published systems' experiments, and write a page with plots",
     flags: {
+      url: texts(
+        "URL",
+        "place real orders in this market, and measure only latency; twice: cache on and off",
+      ),
       out: text("DIR", "directory for the page, index.html; its other files stay", "report"),
       quick: toggle("take less than a minute, with rough figures, instead of up to ten"),
       json,
     },
     notes: [
-      "It measures latency by order probability, the time in each tier, what coherent caches cost, what clients notice when processes are killed, and the hit rate by cache size. The page shows each result beside the published one.",
-      "Exit code 3: a client got an error or a wrong answer, or the databases differed in the end.",
+      "Without --url it starts markets of its own. It measures latency by order probability, the time in each tier, what coherent caches cost, what clients notice when processes are killed, and the hit rate by cache size. The page also shows the published figures.",
+      "With --url it sends BAZAAR_TOKEN, and first says how many orders it will place. See docs/cloud-experiment.md.",
+      "Exit code 3: a client got an error or a wrong answer, or the databases differed from each other or from the confirmed orders.",
     ],
   }),
 } as const;

@@ -1,0 +1,174 @@
+/**
+ * `evaluate --url`: the latency experiment against markets that run elsewhere. A client cannot switch a market's cache,
+ * so a comparison takes two markets, and their replies show which of them has one.
+ */
+import { BazaarClient } from "../../src/client/client.ts";
+import { ClientFailure } from "../../src/client/failure.ts";
+import { CommandFailure, exitCodes, usageFailure } from "../../src/lib/command-line/command-failure.ts";
+import { poll } from "../harness/wait.ts";
+import { formatNumber } from "./charts.ts";
+import { describeLatency, type LatencyCell, measureTargets, plannedOrders, type Target } from "./latency.ts";
+import { renderPage, sumOf } from "./report.ts";
+import { factsOf, type Run, timeRun } from "./run-facts.ts";
+import { cacheLegend, type Trial } from "./trial-market.ts";
+import { clients } from "./workload.ts";
+
+/** The rounds of each client for one point of a plot. A small stock reduces them, but not below `least`. */
+const roundCounts = { full: 200, quick: 10, least: 5 } as const;
+const itemsMax = 10;
+/** An item with fewer units is left out. */
+const stockMin = 20;
+const deadlineMs = 10_000;
+/** A front-end bypasses its cache until it has a lease. */
+const cacheSeenWithinMs = 5_000;
+
+export interface RemoteTrial extends Trial {
+  readonly urls: readonly string[];
+  readonly token: string | undefined;
+  /** Receives what the run will do. No order is placed before it resolves. */
+  announce(text: string): Promise<void>;
+}
+
+export interface RemoteEvaluation extends Run {
+  readonly markets: readonly (Omit<Target, "client"> & {
+    readonly url: string;
+    readonly plannedOrders: number;
+  })[];
+  readonly latency: readonly LatencyCell[];
+}
+
+interface RemoteMarket extends Omit<Target, "cache"> {
+  readonly url: string;
+  /** The most rounds that its stock allows. */
+  readonly rounds: number;
+}
+
+/** The client library adds `/api` itself, and so avoids a dialect at `/`. */
+function baseUrlOf(address: string): string {
+  const url = URL.parse(address);
+  if (url === null || !/^https?:$/.test(url.protocol) || url.href !== url.origin + url.pathname) {
+    throw usageFailure(
+      "--url must be an address such as http://192.0.2.1:8000, without a password or a query.",
+      "A key belongs in the environment variable BAZAAR_TOKEN.",
+    );
+  }
+  return url.href.replace(/(\/api)?\/*$/, "");
+}
+
+/** Rethrows the client library's errors with advice. */
+function fail(where: string, error: unknown): never {
+  if (!(error instanceof ClientFailure)) throw error;
+  if (error.code === "not-authorised") {
+    throw usageFailure(
+      `${where} refuses this caller: ${error.message.trim()}`,
+      "Set BAZAAR_TOKEN to the market's token, or to a key with the scope checkout. Two markets need the same token.",
+    );
+  }
+  const advice =
+    error.code === "bad-reply"
+      ? "It must be a Bazaar market. `shop --dialect` measures other servers."
+      : "Start the market with --host 0.0.0.0, and open its port in the firewall.";
+  throw new CommandFailure(exitCodes.unreachable, `${where} cannot be measured: ${error.message}`, [advice]);
+}
+
+/** Chooses items, and as many rounds as buy at most half of each one's stock. It only reads. */
+async function inspect(url: string, client: BazaarClient, roundsMax: number): Promise<RemoteMarket> {
+  const stocked = (await client.items()).items
+    .filter(({ quantity, uses }) => quantity >= stockMin && uses === undefined)
+    .sort((a, b) => b.quantity - a.quantity)
+    .slice(0, itemsMax);
+  // A caller who may not query orders must find that out before placing any.
+  await client.orderByNumber(0);
+  const items = stocked.map(({ name }) => name);
+  for (let rounds = roundsMax; rounds >= roundCounts.least && items.length > 0; rounds--) {
+    const orders = Map.groupBy(plannedOrders(items, rounds), (item) => item);
+    if (stocked.every(({ name, quantity }) => (orders.get(name)?.length ?? 0) <= quantity / 2))
+      return { url, client, items, rounds };
+  }
+  throw usageFailure(
+    `${url} has too little stock for the experiment, so no order was placed.`,
+    "Give each item 200 units or more, or start a new market with --market examples/evaluation.json.",
+  );
+}
+
+async function usesCache({ client, items: [item = ""] }: RemoteMarket): Promise<boolean> {
+  await client.item(item);
+  return (await client.item(item)).facts.cache === "hit";
+}
+
+async function withCacheLabels(
+  markets: readonly RemoteMarket[],
+): Promise<readonly (RemoteMarket & Target)[]> {
+  const cached = new Set<RemoteMarket>();
+  await poll(async () => {
+    for (const market of markets) if (await usesCache(market)) cached.add(market);
+    return cached.size > 0;
+  }, cacheSeenWithinMs);
+  if (markets.length === 2 && cached.size !== 1) {
+    throw usageFailure(
+      `Both markets have their cache ${cached.size === 0 ? "off" : "on"}, so no order was placed.`,
+      "Start exactly one of them with --cache off, or give only one --url.",
+    );
+  }
+  return markets.map((market) => ({ ...market, cache: cached.has(market) ? "cached" : "uncached" }));
+}
+
+async function measure(
+  targets: readonly (RemoteMarket & Target)[],
+  { announce, signal }: RemoteTrial,
+): Promise<Omit<RemoteEvaluation, keyof Run>> {
+  const rounds = Math.min(...targets.map((target) => target.rounds));
+  const markets = targets.map(({ url, cache, items }) => {
+    return { url, cache, items, plannedOrders: plannedOrders(items, rounds).length };
+  });
+  const lines = markets.map(
+    ({ url, cache, items, plannedOrders: count }) =>
+      `  ${url} (${cacheLegend[cache].name}): ${formatNumber(count)} orders of one unit, for ${items.length} items`,
+  );
+  signal.throwIfAborted();
+  await announce(["This places real orders, and does not cancel them:", ...lines].join("\n"));
+  return { markets, latency: await measureTargets(targets, "remote", rounds, signal) };
+}
+
+export async function evaluateRemote(trial: RemoteTrial): Promise<RemoteEvaluation> {
+  const { urls, token, quick } = trial;
+  if (urls.length > 2) throw usageFailure("Give --url once, or twice for markets with and without a cache.");
+  const options = { connections: clients, deadlineMs, ...(token !== undefined && { token }) };
+  const connections = urls.map((url) => ({
+    url,
+    client: new BazaarClient({ ...options, url: baseUrlOf(url) }),
+  }));
+  const roundsMax = quick ? roundCounts.quick : roundCounts.full;
+  try {
+    return await timeRun(trial, async () => {
+      const markets: RemoteMarket[] = [];
+      for (const { url, client } of connections)
+        markets.push(await inspect(url, client, roundsMax).catch((error: unknown) => fail(url, error)));
+      return await measure(await withCacheLabels(markets), trial);
+    });
+  } catch (error) {
+    return fail(urls.join(" or "), error);
+  } finally {
+    for (const { client } of connections) client.close();
+  }
+}
+
+export function remotePage(evaluation: RemoteEvaluation, version: string, command: string): string {
+  const { markets, latency } = evaluation;
+  const described = markets.map(({ url, cache, items, plannedOrders: planned }): [string, string] => {
+    const orders = latency.flatMap((cell) => (cell.cache === cache && cell.requests.order) || []);
+    const counts = `${formatNumber(sumOf(orders, "count"))} orders measured, of ${formatNumber(planned)} with the warm-up`;
+    return [`Market, ${cacheLegend[cache].name}`, `${url}: ${items.length} items, ${counts}`];
+  });
+  return renderPage({
+    title: "Bazaar over a network",
+    introduction: [
+      "This page repeats the cloud experiment of the published systems. The machine and the version below are those of the clients.",
+      ...(markets.length === 1
+        ? ["To compare the cache on and off, give a second market with another --url."]
+        : []),
+    ],
+    facts: [...factsOf(evaluation, version, command), ...described],
+    sections: [describeLatency(latency)],
+  });
+}

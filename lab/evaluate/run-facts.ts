@@ -1,0 +1,56 @@
+/** When, where and for how long an evaluation ran. */
+import { statfsSync } from "node:fs";
+import { arch, cpus, release, tmpdir, totalmem, type } from "node:os";
+import type { Page } from "./report.ts";
+import type { Trial } from "./trial-market.ts";
+
+export interface Run {
+  readonly date: string;
+  readonly machine: string;
+  readonly quick: boolean;
+  readonly seconds: number;
+}
+
+/** Linux's number for a file system in memory. */
+const tmpfs = 0x01021994;
+
+function describeMachine(): string {
+  const [processor] = cpus();
+  const memory = `${Math.round(totalmem() / 2 ** 30)} GiB of memory`;
+  const disk =
+    statfsSync(tmpdir()).type === tmpfs ? "; temporary data is in memory (tmpfs), not on a disk" : "";
+  return `${cpus().length} × ${processor?.model.trim() ?? "unknown processor"}, ${memory}, ${type()} ${release()} (${arch()}), Node.js ${process.version}${disk}`;
+}
+
+/** Rejects with the signal's reason if it is aborted. */
+export async function timeRun<Results>(
+  { quick, signal }: Trial,
+  measure: () => Promise<Results>,
+): Promise<Run & Results> {
+  const started = performance.now();
+  const date = new Date().toISOString();
+  try {
+    const results = await measure();
+    return {
+      date,
+      machine: describeMachine(),
+      quick,
+      seconds: (performance.now() - started) / 1_000,
+      ...results,
+    };
+  } catch (error) {
+    // Whatever an interrupted step complains about, the reason is the interruption.
+    signal.throwIfAborted();
+    throw error;
+  }
+}
+
+export function factsOf({ date, machine, seconds }: Run, version: string, command: string): Page["facts"] {
+  return [
+    ["Machine", machine],
+    ["Version", `Bazaar ${version}`],
+    ["Date", `${date.slice(0, 16).replace("T", " ")} UTC`],
+    ["Command", command],
+    ["Duration", `${Math.round(seconds)} s`],
+  ];
+}

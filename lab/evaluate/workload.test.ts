@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { BazaarClient } from "../../src/client/client.ts";
+import { ClientFailure } from "../../src/client/failure.ts";
+import { runWorkload, type WorkloadResult } from "./workload.ts";
+
+const facts = { position: 5, startNs: 0, endNs: 1 };
+const order = { number: 0, lines: [{ name: "A", quantity: 1 }] };
+
+/** One client looks up, orders, looks up and queries. `faults` replaces calls of a correct market. */
+function runWith(faults: Readonly<Record<string, () => unknown>>): Promise<WorkloadResult> {
+  const market = {
+    item: () => ({ kind: "found", facts }),
+    order: () => ({ kind: "placed", order, facts }),
+    orderByNumber: () => ({ kind: "found", order, facts }),
+    ...faults,
+  };
+  const rounds = [true, false].map((orders) => ({ item: "A", orders }));
+  return runWorkload(market as unknown as BazaarClient, [rounds], new AbortController().signal);
+}
+
+test("a stale look-up, a lost order and a changed order are wrong answers", async () => {
+  assert.equal((await runWith({})).mismatches, 0);
+  for (const [call, reply] of [
+    ["item", { kind: "found", facts: { ...facts, position: 4 } }],
+    ["orderByNumber", { kind: "missing", facts }],
+    ["orderByNumber", { kind: "found", order: { ...order, lines: [] }, facts }],
+  ] as const)
+    assert.equal((await runWith({ [call]: () => reply })).mismatches, 1);
+});
+
+test("a request without an answer ends the workload, and a refused order ends the experiment", async () => {
+  const failure = new ClientFailure("unreachable", "no reply", { definite: true });
+  const { errors, firstError, requests } = await runWith({ order: () => Promise.reject(failure) });
+  assert.deepEqual([errors, firstError, requests.lookup?.count], [1, "no reply", 1]);
+  const refusal = { kind: "refused", reason: "insufficient-stock", facts };
+  await assert.rejects(runWith({ order: () => refusal }), /refused \(insufficient-stock\)/);
+});

@@ -1,0 +1,107 @@
+/**
+ * The clients of the latency experiment. Unlike those of `shop`, they draw all their rounds beforehand. So the number of
+ * orders can be announced, and fitted to a market's stock.
+ */
+import { isDeepStrictEqual } from "node:util";
+import type { BazaarClient } from "../../src/client/client.ts";
+import { ClientFailure } from "../../src/client/failure.ts";
+import type { Order, ReplyFacts } from "../../src/client/types.ts";
+import { present } from "../../src/lib/assert.ts";
+import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-failure.ts";
+import { integerBetween, seededRandom } from "../../src/lib/random.ts";
+import { Histogram, type LatencySummary } from "../shopper/histogram.ts";
+
+export const clients = 5;
+export const kinds = ["lookup", "order", "query"] as const;
+export type Kind = (typeof kinds)[number];
+
+/** A look-up, which may be followed by an order of one unit. */
+interface Round {
+  readonly item: string;
+  readonly orders: boolean;
+}
+
+/** The rounds of each client. */
+export type Workload = readonly (readonly Round[])[];
+
+export interface WorkloadResult {
+  /** A kind that never occurred is absent. */
+  readonly requests: Partial<Record<Kind, LatencySummary>>;
+  /** Look-ups that the cache answered. */
+  readonly hits: number;
+  readonly errors: number;
+  readonly firstError: string | undefined;
+  /** Stale look-ups, and orders that a query did not show as they were confirmed. */
+  readonly mismatches: number;
+}
+
+/** The same arguments give the same workload. */
+export function drawWorkload(items: readonly string[], probability: number, rounds: number): Workload {
+  const random = seededRandom(Math.round(probability * 100));
+  const draw = (): Round => ({
+    item: present(items[integerBetween(random, 0, items.length - 1)], "an item"),
+    orders: random() < probability,
+  });
+  return Array.from({ length: clients }, () => Array.from({ length: rounds }, draw));
+}
+
+/**
+ * All clients stop at the first request that fails despite the library's retries. A refused order rejects, because the
+ * times would no longer be those of this probability.
+ */
+export async function runWorkload(
+  market: Pick<BazaarClient, "item" | "order" | "orderByNumber">,
+  workload: Workload,
+  signal: AbortSignal,
+): Promise<WorkloadResult> {
+  const times = { lookup: new Histogram(), order: new Histogram(), query: new Histogram() };
+  const lastOrderPositions = new Map<string, number>();
+  const failures: unknown[] = [];
+  let [hits, mismatches] = [0, 0];
+  const isStopped = (): boolean => signal.aborted || failures.length > 0;
+  const timed = <Reply extends { readonly facts: ReplyFacts }>(kind: Kind, reply: Reply): Reply => {
+    times[kind].record(reply.facts.endNs - reply.facts.startNs);
+    return reply;
+  };
+  const lookUp = async (item: string): Promise<void> => {
+    const least = lastOrderPositions.get(item) ?? 0;
+    const { kind, facts } = timed("lookup", await market.item(item));
+    if (facts.cache === "hit") hits++;
+    if (kind === "missing" || (facts.position ?? least) < least) mismatches++;
+  };
+  const buy = async (item: string): Promise<Order> => {
+    const reply = timed("order", await market.order({ name: item, quantity: 1, type: "buy" }));
+    if (reply.kind === "refused") {
+      const message = `An order of ${JSON.stringify(item)} was refused (${reply.reason}), so there is no report.`;
+      throw new CommandFailure(exitCodes.failure, message, [
+        "Use a market without sales, limits and other buyers.",
+      ]);
+    }
+    lastOrderPositions.set(item, reply.facts.position ?? 0);
+    return reply.order;
+  };
+  const runClient = async (rounds: readonly Round[]): Promise<void> => {
+    const own: Order[] = [];
+    for (const { item, orders } of rounds) {
+      if (isStopped()) return;
+      await lookUp(item);
+      if (orders) own.push(await buy(item));
+    }
+    for (const { number, lines } of own) {
+      if (isStopped()) return;
+      const reply = timed("query", await market.orderByNumber(number));
+      if (reply.kind !== "found" || !isDeepStrictEqual(reply.order.lines, lines)) mismatches++;
+    }
+  };
+  await Promise.all(
+    workload.map((rounds) => runClient(rounds).catch((error: unknown) => failures.push(error))),
+  );
+  signal.throwIfAborted();
+  const errors = failures.map((error) => {
+    if (error instanceof ClientFailure && error.code !== "not-authorised") return error.message;
+    throw error;
+  });
+  const occurred = kinds.filter((kind) => times[kind].count > 0);
+  const requests = Object.fromEntries(occurred.map((kind) => [kind, times[kind].summary()]));
+  return { requests, hits, errors: errors.length, firstError: errors[0], mismatches };
+}

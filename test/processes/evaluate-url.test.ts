@@ -1,0 +1,96 @@
+/** `evaluate --url`: its guide between two network namespaces, and markets that the guide does not set up. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { readFileSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import {
+  evaluateRemote,
+  type RemoteEvaluation,
+  type RemoteTrial,
+  remotePage,
+} from "../../lab/evaluate/remote.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import { BazaarClient } from "../../src/client/client.ts";
+import { cleanUp, isFullDepth, startMarket } from "./market.test-support.ts";
+import { root, Terminal } from "./terminal.test-support.ts";
+
+const withoutNamespaces =
+  spawnSync("sh", ["-c", "unshare --net ip link add type veth"]).status !== 0 &&
+  "needs root, for network namespaces";
+
+/** A network namespace that ends with the terminal. `inside` is the prefix of a command that runs there. */
+async function newNamespace(terminal: Terminal): Promise<{ readonly pid: string; readonly inside: string }> {
+  const { said } = terminal.type("exec unshare --net sh -c 'ip link set lo up && echo $$ && exec cat'");
+  const pid = await eventually("a namespace", () => /^(\d+)\n/.exec(said.stdout)?.[1]);
+  return { pid, inside: `BAZAAR_TOKEN=${"0f".repeat(16)} nsenter --net --target ${pid}` };
+}
+
+test("the guide's commands plot two markets of another network namespace", {
+  skip: withoutNamespaces,
+}, async (t) => {
+  const guide = readFileSync(join(root, "docs/cloud-experiment.md"), "utf8");
+  const [on, off, evaluate] = Array.from(guide.matchAll(/^ +(npm [^&\n]*)/gm), ([, line]) => line);
+  const terminal = new Terminal("project", "data-on");
+  const second = new Terminal("project", "data-off");
+  for (const one of [terminal, second]) {
+    cleanUp(t, () => one.close());
+    symlinkSync(join(root, "examples"), join(one.directory, "examples"));
+  }
+  const server = await newNamespace(terminal);
+  const laptop = await newNamespace(terminal);
+  await terminal.run(`${server.inside} ip link add name wire type veth peer name wire netns ${laptop.pid}`);
+  for (const [at, { inside }] of [server, laptop].entries())
+    await terminal.run(
+      `${inside} sh -c 'ip address add 192.0.2.${at + 1}/24 dev wire && ip link set wire up'`,
+    );
+
+  const [small, short] = isFullDepth ? ["", ""] : ["--standalone", "--quick"];
+  await Promise.all([
+    terminal.start(`${server.inside} ${on} ${small}`),
+    second.start(`${server.inside} ${off} ${small}`),
+  ]);
+  await terminal.run("mkdir report && echo mine | tee report/index.html report/notes.txt");
+  const said = await terminal.run(`${laptop.inside} ${evaluate} ${short} --json 2>&1`, 300_000);
+  assert.match(said, /places real orders.*\n.*:8000 \(cache on\): [\d,]+ orders.*\n.*:8001 \(cache off\)/);
+  const { latency }: RemoteEvaluation = JSON.parse(said.slice(said.indexOf("{"), said.lastIndexOf("}") + 1));
+  assert.equal(latency.length, 10);
+  assert.deepEqual(
+    new Set(latency.filter(({ hits }) => hits > 0).map(({ cache }) => cache)),
+    new Set(["cached"]),
+  );
+  assert.equal(await terminal.run("ls report && cat report/notes.txt"), "index.html\nnotes.txt\nmine\n");
+  const page = readFileSync(join(terminal.directory, "report/index.html"), "utf8");
+  assert.match(page, /an order takes [\d.,]+ ms with the cache on and [\d.,]+ ms with the cache off/);
+  assert.doesNotMatch(page, /no data|\bNaN\b|undefined|0f0f/);
+});
+
+test("a market with a dialect, keys and little stock gets exactly the announced orders", async (t) => {
+  const market = await startMarket(t, { words: ["--standalone", "--dialect", "flask", "--access", "shop"] });
+  const { stdout } = await market.run("key", "add", "clients", "--scope", "checkout");
+  const token = /bzk_[\w-]+/.exec(stdout)?.[0] ?? "";
+  const client = new BazaarClient({ url: market.url, token });
+  cleanUp(t, () => client.close());
+  const sold = async (): Promise<number> =>
+    (await client.allItems()).reduce((sum, { volume }) => sum + volume, 0);
+  let announced = 0;
+  const announce = async (text: string): Promise<void> => {
+    assert.equal(await sold(), 0);
+    announced = Number(/(\d+) orders/.exec(text)?.[1]);
+  };
+  const run = (changes: Partial<RemoteTrial>): Promise<RemoteEvaluation> =>
+    evaluateRemote({ urls: [market.url], token, quick: false, signal: t.signal, announce, ...changes });
+
+  await assert.rejects(run({ token: undefined }), /refuses this caller/);
+  await assert.rejects(run({ urls: [market.url, `${market.url}/api/`] }), /Both markets have their cache on/);
+  await assert.rejects(run({ urls: [`127.0.0.1:${market.port}`] }), /--url must be an address/);
+  await assert.rejects(run({ announce: () => Promise.reject(new Error("declined")) }), /declined/);
+
+  assert.doesNotMatch(remotePage(await run({}), "1", "evaluate"), /no data|\bNaN\b|undefined|cache off/);
+  assert.equal(await sold(), announced);
+  for (const { name, quantity } of await client.allItems()) {
+    assert.ok(quantity >= 50 && quantity < 100, `${name} has ${quantity}`);
+    await client.order({ name, quantity: quantity - 5, type: "buy" });
+  }
+  await assert.rejects(run({}), /too little stock/);
+});
