@@ -1,7 +1,7 @@
 /**
  * The front-end of the published protocol. It chooses the order leader, caches items, and sends an order again if the
- * leader does not answer. Orders have no ids, so the second attempt is a second order. Asterix promises to hide a crash
- * from the client, which needs that attempt; the toy store answers with an error instead.
+ * leader does not answer. Orders have no ids, so the second attempt is a second order. Asterix's front-end
+ * does the same; the toy store's answers with an error instead.
  */
 import {
   type Handler,

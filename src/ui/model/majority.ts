@@ -83,7 +83,7 @@ export function consequenceOf(cluster: ClusterStatus, request: FaultRequest): st
   if (request.verb === "slow")
     return "Orders continue. They get slower if a majority needs the slow process.";
   if (cluster.engine === "course")
-    return "Nothing is safe: the published protocol can lose and duplicate orders at any failure.";
+    return "Nothing is safe: the published protocol can lose and duplicate orders when its leader fails.";
   const then = after(cluster, request);
   const { spare } = strengthOf(then);
   const left = keepsLog(cluster) ? "majority" : "order replica";
