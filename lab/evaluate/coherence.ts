@@ -1,4 +1,5 @@
 /** What coherent caches cost a buy, and the first read after a buy has removed an item from the cache. */
+import { assert } from "../../src/lib/assert.ts";
 import type { BarChart } from "./charts.ts";
 import { formatNumber } from "./charts.ts";
 import { pygmy } from "./published.ts";
@@ -34,7 +35,23 @@ const mean = (values: readonly number[]): number | undefined =>
 const [item = { name: "", topic: "" }] = trialItems(1);
 const paths = { search: topicPath(item.topic), lookup: itemPath(item.name) } as const;
 
-export async function measureCoherence(pair: Pair, { quick, signal }: Trial): Promise<CoherenceResult> {
+/** Stale reads take no lease, so the leader sends their front-end no invalidations. */
+const stalePaths = {
+  search: `${paths.search}&consistency=stale`,
+  lookup: `${paths.lookup}?consistency=stale`,
+} as const;
+
+/** Nobody may have read from the market without a cache before. */
+export async function measureCoherence(pair: Pair, trial: Trial): Promise<CoherenceResult> {
+  // The first requests of a process are slow.
+  if (!trial.quick) await buyAndRead(pair, trial);
+  const result = await buyAndRead(pair, trial);
+  const metrics = await (await fetch(`${pair.uncached.url}/metrics`)).text();
+  assert(/^bazaar_lease_held\S* 0$/m.test(metrics), "the market without a cache gets no invalidations");
+  return result;
+}
+
+async function buyAndRead(pair: Pair, { quick, signal }: Trial): Promise<CoherenceResult> {
   const count = quick ? buyCounts.quick : buyCounts.full;
   const clients = { cached: new TimedClient(pair.cached.url), uncached: new TimedClient(pair.uncached.url) };
   const buys = { cached: [] as TierTimes[], uncached: [] as TierTimes[] };
@@ -48,9 +65,10 @@ export async function measureCoherence(pair: Pair, { quick, signal }: Trial): Pr
         for (let i = 0; i < turn; i++) {
           signal.throwIfAborted();
           const kind = reads[i % reads.length] ?? "lookup";
-          const first = await client.send(paths[kind]);
+          const path = (cache === "cached" ? paths : stalePaths)[kind];
+          const first = await client.send(path);
           // The first read has filled the cache, so the next buy has something to remove.
-          const second = await client.send(paths[kind]);
+          const second = await client.send(path);
           // The first read of a turn does not directly follow a buy.
           if (cache === "cached" && i > 0) {
             firstReads[kind].push(first.times.client);
@@ -141,7 +159,7 @@ export function describeCoherence({ buys, buy, hit, firstRead, firstReadHits }: 
       "In the first plots, compare the two bars of each tier: the difference is what it costs to keep the caches correct. The other plots show what a reader pays who comes right after a buy. Each plot has a scale of its own.",
     method: `${formatNumber(buys)} buys of one item in each of two markets, one with a cache and one without, in turns of ${turn}. Before each buy the item is read, so that it is in the cache and has to be removed. Bazaar confirms a buy only after every cache has dropped the item, so that no later read is stale. Right after that, the leader sends the new stock of the item to the caches, so the next look-up is often answered by the cache again; a search has to ask a catalog. The tiers are measured as in the section above.`,
     published:
-      "The Pygmy system (table 4 and section 4.3 of its report): 1,000 sequential buys with and without the calls that invalidate the cache, and the first read after one, which was always a miss. Bazaar cannot switch invalidations off while it has a cache, so here the cache itself is off. The times from the cache are those of table 3. Section 4.3 also gives 48.2 ms for a look-up, which seems to mean a buy.",
+      "The Pygmy system (table 4 and section 4.3 of its report): 1,000 sequential buys with and without the calls that invalidate the cache, and the first read after one, which was always a miss. Bazaar cannot switch invalidations off while it has a cache, so here the cache itself is off, and that market is read without a lease. The times from the cache are those of table 3. Section 4.3 also gives 48.2 ms for a look-up, which seems to mean a buy.",
     figures: [
       {
         title: "A buy",

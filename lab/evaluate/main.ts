@@ -39,9 +39,10 @@ export async function evaluate(
       uncached: trialMarket(10, { ...compared, cache: "off" }),
     };
     const comparison = await withMarkets(pair, trial, async (markets) => ({
-      latency: await step("1 of 5: latency by order probability", () => measureLatency(markets, trial)),
-      tiers: await step("2 of 5: time in each tier", () => measureTiers(markets, trial)),
-      coherence: await step("3 of 5: what coherent caches cost", () => measureCoherence(markets, trial)),
+      // This comes first, because other reads leave the market without a cache holding a lease.
+      coherence: await step("1 of 5: what coherent caches cost", () => measureCoherence(markets, trial)),
+      latency: await step("2 of 5: latency by order probability", () => measureLatency(markets, trial)),
+      tiers: await step("3 of 5: time in each tier", () => measureTiers(markets, trial)),
     }));
     const faults = await step("4 of 5: processes killed under load", () => measureFaults(trial));
     const cacheSizes = await step("5 of 5: hit rate by cache size", () => measureCacheSizes(trial));
