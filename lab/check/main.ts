@@ -202,7 +202,7 @@ function searchText(report: SearchReport | undefined): string {
 }
 
 function drawn({ rule, message }: Violation, picture = ""): string {
-  return `${rule}: ${message}\n  (${rules[rule]})\n${picture}`;
+  return `${rule}: ${message}\n  (broken rule: ${rules[rule]})\n${picture}`;
 }
 
 /**
