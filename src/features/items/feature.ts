@@ -32,7 +32,14 @@ import {
 } from "./changes.ts";
 import type { ItemEdit } from "./edit-fields.ts";
 import { editFields, linkFields } from "./edit-fields.ts";
-import { addItem, additionRefusal, applyEdit, editRefusal, restockItems, restockRuleAt } from "./rules.ts";
+import {
+  addItem,
+  additionRefusal,
+  addRestockedItems,
+  applyEdit,
+  editRefusal,
+  restockItems,
+} from "./rules.ts";
 import { skipItems } from "./skip-items.ts";
 
 const common = { from: "client", loads: nothing, work: smallWork } as const;
@@ -213,9 +220,7 @@ export const items = {
   queries: [exportColumns],
   tick: {
     changes: [itemRestocked],
-    affects(writeSet) {
-      if (restockRuleAt(writeSet.market, writeSet.tick) !== undefined) writeSet.all = true;
-    },
+    affects: addRestockedItems,
     run: restockItems,
   },
 } as const satisfies Feature;

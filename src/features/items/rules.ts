@@ -1,5 +1,6 @@
 /** Decides additions, edits and restocks of items. */
 
+import type { WriteSet } from "../../market/core/write-set.ts";
 import type { ItemDefinition, RestockRule } from "../../market/definition/definition.ts";
 import type { ProductRequest } from "../../market/items/item-links.ts";
 import { defaultLocation } from "../../market/items/item-stock.ts";
@@ -108,9 +109,30 @@ function changeProduct(transaction: Transaction, item: Item, product: ProductReq
 }
 
 /** The market's restock rule, if it applies at this tick. */
-export function restockRuleAt(market: Market, tick: number): RestockRule | undefined {
+function restockRuleAt(market: Market, tick: number): RestockRule | undefined {
   const rule = market.definition?.restock;
   return rule !== undefined && tick % rule.everyTicks === 0 ? rule : undefined;
+}
+
+/** The units that the rule adds to the item; 0 unless it has run low. */
+function unitsToRestock(rule: RestockRule, item: Market["items"][number]): number {
+  const existing = item.quantity + item.held;
+  const units = rule.to - existing;
+  if (existing > rule.when || units <= 0 || isRetired(item) || item.links?.hasNoStock) return 0;
+  return item.supplied + units > Number.MAX_SAFE_INTEGER ? 0 : units;
+}
+
+/** A restock of more items empties the caches instead of naming each item. */
+const namedRestocksMax = 1_000;
+
+/** Adds the items that a tick may restock: those that are low, and those that may be low by then. */
+export function addRestockedItems(writeSet: WriteSet): void {
+  const rule = restockRuleAt(writeSet.market, writeSet.tick);
+  if (rule === undefined) return;
+  writeSet.addUnappliedItems();
+  const low = writeSet.market.items.filter((item) => unitsToRestock(rule, item) > 0);
+  if (low.length > namedRestocksMax) writeSet.all = true;
+  else for (const { id } of low) writeSet.items.add(id);
 }
 
 /** Restock the items that have run low, if the rule applies at this tick. */
@@ -119,10 +141,8 @@ export function restockItems(transaction: Transaction): void {
   const rule = restockRuleAt(market, market.ticks);
   if (rule === undefined) return;
   for (const item of market.items) {
-    const existing = item.quantity + item.held;
-    const units = rule.to - existing;
-    if (existing > rule.when || units <= 0 || isRetired(item) || item.links?.hasNoStock) continue;
-    if (item.supplied + units > Number.MAX_SAFE_INTEGER) continue;
+    const units = unitsToRestock(rule, item);
+    if (units === 0) continue;
     moveUnits(transaction, item, "supply", "free", units);
     recordChange(transaction, itemRestocked, { item: item.id, units });
   }

@@ -25,6 +25,12 @@ export interface Forecast {
   shortestTimer: number;
 }
 
+/** What is known of the entries before the current one that are not yet applied. */
+export interface Unapplied extends Readonly<Forecast> {
+  /** A function, so that write sets do not keep each other in memory. Absent if they are unknown. */
+  readonly writeSets?: () => readonly WriteSet[];
+}
+
 export function sumForecasts(forecasts: Iterable<Readonly<Forecast>>): Forecast {
   const counts = { ticks: 0, additions: 0, renames: 0, relinks: 0, orders: 0 };
   const sum: Forecast = { ...counts, revised: [], shortestTimer: Number.POSITIVE_INFINITY };
@@ -50,13 +56,13 @@ export class WriteSet {
   lists = false;
   /** Whether anything may change. */
   all = false;
-  readonly #earlier: Readonly<Forecast>;
+  readonly #earlier: Unapplied;
   readonly #itemsOfOrder: (order: OrderNumber) => readonly ItemId[] | undefined;
 
   /** `itemsOfOrder` returns `undefined` if the order's items are unknown. */
   constructor(
     market: Market,
-    earlier: Forecast,
+    earlier: Unapplied,
     itemsOfOrder: (order: OrderNumber) => readonly ItemId[] | undefined,
   ) {
     this.market = market;
@@ -101,6 +107,13 @@ export class WriteSet {
     if (item !== undefined) this.items.add(item.id);
     else if (mayBeNew) this.all = true;
     if (item?.links?.uses !== undefined) for (const { id } of item.links.uses) this.items.add(id);
+  }
+
+  /** Adds every item that an unapplied command before the current one may change or create. */
+  addUnappliedItems(): void {
+    const earlier = this.#earlier.writeSets?.();
+    if (earlier === undefined || [this, ...earlier].some(({ all, lists }) => all || lists)) this.all = true;
+    else for (const { items } of earlier) for (const item of items) this.items.add(item);
   }
 
   /** Adds the items of an order, which must be the first order that the command loads. */

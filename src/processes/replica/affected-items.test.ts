@@ -84,7 +84,7 @@ test("every change of an entry is announced when it is appended, with the right 
         while (appended.length - applied > behind) applyNext();
       }
       while (applied < appended.length) applyNext();
-      assert.deepEqual(leaderTerm.unapplied, nothingAhead);
+      assert.deepEqual(leaderTerm.unapplied, { ...nothingAhead, writeSets: leaderTerm.writeSets });
     }),
   );
 });
@@ -123,7 +123,21 @@ test("an unknown item may be one that is being added, by an earlier entry or by 
   });
 });
 
-test("a tick affects everything if the restock rule runs at it, counting unapplied ticks", () => {
+test("a restock affects only the items that are low, or that an unapplied command may change", () => {
+  const items = [5, 0, 5].map((quantity, i) => ({ name: `Toy ${i + 1}`, priceMinor: 1, quantity }));
+  const toys = openShop({ ...goods, items, restock: { everyTicks: 1, when: 0, to: 5 } }).market;
+  const leaderTerm = new LeaderTerm(term(1), toys.position);
+  const restock = () => invalidationScope(toys, [tick], leaderTerm.unapplied, unknown);
+  const append = (index: number, command: Command) =>
+    leaderTerm.appended(logIndex(index), 1, writeSetOf(toys, [command], leaderTerm.unapplied, unknown));
+  assert.deepEqual(restock(), { kind: "items", items: [2] });
+  append(1, order(inSession(1), "buy", named("Toy 3", 5)));
+  assert.deepEqual(restock(), { kind: "items", items: [3, 2] });
+  append(2, addition);
+  assert.equal(restock().kind, "all");
+});
+
+test("after unknown entries a tick affects everything if the restock rule runs at it, counting unapplied ticks", () => {
   const every = goods.restock?.everyTicks;
   assert.equal(every, 3);
   const touches = [0, 1, 2, 3].map(

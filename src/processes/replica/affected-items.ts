@@ -7,7 +7,7 @@ import { schema } from "../../app/schema.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { ItemId } from "../../lib/units.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
-import type { Forecast } from "../../market/core/write-set.ts";
+import type { Unapplied } from "../../market/core/write-set.ts";
 import { WriteSet } from "../../market/core/write-set.ts";
 import type { ClaimableItem } from "../../market/items/claimed-items.ts";
 import type { Market } from "../../market/state/market.ts";
@@ -55,7 +55,7 @@ export class OrderItems {
 export function writeSetOf<C extends AnyCommand>(
   market: Market,
   commands: readonly C[],
-  earlier: Forecast,
+  earlier: Unapplied,
   itemsOfOrder: (command: C) => readonly ItemId[] | undefined,
 ): WriteSet {
   let current: C | undefined;

@@ -38,6 +38,7 @@ test("the leader knows the positions of its commands before they are applied", (
     revised: [],
     orders: 0,
     shortestTimer: Number.POSITIVE_INFINITY,
+    writeSets: leaderTerm.writeSets,
   });
   leaderTerm.applied(logIndex(7), position(12), []);
   // The log appends an entry of its own between two of the leader's.
@@ -50,6 +51,7 @@ test("the leader knows the positions of its commands before they are applied", (
     revised: [],
     orders: 0,
     shortestTimer: Number.POSITIVE_INFINITY,
+    writeSets: leaderTerm.writeSets,
   });
   leaderTerm.applied(logIndex(9), position(13), []);
   assert.deepEqual(leaderTerm.unapplied, {
@@ -60,6 +62,7 @@ test("the leader knows the positions of its commands before they are applied", (
     revised: [],
     orders: 0,
     shortestTimer: Number.POSITIVE_INFINITY,
+    writeSets: leaderTerm.writeSets,
   });
   assert.equal(leaderTerm.position, 13);
 });

@@ -6,7 +6,7 @@
 
 import { assert } from "../../lib/assert.ts";
 import { type LogIndex, type Position, position, type Term } from "../../lib/units.ts";
-import type { Forecast } from "../../market/core/write-set.ts";
+import type { Unapplied } from "../../market/core/write-set.ts";
 import { sumForecasts, type WriteSet } from "../../market/core/write-set.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 
@@ -40,9 +40,12 @@ export class LeaderTerm {
   }
 
   /** The forecast for the commands that are appended and not yet applied. */
-  get unapplied(): Forecast {
-    return sumForecasts(this.#pending.map(({ writeSet }) => writeSet.forecast));
+  get unapplied(): Unapplied {
+    const forecast = sumForecasts(this.#pending.map(({ writeSet }) => writeSet.forecast));
+    return Object.assign(forecast, { writeSets: this.writeSets });
   }
+
+  readonly writeSets = (): readonly WriteSet[] => this.#pending.map(({ writeSet }) => writeSet);
 
   /** To be called when this replica has appended an entry of so many commands in this term. */
   appended(index: LogIndex, commands: number, writeSet: WriteSet): void {
