@@ -28,7 +28,7 @@ export interface Conversation {
 }
 
 /** Stands for the port of the order replica that leads. */
-export const leaderPort = "the leader's port";
+const leaderPort = "the leader's port";
 
 const get = (path: string, reply: unknown, status = 200): DocumentedExchange => {
   return { ask: `GET ${path}`, status, reply };
