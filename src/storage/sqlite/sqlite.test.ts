@@ -189,6 +189,19 @@ describe("the SQLite store's file", () => {
     },
   );
 
+  longTest("does not stop the replica when SQLite fails the first list or report", async () => {
+    await fill(scratch, 5);
+    const store = await scratch.open();
+    const database = new Database(scratch.file);
+    database.exec("ALTER TABLE state RENAME TO elsewhere");
+    await assert.rejects(store.orders({ limit: 1 }), { code: "storage" });
+    await assert.rejects(store.revenue([0, 1]), { code: "storage" });
+    database.exec("ALTER TABLE elsewhere RENAME TO state");
+    database.close();
+    assert.deepEqual(scratch.failures, []);
+    assert.equal((await store.orders({ limit: 1 })).numbers.length, 1);
+  });
+
   longTest("fails a digest if somebody alters a row", async () => {
     await fill(scratch, 100);
     const alterations = [

@@ -88,6 +88,10 @@ export class StoreThread<Calls extends Functions<Calls>> {
         this.#pending.get(report.id)?.resolve(report.result as never);
         this.#pending.delete(report.id);
         return;
+      case "rejected":
+        this.#pending.get(report.id)?.reject(new OperatingFailure(report.code, report.message));
+        this.#pending.delete(report.id);
+        return;
       case "full":
         this.#events.full?.(report.full);
         return;

@@ -13,9 +13,11 @@ export interface Call {
   readonly args: readonly unknown[];
 }
 
-/** Messages from a thread. Nothing follows a failure. */
+/** Messages from a thread. Nothing follows `failed`. */
 export type ThreadReport =
   | { readonly kind: "result"; readonly id: number; readonly result: unknown }
+  /** Only this call has failed. */
+  | { readonly kind: "rejected"; readonly id: number; readonly code: FailureCode; readonly message: string }
   /** The disk has become full, or has space again. The thread retries the current call by itself. */
   | { readonly kind: "full"; readonly full: boolean }
   | {
