@@ -130,8 +130,9 @@ export function addRestockedItems(writeSet: WriteSet): void {
   const rule = restockRuleAt(writeSet.market, writeSet.tick);
   if (rule === undefined) return;
   writeSet.addUnappliedItems();
+  if (writeSet.all) return;
   const low = writeSet.market.items.filter((item) => unitsToRestock(rule, item) > 0);
-  if (low.length > namedRestocksMax) writeSet.all = true;
+  if (writeSet.items.size + low.length > namedRestocksMax) writeSet.all = true;
   else for (const { id } of low) writeSet.items.add(id);
 }
 

@@ -54,12 +54,13 @@ function covers(scope: InvalidationScope, rows: readonly ItemRow[], before: read
   });
 }
 
-test("every change of an entry is announced when it is appended, with the right position", () => {
-  const entries = fc.array(fc.array(someCommand, { minLength: 1, maxLength: 6 }), { maxLength: 25 });
+/** Appends random entries of these commands, and applies each of them up to three entries later. */
+function assertAnnounced(definition: typeof goods, command: fc.Arbitrary<Command>): void {
+  const entries = fc.array(fc.array(command, { minLength: 1, maxLength: 6 }), { maxLength: 25 });
   const lags = fc.infiniteStream(fc.integer({ min: 0, max: 3 }));
   fc.assert(
     fc.property(entries, lags, (list, lag) => {
-      const shop = openShop();
+      const shop = openShop(definition);
       const leaderTerm = new LeaderTerm(term(1), shop.market.position);
       const appended: { commands: readonly Command[]; position: number; scope: InvalidationScope }[] = [];
       let applied = 0;
@@ -87,6 +88,23 @@ test("every change of an entry is announced when it is appended, with the right 
       assert.deepEqual(leaderTerm.unapplied, { ...nothingAhead, writeSets: leaderTerm.writeSets });
     }),
   );
+}
+
+test("every change of an entry is announced when it is appended, with the right position", () => {
+  assertAnnounced(goods, someCommand);
+});
+
+test("restocks are announced too, if any purchase makes an item low", () => {
+  const items = goods.items.map((item) => ({ ...item, quantity: 20 }));
+  const purchase = fc
+    .tuple(fc.integer({ min: 1, max: 1_000 }), fc.constantFrom(...items))
+    .map(([number, { name }]) => order(inSession(number), "buy", named(name, 1)));
+  const command = fc.oneof(
+    someCommand,
+    { arbitrary: purchase, weight: 2 },
+    { arbitrary: fc.constant(tick), weight: 2 },
+  );
+  assertAnnounced({ ...goods, items, restock: { everyTicks: 1, when: 19, to: 20 } }, command);
 });
 
 test("orders affect each of their items once, by whatever name they refer to it", () => {
