@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
 import { type Answer, type SeenRequest, startFakeHttp } from "../../src/client/fake-http.test-support.ts";
 import { FakeMarket } from "../../src/client/fake-market.test-support.ts";
+import { startFakeService } from "../../src/client/fake-service.test-support.ts";
 import { verifyHistory } from "../check/main.ts";
 import { bazaar } from "../harness/processes.ts";
 import { dialectOf } from "../shopper/dialects/all.ts";
@@ -98,8 +99,18 @@ test("the guide's commands pass a correct server", async (t) => {
 test("the command shows the reply of a server with another API, and points to the guide", async (t) => {
   const url = await serve(t, () => ({ status: 200, body: { stock: 5 } }));
   const { code, stderr } = await bazaar("shop", "--url", url);
-  assert.equal(code, 1);
+  assert.equal(code, 4);
   assert.match(stderr, /answers, but not as expected: GET .* 200 \{"stock":5\}\n.*your-own-server\.md/);
+});
+
+test("without a dialect, malformed replies after the start are shown too", async (t) => {
+  const service = await startFakeService({
+    fault: ({ method }) => (method === "POST" ? { kind: "body", body: '{"id":\n7}' } : undefined),
+  });
+  t.after(() => service.close());
+  const report = await startShop({ url: service.url, clients: 1, iterations: 1, mode: "order" }).done;
+  for (const text of [report.errorMessages[0], report.firstUnknown])
+    assert.match(text ?? "", /status 200: .*; the reply was \{"id": 7\}$/);
 });
 
 test("a mapping covers forms, numbers as text, and refusals with status 200 or 500", async (t) => {

@@ -8,6 +8,7 @@ import type { ReplyFacts, Side } from "../../src/client/types.ts";
 import type { ShopOptions } from "./options.ts";
 import type { OrderRequest, Service, ShownItem } from "./port/service.ts";
 import type { RecordedOperation, Recorder } from "./recorder.ts";
+import { failureText } from "./reply-text.ts";
 import type { Mismatch, Tally } from "./tally.ts";
 import { differences, expectedOf, type OwnOrder, withoutStatus } from "./verify.ts";
 
@@ -181,7 +182,7 @@ export class CheckedClient {
       return await call();
     } catch (error) {
       if (!(error instanceof ClientFailure)) throw error;
-      if (await failed(error)) this.#shop.tally.error(`client ${this.#client}: ${error.message}`);
+      if (await failed(error)) this.#shop.tally.error(`client ${this.#client}: ${failureText(error)}`);
       return undefined;
     }
   }
@@ -191,7 +192,7 @@ export class CheckedClient {
     const { recorder, clock, tally, service } = this.#shop;
     if (failure.definite) return true;
     tally.unknown++;
-    tally.firstUnknown ??= failure.message;
+    tally.firstUnknown ??= failureText(failure);
     await recorder?.add({ client: this.#client, ...asked, start, end: clock(), status: null });
     // Without keys an order cannot be retried safely, so an unknown outcome is no error of the service.
     return service.keyed || failure.code !== "outcome-unknown";

@@ -14,18 +14,18 @@ import { type Answered, Sender } from "../../src/client/sender.ts";
 import type { Attempt } from "../../src/client/transport.ts";
 import { type DialectChoice, dialectOf } from "./dialects/all.ts";
 import type { Asked, Call } from "./dialects/dialect.ts";
-import type { ItemAnswer, OrderAnswer, Service } from "./port/service.ts";
+import { type ItemAnswer, type OrderAnswer, refusedWithPage, type Service } from "./port/service.ts";
 import { replyText } from "./reply-text.ts";
 
 /** How one kind of request is repeated, and which replies mean "no" although the dialect does not describe them. */
 interface Handling {
   readonly effect: Effect;
-  readonly isDenial: (answer: Answered) => boolean;
+  /** `isPathKnown`: whether the server has understood such a request before. */
+  readonly isDenial: (answer: Answered, isPathKnown: boolean) => boolean;
 }
 
 const isClientError = ({ status }: Answered): boolean => status >= 400 && status < 500;
 
-/** A web framework sends a page for a path that it does not know. That says nothing about an order. */
 const isPage = ({ body }: Answered): boolean => body.trimStart().startsWith("<");
 
 const handling = {
@@ -39,12 +39,13 @@ const handling = {
       isFinal: ({ status, retryAfterMs }) => status === 503 && retryAfterMs === undefined,
     },
     // These statuses reject the credentials, the method and the encoding, whatever is ordered.
-    isDenial: (answer) =>
-      isClientError(answer) && ![401, 405, 415].includes(answer.status) && !isPage(answer),
+    isDenial: (answer) => isClientError(answer) && ![401, 405, 415].includes(answer.status),
   },
   query: {
     effect: { kind: "read" },
-    isDenial: (answer) => [400, 404, 410].includes(answer.status) && !isPage(answer),
+    // A web framework's page for an unknown path must not pass for a lost order.
+    isDenial: (answer, isPathKnown) =>
+      [400, 404, 410].includes(answer.status) && (isPathKnown || !isPage(answer)),
   },
 } as const satisfies Record<string, Handling>;
 
@@ -52,6 +53,7 @@ export function dialectService(choice: DialectChoice, options: ClientOptions): S
   const dialect = dialectOf(choice);
   const { name, sides, numbered, search, query, quantityMax = Number.POSITIVE_INFINITY } = dialect;
   const sender = new Sender(options);
+  const understoodCalls = new Set<object>();
 
   /** Sends a request and parses its reply. After a denial, `value` is undefined. */
   const send = async <About, Told>(call: Call<About, Told>, about: About, { effect, isDenial }: Handling) => {
@@ -64,10 +66,12 @@ export function dialectService(choice: DialectChoice, options: ClientOptions): S
       factsWith: (status: number) => ({ ...facts, status }),
     };
     try {
-      return { ...exchanged, value: call.read(body, status) };
+      const value = call.read(body, status);
+      understoodCalls.add(call);
+      return { ...exchanged, value };
     } catch (cause) {
       if (!(cause instanceof MalformedReply)) throw cause;
-      if (isDenial(answer)) return { ...exchanged, value: undefined };
+      if (isDenial(answer, understoodCalls.has(call))) return { ...exchanged, value: undefined };
       const definite = effect.kind === "read" || isClientError(answer);
       const code = !definite && status >= 500 ? "outcome-unknown" : "bad-reply";
       const problem = status < 300 ? `${cause.message}: ` : "";
@@ -131,10 +135,11 @@ function attemptOf({ method, path, body, form }: Asked, { token }: ClientOptions
 }
 
 /** The reason of a refusal, in whatever form the service gives it. */
-function refusalIn({ status, body }: Answered): {
+function refusalIn(answer: Answered): {
   readonly reason: string;
   readonly available: number | undefined;
 } {
+  const { status, body } = answer;
   try {
     const said = parseBody(body);
     const error = typeof said.error === "object" && said.error !== null ? { ...said.error } : said;
@@ -142,6 +147,6 @@ function refusalIn({ status, body }: Answered): {
     return { reason, available: optionalInteger(error, "available") };
   } catch (error) {
     if (!(error instanceof MalformedReply)) throw error;
-    return { reason: `status ${status}`, available: undefined };
+    return { reason: isPage(answer) ? refusedWithPage : `status ${status}`, available: undefined };
   }
 }

@@ -25,7 +25,7 @@ function filterFor({ topic, name }: ShownItem): { readonly topic: string } | { r
   return topic === undefined ? { q: name } : { topic };
 }
 
-/** The client's failure does not contain the reply of a server with another API, so this asks for the items once more. */
+/** The client tries several paths at a server with another API, and reports none of them. So this repeats its first request. */
 async function withReply(cause: ClientFailure, options: ClientOptions): Promise<ClientFailure> {
   const requester = new Requester(options);
   const request = requester.request("GET", "/-/items?limit=1");

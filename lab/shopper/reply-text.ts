@@ -1,4 +1,5 @@
 /** Quotes a server's replies in messages. */
+import type { ClientFailure } from "../../src/client/failure.ts";
 import type { Answered, Attempt } from "../../src/client/transport.ts";
 
 const bodyCharactersMax = 300;
@@ -8,10 +9,18 @@ export function printable(text: string): string {
   return text.replaceAll(/[\p{Cc}\p{Bidi_Control}]/gu, " ");
 }
 
+function shortened(body: string): string {
+  const line = printable(body).replaceAll(/\s+/g, " ").trim();
+  return line.length > bodyCharactersMax ? `${line.slice(0, bodyCharactersMax)}…` : line;
+}
+
+/** The failure's message in one line, with the reply if that was malformed. */
+export function failureText({ message, body }: ClientFailure): string {
+  return printable(body === undefined ? message : `${message}; the reply was ${shortened(body) || "empty"}`);
+}
+
 /** Describes a request and its reply in one line, such as `GET /stocks/FishCo was answered with 404 not found`. */
 export function replyText(request: Attempt, { status, body }: Answered): string {
-  const line = printable(body).replaceAll(/\s+/g, " ").trim();
-  const shown = line.length > bodyCharactersMax ? `${line.slice(0, bodyCharactersMax)}…` : line;
   const sent = request.body === undefined ? "" : ` ${request.body}`;
-  return `${request.method} ${request.path}${sent} was answered with ${status} ${shown || "and no body"}`;
+  return `${request.method} ${request.path}${sent} was answered with ${status} ${shortened(body) || "and no body"}`;
 }

@@ -2,7 +2,7 @@
 import { dialectOf } from "./dialects/all.ts";
 import type { LatencySummary } from "./histogram.ts";
 import type { ShopMode, ShopOptions } from "./options.ts";
-import type { Service } from "./port/service.ts";
+import { refusedWithPage, type Service } from "./port/service.ts";
 import { type Mismatch, type RequestKind, requestKinds, type Tally } from "./tally.ts";
 
 export interface ShopReport {
@@ -97,8 +97,8 @@ export function reportOf(
 }
 
 /** Whether orders failed, and none was placed. Single orders of unknown outcome are normal for a dialect. */
-export function noOrderSucceeded({ ordersPlaced, ordersUnknown }: ShopReport): boolean {
-  return ordersPlaced === 0 && ordersUnknown > 0;
+export function noOrderSucceeded({ ordersPlaced, ordersUnknown, ordersRefused }: ShopReport): boolean {
+  return ordersPlaced === 0 && (ordersUnknown > 0 || refusedWithPage in ordersRefused);
 }
 
 /** The exit code of `bazaar shop`. */

@@ -99,7 +99,7 @@ function parsed<T>(answer: Answered, key: string | undefined, read: (body: strin
   } catch (cause) {
     if (!(cause instanceof MalformedReply)) throw cause;
     const message = `status ${answer.status}: ${cause.message}`;
-    const facts = { definite: key === undefined, status: answer.status, key, cause };
+    const facts = { definite: key === undefined, status: answer.status, key, body: answer.body, cause };
     throw new ClientFailure("bad-reply", message, facts);
   }
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { inspect } from "node:util";
 import { against, wish } from "./client.test-support.ts";
 import { BazaarClient } from "./client.ts";
 import type { OrderFilter } from "./types.ts";
@@ -359,7 +360,8 @@ test("a reply that is not what the API says is a failure, indefinite for an orde
     fault: () => ({ kind: "body", body: `{"data":{"name":"FishCo"}}` }),
   });
   await assert.rejects(client.item("FishCo"), { code: "bad-reply", definite: true });
-  await assert.rejects(client.order(wish), { code: "bad-reply", definite: false });
+  await assert.rejects(client.order(wish), { code: "bad-reply", definite: false, body: /FishCo/ });
+  await assert.rejects(client.order(wish), (failure) => !inspect(failure).includes("FishCo"));
 });
 
 test("the id of a call is sent with its retries too, unless it cannot be a header", async (t) => {

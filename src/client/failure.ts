@@ -35,6 +35,7 @@ export class ClientFailure extends Error {
   readonly key: string | undefined;
   /** With `state-lost` from a read of changes: the `after` with which to continue. */
   readonly next: string | undefined;
+  readonly #body: string | undefined;
 
   constructor(
     code: ClientFailureCode,
@@ -44,6 +45,7 @@ export class ClientFailure extends Error {
       readonly status?: number | undefined;
       readonly key?: string | undefined;
       readonly next?: string | undefined;
+      readonly body?: string | undefined;
       readonly cause?: unknown;
     },
   ) {
@@ -53,6 +55,12 @@ export class ClientFailure extends Error {
     this.status = facts.status;
     this.key = facts.key;
     this.next = facts.next;
+    this.#body = facts.body;
+  }
+
+  /** The body of a malformed reply. It may name a customer or hold a secret, so logging the failure does not show it. */
+  get body(): string | undefined {
+    return this.#body;
   }
 }
 

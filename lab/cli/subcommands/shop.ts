@@ -17,7 +17,7 @@ import { accessStatus } from "../../../src/ui/model/access-status.ts";
 import { type RunningShop, startShop } from "../../shopper/main.ts";
 import type { ShopOptions } from "../../shopper/options.ts";
 import { watchShop } from "../../shopper/progress.ts";
-import { printable } from "../../shopper/reply-text.ts";
+import { failureText, printable } from "../../shopper/reply-text.ts";
 import { type ShopReport, shopExitCode } from "../../shopper/report.ts";
 import { formatShopReport } from "../../shopper/report-text.ts";
 import { chooseDialect, mappingAdvice } from "../dialect-choice.ts";
@@ -102,14 +102,15 @@ async function finishShop(shop: RunningShop, announcement: string): Promise<Shop
 }
 
 /** Explains why the first requests failed. A server that has accepted a connection was reached. */
-function startFailure(url: string, { code, message, cause }: ClientFailure): CommandFailure {
-  const detail = printable(message);
+function startFailure(url: string, failure: ClientFailure): CommandFailure {
+  const { code, cause } = failure;
+  const detail = failureText(failure);
   if (code === "bad-reply")
-    return new CommandFailure(exitCodes.failure, `${url} answers, but not as expected: ${detail}`, [
+    return new CommandFailure(exitCodes.unreachable, `${url} answers, but not as expected: ${detail}`, [
       mappingAdvice,
     ]);
   if (code === "not-authorised")
-    return new CommandFailure(exitCodes.failure, `${url} refuses access: ${detail}`, [
+    return new CommandFailure(exitCodes.unreachable, `${url} refuses access: ${detail}`, [
       "Set BAZAAR_TOKEN to the secret of a key with the scope `checkout`.",
     ]);
   const isAbsent = ["ECONNREFUSED", "ENOTFOUND", "EHOSTUNREACH", "ENETUNREACH"].includes(

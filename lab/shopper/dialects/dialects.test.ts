@@ -205,7 +205,7 @@ for (const [what, field, status, body, exitCode, shown] of [
     0,
     /3 {2}\[2J verified/,
   ],
-  ["orders have another path", confirmation, 404, "<html>", 1, /FAILED: 3 requests/],
+  ["orders have another path", confirmation, 404, "<html>", 1, /404 <html>\nFAILED: no order was confirmed/],
   ["order numbers are negative", confirmation, 200, { data: { [confirmation]: -1 } }, 1, /is negative/],
   [
     "equal orders share a number",
@@ -239,6 +239,22 @@ for (const [what, field, status, body, exitCode, shown] of [
     assert.doesNotMatch(formatShopReport(report), /^verified/m);
   });
 }
+
+test("on a path that works, an HTML error page is a refusal or a lost order", async (t) => {
+  for (const [field, exitCode] of [
+    [confirmation, 0],
+    ["number", 3],
+  ] as const) {
+    let replies = 0;
+    const twist = (answer: Answer): Answer =>
+      textOf(answer.body).includes(`"${field}"`) && ++replies === 2
+        ? { status: 404, body: "<html>" }
+        : answer;
+    const { report } = await visit(t, "asterix", { clients: 1, iterations: 3 }, { twist });
+    assert.equal(shopExitCode(report), exitCode, field);
+    assert.match(formatShopReport(report), /404 <html>/);
+  }
+});
 
 test("an order is repeated after a 503 that invites it", async (t) => {
   const busy = { kind: "status", status: 503, headers: { "retry-after": "0" } } as const;

@@ -43,6 +43,9 @@ export interface Listing {
   readonly firstMissing?: string | undefined;
 }
 
+/** The reason of a refusal with an HTML page. A web framework also sends such a page for a path that it does not know. */
+export const refusedWithPage = "with an HTML page";
+
 interface Reply {
   readonly facts: ReplyFacts;
   /** The request and reply as text, if a dialect has taken the reply for "missing" or "refused". */
