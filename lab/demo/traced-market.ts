@@ -84,8 +84,10 @@ export class TracedMarket {
       traced.events.push(reply.event);
       traced.#traces.add(reply.event, performance.now());
     };
-    // If the connection breaks, the next wait for a trace fails.
-    watchSupervisor(market.data, receive, undefined, "requests").catch(() => undefined);
+    // If the connection ends, the next wait for a trace fails.
+    await new Promise((resolve, reject) => {
+      watchSupervisor(market.data, receive, { level: "requests", onStarted: resolve }).then(resolve, reject);
+    });
     // Messages are handled in order, so a process that has answered this one knows that it is watched.
     await market.status();
     return traced;

@@ -9,8 +9,8 @@ const tradesMax = 4;
 const pauseMs = 1_000;
 
 /**
- * Returns the result of `reads` from a run in which the cache was in use and kept its content. A restock empties it, and so
- * does a lease that ends because the machine is busy. Only such an event leads to a repetition, and never the result.
+ * Returns the result of `reads` from a run in which the cache was in use and kept its content. On a busy machine a lease
+ * can end, which empties it. Only such an event leads to a repetition, and never the result.
  */
 async function withSteadyCache<T>(
   { traced, transcript }: SceneContext,

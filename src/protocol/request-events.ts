@@ -167,7 +167,7 @@ export const requestEvents = {
   }),
   "cache-emptied": notable(
     requestTopic,
-    "empties its cache: an entry may change any item, as a restock does",
+    "empties its cache: an entry may change any item, as an import does",
   ),
   "items-restocked": good<{ items: Excerpt<ItemUnits> }>(requestTopic, ({ items }) => {
     return `restocks ${listed(items, ({ name, quantity }) => `"${name}" with ${count(quantity, "unit")}`)}`;

@@ -74,8 +74,7 @@ test("a market moves from one machine to three hosts, survives the loss of one w
   const watched = watchSupervisor(
     c.data,
     (reply) => reply.kind === "event" && kinds.add(reply.event.event.kind),
-    tracing.signal,
-    "requests",
+    { stop: tracing.signal, level: "requests" },
   );
   await eventually("the trace of an order at another host", async () => {
     await call(`${b.url}/orders`, { body: { name: "FishCo", quantity: 9_999 } });

@@ -1,13 +1,19 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
-import { entry, outputOf } from "../../lab/harness/processes.ts";
+import { bazaar, entry, outputOf } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
+import {
+  chooseSocket,
+  writeSupervisorFile,
+} from "../../src/processes/supervisor/data-directory/supervisor-file.ts";
 import { isRequestEvent } from "../../src/protocol/request-events.ts";
-import { cleanUp, startMarket } from "./market.test-support.ts";
+import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 test("watch --requests shows each request's steps without the client's texts, and nobody else gets them", async (t) => {
   const market = await startMarket(t, { words: ["--standalone", "--dialect", "asterix"] });
@@ -21,7 +27,7 @@ test("watch --requests shows each request's steps without the client's texts, an
     return output.stdout.includes('cache HIT: "FishCo" (1000 in stock)');
   });
 
-  const fish = { name: "fishco", quantity: 2, customer: "secret-customer", reference: "secret-reference" };
+  const fish = { name: " fishco ", quantity: 2, customer: "secret-customer", reference: "secret-reference" };
   for (let i = 0; i < 2; i++) await call(`${api}/orders`, { body: fish, key: "secret-key" });
   await call(`${api}/orders`, { body: { ...fish, name: "secret-item" } });
   const { id } = dataOf(await call(`${api}/holds`, { body: fish }));
@@ -56,4 +62,22 @@ test("watch --requests shows each request's steps without the client's texts, an
     others.filter(({ event }) => isRequestEvent(event)),
     [],
   );
+});
+
+test("watch --requests fails if the supervisor ignores the flag, as that of version 0.4 does", async (t) => {
+  const data = temporaryDirectory(t);
+  const socket = chooseSocket(data);
+  const replies = [
+    { kind: "status", cluster: { market: "stocks", processes: [] } },
+    { kind: "done", message: "watching" },
+  ];
+  const server = createServer((client) =>
+    client.once("data", () => client.end(`${JSON.stringify(replies.shift())}\n`)),
+  );
+  cleanUp(t, () => server.close());
+  await once(server.listen(socket), "listening");
+  writeSupervisorFile(data, { pid: process.pid, run: "", socket, url: "" });
+  const { code, stderr } = await bazaar("watch", "--requests", "--data", data);
+  assert.match(stderr, /older version, which cannot trace requests/);
+  assert.equal(code, 1);
 });

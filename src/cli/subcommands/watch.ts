@@ -1,7 +1,12 @@
 /** `watch`: prints the events of all processes as they happen, sorted by time. Ends with the market, or with Ctrl-C. */
 
 import { resolve } from "node:path";
-import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import {
+  CommandFailure,
+  type ExitCode,
+  exitCodes,
+  usageFailure,
+} from "../../lib/command-line/command-failure.ts";
 import { askStatus, watchSupervisor } from "../../processes/supervisor/control/control-client.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { requestTopic } from "../../protocol/request-events.ts";
@@ -71,14 +76,25 @@ export async function run(flags: FlagsOf<"watch">): Promise<ExitCode> {
     for (const line of lines(events, nowMs)) process.stdout.write(`${line}\n`);
   };
   process.on("SIGINT", () => process.exit(exitCodes.ok));
-  process.stderr.write(begin(cluster));
   const timer = setInterval(() => print(order.take(performance.now())), showEveryMs);
   const receive: Parameters<typeof watchSupervisor>[1] = (reply) => {
     if (reply.kind === "event") order.add(reply.event, performance.now());
     else process.stderr.write(`… ${reply.count} events were skipped, because this terminal was too slow\n`);
   };
-  await watchSupervisor(resolve(flags.data), receive, undefined, flags.requests ? "requests" : "events");
+  const level = flags.requests ? "requests" : "events";
+  const tooOld = new AbortController();
+  await watchSupervisor(resolve(flags.data), receive, {
+    level,
+    stop: tooOld.signal,
+    onStarted: (granted) => (granted === level ? process.stderr.write(begin(cluster)) : tooOld.abort()),
+  });
   clearInterval(timer);
+  if (tooOld.signal.aborted)
+    throw new CommandFailure(
+      exitCodes.failure,
+      "The market's supervisor is of an older version, which cannot trace requests.",
+      ["Stop the market and start it with this version, or leave --requests out."],
+    );
   print(order.takeAll(), Number.POSITIVE_INFINITY);
   process.stderr.write("The market has stopped.\n");
   return exitCodes.ok;

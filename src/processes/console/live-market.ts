@@ -207,7 +207,7 @@ export class LiveMarket {
           }
           reader.add(reply.event, performance.now());
         },
-        stop,
+        { stop },
       );
     } catch {
       // The supervisor has stopped between two requests.

@@ -2,8 +2,7 @@
 import type { Command, Reply } from "../../app/schema.ts";
 import { schema } from "../../app/schema.ts";
 import type { ItemId, LogIndex, Position, ReplicaId } from "../../lib/units.ts";
-import { lookUpItem } from "../../market/items/item-table.ts";
-import type { Market } from "../../market/state/market.ts";
+import { type Market, resolveItem } from "../../market/state/market.ts";
 import type { ProcessHost } from "../../protocol/process.ts";
 import { excerpt } from "../../protocol/request-events.ts";
 import type { ReplicatedLog } from "../../replication/log/port.ts";
@@ -36,7 +35,7 @@ function summaryOf(command: Command, market: Market) {
   const lines = items.map((item, i) => ({ item, quantity: quantities[i]?.quantity ?? 0 }));
   return {
     action: command.kind === "place" ? command.side : command.kind,
-    lines: excerpt(lines, ({ item, quantity }) => ({ name: lookUpItem(market, item)?.name, quantity })),
+    lines: excerpt(lines, ({ item, quantity }) => ({ name: resolveItem(market, item)?.name, quantity })),
   };
 }
 
@@ -113,7 +112,7 @@ export class EntryTracer {
     const restocks = journal.flatMap(({ entries }) => entries.filter(isRestock));
     if (restocks.length === 0) return;
     const items = excerpt(restocks, ({ item: id, units }) => {
-      return { name: lookUpItem(market, { kind: "id", id })?.name ?? "", quantity: units };
+      return { name: resolveItem(market, { kind: "id", id })?.name ?? "", quantity: units };
     });
     process.emit({ kind: "items-restocked", items });
   }

@@ -116,16 +116,23 @@ export async function askStatus(data: string): Promise<ClusterStatus> {
   throw new CommandFailure(exitCodes.failure, "The supervisor did not return a status.");
 }
 
+interface WatchOptions {
+  readonly stop?: AbortSignal;
+  readonly level?: WatchLevel;
+  /** Called when the supervisor begins to send events. An older one grants only the level `events`. */
+  readonly onStarted?: (granted: WatchLevel) => void;
+}
+
 /** Receives events until the supervisor stops, or until `stop`. `from`: its data directory, or a connection to it. */
 export async function watchSupervisor(
   from: string | Socket,
   receive: (reply: Extract<ControlReply, { kind: "event" | "dropped" }>) => void,
-  stop?: AbortSignal,
-  level: WatchLevel = "events",
+  { stop, level, onStarted }: WatchOptions = {},
 ): Promise<void> {
   const request = { verb: "watch", requests: level === "requests" } as const;
   const take = (reply: ControlReply): "more" => {
     if (reply.kind === "event" || reply.kind === "dropped") receive(reply);
+    else if (reply.kind === "done") onStarted?.(reply.level ?? "events");
     return "more";
   };
   await converse(typeof from === "string" ? await open(from) : from, request, take, stop);

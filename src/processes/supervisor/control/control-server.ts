@@ -16,7 +16,6 @@ import {
   type ControlRequest,
   type ControlVerb,
   controlLimits,
-  done,
   parseRequest,
   refused,
 } from "./control.ts";
@@ -111,9 +110,10 @@ export class ControlServer {
       return;
     }
     if (request.verb === "watch") {
-      this.#watchers.set(socket, { level: request.requests ? "requests" : "events", missed: 0 });
+      const level = request.requests ? "requests" : "events";
+      this.#watchers.set(socket, { level, missed: 0 });
       this.#watchersChanged();
-      this.#reply(socket, done("watching"));
+      this.#reply(socket, { kind: "done", message: "watching", level });
       return;
     }
     void this.#events.request(request).then(

@@ -7,6 +7,7 @@ import { parseJsonObject } from "../../../lib/json-object.ts";
 import { type LinkRules, linkLimits } from "../../../lib/net/link-faults.ts";
 import type { ProcessMetrics } from "../../../protocol/metrics.ts";
 import type { ClusterStatus, DigestFailure, StateDigest } from "../../../protocol/process.ts";
+import type { WatchLevel } from "../../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../../protocol/timeline.ts";
 
 const text = (value: unknown): value is string => typeof value === "string";
@@ -65,8 +66,8 @@ export type ControlReply =
   | { readonly kind: "status"; readonly cluster: ClusterStatus }
   | { readonly kind: "digests"; readonly digests: readonly NamedDigest[] }
   | { readonly kind: "metrics"; readonly processes: readonly ProcessMetrics[] }
-  /** `message` says what was done. */
-  | { readonly kind: "done"; readonly message: string }
+  /** `message` says what was done. `level`: what a watcher will receive; older supervisors send none. */
+  | { readonly kind: "done"; readonly message: string; readonly level?: WatchLevel }
   /** `message` says why the request could not be carried out. */
   | { readonly kind: "refused"; readonly message: string }
   | { readonly kind: "event"; readonly event: TimelineEvent }

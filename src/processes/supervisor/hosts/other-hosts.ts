@@ -126,7 +126,7 @@ export class OtherHosts {
         if (this.#watched.get(name) === stop) this.#watched.delete(name);
       };
       // If it ends early, the next change of the hosts begins it again.
-      watchSupervisor(socket, receive, undefined, this.#level).then(ended, ended);
+      watchSupervisor(socket, receive, { level: this.#level }).then(ended, ended);
     }
   }
 }
