@@ -44,7 +44,7 @@ export async function playSystem(
   const shape = { orders: 3, catalogs: 2, frontends: 1, cache: cacheEntries };
   const market = await Market.start({ ...shape, words: ["--dialect", name], freshStatusWithinMs: 10_000 });
   try {
-    const traced = await TracedMarket.watch(market, transcript, signal);
+    const traced = await TracedMarket.watch(market, system, transcript, signal);
     const { processes, leader } = await market.untilHealthy();
     transcript.add(`Started ${joined(processes.map((row) => row.name))}. The leader is ${leader}.`, "");
     const context = { ...system, market, traced, transcript, client: new DemoClient(name, traced) };

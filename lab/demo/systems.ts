@@ -6,6 +6,8 @@ export interface PublishedSystem {
   /** Four of its items, and one that does not exist, as its client names them. */
   readonly items: readonly [string, string, string, string];
   readonly unknownItem: string;
+  /** The field in which its client finds a new order's number, if Bazaar's reply has the number under several names. */
+  readonly numberField?: string;
   /** The call with which its catalog invalidates an item in the front-end's cache. The item follows the path. */
   readonly invalidation: { readonly method: "GET" | "DELETE"; readonly path: string };
 }
@@ -15,12 +17,14 @@ export const systems: Readonly<Record<DialectName, PublishedSystem>> = {
     title: '"Asterix and Double Trouble", a stock bazaar',
     items: ["FishCo", "BoarCo", "MenhirCo", "GameStart"],
     unknownItem: "RomanCo",
+    numberField: "transaction_number",
     invalidation: { method: "GET", path: "/cache_invalid/" },
   },
   toystore: {
     title: "the toy store",
     items: ["bicycle", "fox", "lego", "tux"],
     unknownItem: "unicorn",
+    numberField: "order_number",
     invalidation: { method: "DELETE", path: "/delete/" },
   },
   pygmy: {

@@ -7,6 +7,7 @@ import { watchSupervisor } from "../../src/processes/supervisor/control/control-
 import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 import { type Answer, call } from "../harness/http.ts";
 import type { Market } from "../harness/market.ts";
+import type { PublishedSystem } from "./systems.ts";
 import type { Transcript } from "./transcript.ts";
 
 export interface DemoRequest {
@@ -19,12 +20,11 @@ export type TracedAnswer = Answer & Pick<RequestTrace, "steps">;
 
 const waiting = { withinMs: 30_000, everyMs: 5 };
 const shownBodyLength = 104;
-/** A longer reply is reduced to these fields. */
+/** A longer reply is reduced to these fields and the order's number. */
 const mainFields = [
   "data",
   "books",
   "error",
-  "order_number",
   "name",
   "type",
   "price",
@@ -53,10 +53,10 @@ const isShown = ({ event }: TimelineEvent): boolean =>
     ? event.state === "candidate" || event.leader !== null
     : shownKinds.has(event.kind);
 
-function shortened(body: string): string {
+function shortened(body: string, numberField = "number"): string {
   if (body.length <= shownBodyLength) return body;
   const main = body.startsWith("{")
-    ? JSON.stringify(JSON.parse(body), mainFields).replaceAll(/(?<![}\]])}/g, ",…}")
+    ? JSON.stringify(JSON.parse(body), [numberField, ...mainFields]).replaceAll(/(?<![}\]])}/g, ",…}")
     : body;
   return main.length > shownBodyLength ? `${main.slice(0, shownBodyLength)}…` : main;
 }
@@ -65,20 +65,27 @@ export class TracedMarket {
   /** All events so far, in the order of their arrival. */
   readonly events: TimelineEvent[] = [];
   readonly #market: Market;
+  readonly #system: PublishedSystem;
   readonly #transcript: Transcript;
   readonly #signal: AbortSignal;
   readonly #traces = new RequestTraces();
   #printed = 0;
 
-  private constructor(market: Market, transcript: Transcript, signal: AbortSignal) {
+  private constructor(market: Market, system: PublishedSystem, transcript: Transcript, signal: AbortSignal) {
     this.#market = market;
+    this.#system = system;
     this.#transcript = transcript;
     this.#signal = signal;
   }
 
   /** Watches until the market stops. Waits reject once `signal` is aborted. */
-  static async watch(market: Market, transcript: Transcript, signal: AbortSignal): Promise<TracedMarket> {
-    const traced = new TracedMarket(market, transcript, signal);
+  static async watch(
+    market: Market,
+    system: PublishedSystem,
+    transcript: Transcript,
+    signal: AbortSignal,
+  ): Promise<TracedMarket> {
+    const traced = new TracedMarket(market, system, transcript, signal);
     const receive: Parameters<typeof watchSupervisor>[1] = (reply) => {
       if (reply.kind !== "event") return;
       traced.events.push(reply.event);
@@ -117,12 +124,13 @@ export class TracedMarket {
     const events = this.#takeEvents();
     this.#print(events.filter(({ at }) => at <= startedAt));
     const steps = [...trace.steps, ...events.filter(({ at }) => at > startedAt)].sort((a, b) => a.at - b.at);
+    const numberField = method === "POST" ? this.#system.numberField : undefined;
     const transcript = this.#transcript;
     transcript.add(
       "",
       transcript.styled("bold", `  → ${method} ${path}${body ? ` ${JSON.stringify(body)}` : ""}`),
       ...stepLines({ ...trace, steps, events: [] }, transcript.coloured),
-      `  ← ${answer.status} ${shortened(answer.body.trim())}`,
+      `  ← ${answer.status} ${shortened(answer.body.trim(), numberField)}`,
       "",
     );
     return { ...answer, steps: trace.steps };

@@ -44,6 +44,7 @@ test("the demo passes, and shows the steps of its requests", async (t) => {
 
 test("the demo fails if the cache is stale", async (t) => {
   const output = await demo(t, ["--dialect", "asterix"], "stale-cache");
+  assert.match(output, /← 200 \{"data":\{"transaction_number":0,/);
   assert.match(output, /✗ The stock of "FishCo" must be \d+, but the reply shows \d+\./);
 });
 
