@@ -104,6 +104,12 @@ for (const [fact, lie] of Object.entries({
   });
 }
 
+test("the report counts all contradictions, and prints the first ten", async (t) => {
+  const { url } = await fake(t, { lie: () => undefined });
+  const report = await startShop({ url, clients: 1, iterations: 20, p: 1 }).done;
+  assert.match(formatShopReport(report), /WRONG: 2\d .*\n( {2}client 0: .*\n){10}.*--json lists more\)\n$/);
+});
+
 test("an order that somebody has cancelled meanwhile is no mismatch, if all else is as it was agreed", async (t) => {
   const shopWith = async (changed: object): Promise<number> => {
     const { url } = await fake(t, {

@@ -56,19 +56,28 @@ function retryLines(report: ShopReport): string[] {
   return [`requests sent again: ${told.join(", ")}${replayed}`];
 }
 
+/** More examples would push the verdict off the screen. */
+const examplesMax = 10;
+
+function exampleLines(examples: readonly string[]): string[] {
+  const shown = examples.slice(0, examplesMax).map((example) => `  ${example}`);
+  return examples.length > examplesMax ? [...shown, "  … (--json lists more)"] : shown;
+}
+
 function failureLines(report: ShopReport): string[] {
   const { errors, errorMessages, mismatches, mismatchesTotal } = report;
   const lines: string[] = [];
   if (errors > 0) {
     lines.push(`FAILED: ${counted(errors, "request")} had no usable answer`);
-    lines.push(...errorMessages.map((message) => `  ${message}`));
+    lines.push(...exampleLines(errorMessages));
   } else if (noOrderSucceeded(report)) lines.push("FAILED: no order was confirmed");
   if (mismatchesTotal > 0) {
     lines.push(`WRONG: ${counted(mismatchesTotal, "contradiction")} between answers`);
-    for (const { client, what, message, expected, got } of mismatches) {
+    const examples = mismatches.map(({ client, what, message, expected, got }) => {
       const difference = `expected ${JSON.stringify(expected)}, got ${JSON.stringify(got)}`;
-      lines.push(`  client ${client}: ${what}: ${message}; ${difference}`);
-    }
+      return `client ${client}: ${what}: ${message}; ${difference}`;
+    });
+    lines.push(...exampleLines(examples));
   }
   return lines;
 }
