@@ -5,7 +5,7 @@ import { type CoherenceResult, describeCoherence, measureCoherence } from "./coh
 import { databaseFault, describeFaults, type FaultResult, measureFaults } from "./faults.ts";
 import { describeLatency, type LatencyCell, measureLatency } from "./latency.ts";
 import { renderPage } from "./report.ts";
-import { factsOf, type Run, timeRun } from "./run-facts.ts";
+import { factsOf, quickNotice, type Run, timeRun } from "./run-facts.ts";
 import { describeTiers, measureTiers, type TierResult } from "./tier-times.ts";
 import { type Trial, trialMarket, withMarkets } from "./trial-market.ts";
 
@@ -66,11 +66,7 @@ export function evaluationPage(evaluation: Evaluation, version: string, command:
     introduction: [
       "Bazaar replaces the servers of four published course systems. This page repeats their experiments with Bazaar and shows the published figures where their documents have any. The document of the stock bazaar on Flask has none.",
       "The absolute times are not comparable. The published systems ran on other machines, years ago, and some of them over a real network; here the clients and all processes share one machine. Compare how the times change: with and without a cache, from tier to tier, before and after a fault. Differences of a few percent are noise.",
-      ...(quick
-        ? [
-            "This is the short form (--quick), with few requests. It shows that everything works, but its figures are rough.",
-          ]
-        : []),
+      ...(quick ? [quickNotice] : []),
     ],
     facts: [
       ...factsOf(evaluation, version, command),

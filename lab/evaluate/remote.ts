@@ -9,7 +9,7 @@ import { poll } from "../harness/wait.ts";
 import { formatNumber } from "./charts.ts";
 import { describeLatency, type LatencyCell, measureTargets, plannedOrders, type Target } from "./latency.ts";
 import { renderPage, sumOf } from "./report.ts";
-import { factsOf, type Run, timeRun } from "./run-facts.ts";
+import { factsOf, quickNotice, type Run, timeRun } from "./run-facts.ts";
 import { cacheLegend, type Trial } from "./trial-market.ts";
 import { clients } from "./workload.ts";
 
@@ -164,6 +164,7 @@ export function remotePage(evaluation: RemoteEvaluation, version: string, comman
     title: "Bazaar over a network",
     introduction: [
       "This page repeats the cloud experiment of the published systems. The machine and the version below are those of the clients.",
+      ...(evaluation.quick ? [quickNotice] : []),
       ...(markets.length === 1
         ? ["To compare the cache on and off, give a second market with another --url."]
         : []),

@@ -11,6 +11,9 @@ export interface Run {
   readonly seconds: number;
 }
 
+export const quickNotice =
+  "This is the short form (--quick), with few requests. It shows that everything works, but its figures are rough.";
+
 /** Linux's number for a file system in memory. */
 const tmpfs = 0x01021994;
 

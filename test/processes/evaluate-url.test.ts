@@ -63,6 +63,7 @@ test("the guide's commands plot two markets of another network namespace", {
   const page = readFileSync(join(terminal.directory, "report/index.html"), "utf8");
   assert.match(page, /an order takes [\d.,]+ ms with the cache on and [\d.,]+ ms with the cache off/);
   assert.doesNotMatch(page, /no data|\bNaN\b|undefined|0f0f/);
+  assert.equal(page.includes("its figures are rough"), !isFullDepth);
 });
 
 test("a market with a dialect, keys and little stock gets exactly the announced orders", async (t) => {
