@@ -45,13 +45,16 @@ const startParts = [
 const partsAfterMs = 2_500;
 
 /**
- * Importing `node:http` as an ES module evaluates its `WebSocket` getter, which loads all of undici. That would cost each process
- * about 10 MiB, so the bundles read only the exports that they use.
+ * Importing one of Node's modules as an ES module evaluates all its getters, which load further modules: `WebSocket` of `node:http`
+ * loads 10 MiB of undici, and `node:fs` loads its streams. So the bundles read only the exports that they use.
  */
-const lazyHttpExports: Plugin = {
-  name: "lazy-http-exports",
+const lazyExports: Plugin = {
+  name: "lazy-exports",
   setup(bundler): void {
-    bundler.onResolve({ filter: /^node:http$/ }, ({ path }) => ({ path, namespace: "builtin" }));
+    bundler.onResolve({ filter: /^node:(http|fs|crypto|util|net)$/ }, ({ path }) => ({
+      path,
+      namespace: "builtin",
+    }));
     bundler.onLoad({ filter: /./, namespace: "builtin" }, ({ path }) => ({
       contents: `module.exports = process.getBuiltinModule("${path}");`,
     }));
@@ -73,7 +76,7 @@ async function bundle(program: string, directory: string): Promise<readonly stri
     platform: "node",
     target: "node24",
     packages: "external",
-    plugins: [lazyHttpExports],
+    plugins: [lazyExports],
     metafile: true,
     logLevel: "warning",
   });

@@ -296,9 +296,8 @@ function readWideFlags(reader: ByteReader): number {
   return (high << 8) | (low - secondByte);
 }
 
-/** An object. If any of its fields uses flags, they are combined in a first byte. */
-export function record<F extends AnyFields>(what: string, fields: F): Codec<RecordOf<F>> {
-  const codecs = Object.values(fields);
+/** All flags of a record's fields. Asserts that they fit together. */
+function flagsUsedBy(what: string, fields: AnyFields): number {
   let known = 0;
   for (const [name, { flags = 0 }] of Object.entries(fields)) {
     assert(flags <= 0xffff, `${what}: ${name} has a flag above 32768. Nest further fields in a record.`);
@@ -307,6 +306,14 @@ export function record<F extends AnyFields>(what: string, fields: F): Codec<Reco
   }
   const isWide = known > 0xff;
   assert(!isWide || (known & secondByte) === 0, `${what}: flags above 128 need the flag 128 to be free`);
+  return known;
+}
+
+/** An object. If any of its fields uses flags, they are combined in a first byte. */
+export function record<F extends AnyFields>(what: string, fields: F): Codec<RecordOf<F>> {
+  const codecs = Object.values(fields);
+  const known = flagsUsedBy(what, fields);
+  const isWide = known > 0xff;
   const readFlags = (reader: ByteReader): number => {
     const flags = isWide ? readWideFlags(reader) : reader.u8();
     if (flags & ~known) throw new DecodeError(`${what} has unknown flags ${flags}`);
@@ -424,6 +431,25 @@ export interface Member<T> {
   readonly other?: { readonly code: number; readonly codec: Codec<T>; applies(value: T): boolean };
 }
 
+/**
+ * Like `record`, but generates its code at the first use. Unions have hundreds of members, of which most threads use few, and
+ * generating all would take a sixth of each start.
+ */
+function lazyRecord<F extends AnyFields>(what: string, fields: F): Codec<RecordOf<F>> {
+  flagsUsedBy(what, fields);
+  let generated: Codec<RecordOf<F>> | undefined;
+  const load = (): Codec<RecordOf<F>> => {
+    generated ??= Object.assign(codec, record(what, fields));
+    return generated;
+  };
+  const codec: Codec<RecordOf<F>> = {
+    write: (writer, value) => load().write(writer, value),
+    read: (reader) => load().read(reader),
+    fields,
+  };
+  return codec;
+}
+
 /** An object whose field `tag` is `name`. */
 export function member<const Tag extends string, const Name extends string, F extends AnyFields>(
   tag: Tag,
@@ -431,7 +457,7 @@ export function member<const Tag extends string, const Name extends string, F ex
   code: number,
   fields: F,
 ): Member<Flat<Readonly<Record<Tag, Name>> & RecordOf<F>>> {
-  return { name, code, codec: record(name, { [tag]: constant(name), ...fields }) as Codec<never> };
+  return { name, code, codec: lazyRecord(name, { [tag]: constant(name), ...fields }) as Codec<never> };
 }
 
 /** The type of a member, or of several. */
