@@ -22,6 +22,17 @@ const conformanceImport = /^import .*\/conformance\.test-support\.ts";$/m;
 const faultTests =
   /^test\/processes\/(copies|disks|host-faults|hosts|links|lost-log|membership|postgres-log|promises|recovery|stopping|torture)\.test/;
 
+const longUnitTests = [
+  /^src\/storage\/sqlite\/(file\/damage|disk-full|many-items|order-history|read-only-view|refill-note|revenue\/revenue)\./,
+  /^src\/storage\/sqlite\/(skipped-orders|snapshots|indexes\/(clock-steps|customer-spellings|fulfillment-index))\./,
+  /^src\/storage\/archive\/(maintenance\/verification|storage-faults)\./,
+  /^src\/api\/(routes\/waiting-room\/room|routes\/webhooks\/webhooks|spreadsheets\/xlsx\/workbook)\.test/,
+  /^src\/(cli\/restore\/restore-until|ui\/manual\/html-pages)\./,
+  /^lab\/sim\/(mutant-hunt|course-search|modules\/store-threads)\./,
+  /^lab\/(check\/(minimize|random-histories)|shopper\/dialects\/dialects)\./,
+  /^scripts\/layers\./,
+];
+
 const group = (name: string, files: RegExp, limitMs: number): Group => ({
   name,
   matches: (file) => files.test(file),
@@ -35,11 +46,7 @@ export const groups: readonly Group[] = [
     /^(src\/replication\/external\/(etcd|postgres)\/|bench\/(peers\/|run\.)|test\/alerts\/|lab\/torture\/wall-clock\.)/,
     600_000,
   ),
-  group(
-    "long-unit",
-    /^(src\/storage\/sqlite\/(file\/damage|disk-full|many-items|revenue\/revenue|snapshots)|lab\/sim\/(mutant-hunt|course-search|modules\/store-threads)|lab\/check\/(minimize|random-histories)|scripts\/layers|.*\/(restore-until|storage-faults|clock-steps|customer-spellings|read-only-view|refill-note|sqlite\/order-history|shopper\/dialects\/dialects)|src\/api\/routes\/(waiting-room\/room|webhooks\/webhooks))\.test/,
-    600_000,
-  ),
+  { name: "long-unit", matches: (file) => longUnitTests.some((each) => each.test(file)), limitMs: 600_000 },
   {
     name: "conformance",
     matches: (file) => conformanceImport.test(readFileSync(resolve(root, file), "utf8")),
@@ -59,9 +66,9 @@ export const groups: readonly Group[] = [
 /** Signs that a test file changes or measures its whole process. */
 const needsOwnProcess = /process\.env\.\w+ = |"node:v8"|\/hooks\.ts"|^\/\/ Needs its own process/m;
 
-/** Divide a group's files among processes. In the quick groups, those of a folder such as `src/market/core` share one. */
+/** Divide a group's files among processes. In the quick groups and in `long-unit`, those of a folder such as `src/market/core` share one. */
 export function processesOf(group: string, files: readonly string[]): readonly (readonly string[])[] {
-  const mayShare = quickStages.some((stage) => stage.groups.includes(group));
+  const mayShare = group === "long-unit" || quickStages.some((stage) => stage.groups.includes(group));
   const keyOf = (file: string): string =>
     mayShare && !needsOwnProcess.test(readFileSync(resolve(root, file), "utf8"))
       ? dirname(file).split("/", 2).join("/")
@@ -71,13 +78,12 @@ export function processesOf(group: string, files: readonly string[]): readonly (
 
 /** After the static checks. They need nothing but npm's packages. */
 export const quickStages: readonly Stage[] = [
-  { groups: ["conformance", "cluster", "unit", "readme"], concurrency: 3 },
-  { groups: ["simulator"], concurrency: 1 },
+  { groups: ["conformance", "cluster", "unit", "readme", "simulator"], concurrency: 3 },
 ];
 
 export const slowStages: readonly Stage[] = [
   { groups: ["histories", "engine-histories"], concurrency: 1 },
-  { groups: ["servers", "faults", "processes", "long-unit"], concurrency: 3 },
+  { groups: ["servers", "faults", "processes", "long-unit"], concurrency: 4 },
 ];
 
 /** Only for `npm run prove`. They need programs that CI does not install, so all their tests may be skipped. */
@@ -118,17 +124,31 @@ export const longest: readonly string[] = [
   "src/storage/sqlite/sqlite.test.ts",
   "test/processes/readme.test.ts",
   "src/replication/embedded/embedded-log.test.ts",
+  "test/sim/sim.test.ts",
   "test/processes/lessons.test.ts",
+  "src/storage/sqlite/file/damage.test.ts",
+  "test/processes/pages.test.ts",
+  "test/processes/lost-log.test.ts",
+  "test/processes/office.test.ts",
   "test/processes/promises.test.ts",
   "test/processes/recovery.test.ts",
-  "test/processes/lost-log.test.ts",
-  "test/processes/torture.test.ts",
+  "test/processes/drop.test.ts",
+  "test/processes/released.test.ts",
+  "test/processes/package.test.ts",
+  "test/processes/hosts.test.ts",
+  "test/processes/backup.test.ts",
   "test/processes/evaluate.test.ts",
+  "test/processes/subcommands.test.ts",
+  "test/processes/dialects.test.ts",
+  "test/processes/api.test.ts",
+  "test/processes/console.test.ts",
+  "test/processes/archive.test.ts",
+  "test/processes/throwing-command.test.ts",
+  "test/processes/standalone.test.ts",
+  "test/processes/rehearse.test.ts",
+  "test/processes/disks.test.ts",
   "test/processes/host-faults.test.ts",
   "test/processes/links.test.ts",
-  "test/processes/package.test.ts",
-  "test/processes/dialects.test.ts",
-  "test/processes/subcommands.test.ts",
-  "test/processes/copies.test.ts",
-  "test/processes/api.test.ts",
+  "test/processes/proxies.test.ts",
+  "test/processes/torture.test.ts",
 ];

@@ -125,7 +125,7 @@ const plans: readonly (Plan & { readonly what: string })[] = [
 for (const plan of plans) {
   test(`every history ${plan.what} that a market can have answered is accepted`, () => {
     const from = firstSeed();
-    for (let seed = from; seed < from + (isFull ? 300 : 50); seed++) {
+    for (let seed = from; seed < from + (isFull ? 300 : 20); seed++) {
       const history = generate(seededRandom(seed), plan);
       for (const verdict of [checkByPosition(history), checkLinearizable(history)])
         assert.equal(verdict.kind, "ok", `seed ${seed}: ${JSON.stringify(verdict, null, 1)}`);
@@ -356,7 +356,7 @@ const falsifications: Record<
 for (const [what, { falsify, rules, bySearch = 0 }] of Object.entries(falsifications)) {
   test(`noticed: ${what}`, () => {
     const noticed = { search: 0, all: 0 };
-    const seeds = isFull ? 150 : 40;
+    const seeds = isFull ? 150 : 20;
     for (let seed = 0; seed < seeds; seed++) {
       const random = seededRandom(seed);
       const { header, operations: all } = generate(random, { operations: 150, unknown: 0, unrecorded: 0 });

@@ -39,6 +39,8 @@ export type ProcessRow = ClusterStatus["processes"][number];
 
 /** What is not given is as `up` has it by default. */
 export interface MarketOptions {
+  /** One process, which starts at a third of the cost. */
+  readonly standalone?: boolean;
   readonly orders?: number;
   readonly frontends?: number;
   readonly catalogs?: number;
@@ -196,7 +198,7 @@ export class Market {
     const given = Object.entries(named).flatMap(([flag, value]) =>
       value === undefined ? [] : [`--${flag}`, `${value}`],
     );
-    return [...given, ...words];
+    return [...given, ...(this.#options.standalone ? ["--standalone"] : []), ...words];
   }
 
   get url(): string {

@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
+import { byDepth } from "../../src/lib/depth.test-support.ts";
 import type { Recording } from "../check/history.ts";
 import { formatVerdict, verifyHistory } from "../check/main.ts";
 import { firstSeed } from "../check/random-history.test-support.ts";
@@ -22,7 +23,7 @@ async function verdictOn({ header, operations }: Recording) {
 
 test("the search finds lost orders, doubled orders and stock taken without an order", async (t) => {
   const from = firstSeed();
-  const options = { from, seeds: 400, seconds, faults: true, workers: 2 };
+  const options = { from, seeds: 400, seconds, faults: true, workers: 1 };
   const result = await searchViolations(options);
   const { proofs, missing, histories, rejected } = result;
   t.diagnostic(`seeds from ${from}: ${proofs.map((one) => `${one.kind} ${one.histories}`).join(", ")}`);
@@ -60,7 +61,7 @@ test("a seed gives the same result again, in another process", async () => {
     const told: string[] = [];
     const task = { ms: seconds * 1_000, faults: true, traced: false, log: "course" } as const;
     await runTasks({
-      tasks: [0, 1, 2, 3].map((i) => ({ ...task, seed: from + i })),
+      tasks: byDepth([0], [0], [0, 1, 2, 3]).map((i) => ({ ...task, seed: from + i })),
       workers: 1,
       answered: (answer) => {
         told.push(JSON.stringify(answer.kind === "ok" ? answer.verdict : [answer.message, answer.history]));

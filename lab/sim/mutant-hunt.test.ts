@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { hunt } from "./mutant-hunt.test-support.ts";
 
 /** Mutants that a few seeds catch; `npm run mutants` runs all. */
@@ -16,7 +17,7 @@ const quick = [
 ] as const;
 const options = { from: 1, seeds: 20, seconds: 20, workers: 1 };
 
-for (const [name, by] of quick) {
+for (const [name, by] of quick.slice(0, byDepth(3, 3, quick.length))) {
   test(`the simulator catches ${name}`, async () => {
     const { caught } = await hunt(name, options);
     assert.match(caught?.by ?? "not caught", by);

@@ -1,6 +1,8 @@
 /** Distributes seeds to worker processes, one for each processor, and collects the results. */
 import { type ChildProcess, fork } from "node:child_process";
+import { getCompileCacheDir } from "node:module";
 import { availableParallelism } from "node:os";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { moduleUrl } from "../../src/lib/module-url.ts";
 import type { Task, TaskResult } from "./world/task.ts";
@@ -24,9 +26,15 @@ class Worker {
   #waiting: PromiseWithResolvers<TaskResult> | undefined;
 
   constructor(mutant: string | undefined) {
+    // The hooks change the modules' texts, which would evict the unchanged ones from a shared compile cache.
+    const cache = getCompileCacheDir();
     this.#child = fork(workerFile, [], {
       execArgv: ["--disable-warning=ExperimentalWarning", "--max-semi-space-size=64", "--import", hooks],
-      env: { ...process.env, ...(mutant !== undefined && { BAZAAR_SIM_MUTANT: mutant }) },
+      env: {
+        ...process.env,
+        ...(cache !== undefined && { NODE_COMPILE_CACHE: join(cache, "sim") }),
+        ...(mutant !== undefined && { BAZAAR_SIM_MUTANT: mutant }),
+      },
       serialization: "advanced",
     });
     this.#child.on("message", (answer: TaskResult) => this.#waiting?.resolve(answer));

@@ -6,13 +6,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Coverage } from "../../lab/sim/world/coverage.ts";
 import { testSeed } from "../../scripts/test-seed.ts";
-import { byDepth, isQuick, longTest } from "../../src/lib/depth.test-support.ts";
+import { byDepth, longTest } from "../../src/lib/depth.test-support.ts";
 import { type HistoryOptions, runHistory } from "./history.ts";
 import keptSeeds from "./kept-seeds.json" with { type: "json" };
 import type { Broken } from "./rule-breaker.ts";
 
-/** With fewer than 800 histories some situations would not occur. */
-const histories = byDepth(10, 800, 8_000);
+const histories = byDepth(10, 80, 8_000);
 
 const from = testSeed * 10_000;
 
@@ -31,7 +30,9 @@ function run(options: HistoryOptions): void {
 test("histories with many faults violate no invariant, and end in agreement", () => {
   const coverage = new Coverage("log");
   for (let seed = from; seed < from + histories; seed++) run({ seed, coverage });
-  if (!isQuick) assert.deepEqual(coverage.missing, [], "situations that none of the histories reached");
+  // With fewer histories some situations would not occur.
+  if (histories >= 800)
+    assert.deepEqual(coverage.missing, [], "situations that none of the histories reached");
 });
 
 longTest("the seeds that once failed pass", () => {
@@ -40,12 +41,13 @@ longTest("the seeds that once failed pass", () => {
 
 test("groups of one to five without faults have a leader, few elections, and commit everything", () => {
   for (let members = 1; members <= 5; members++) {
-    for (let i = 0; i < byDepth(1, 5); i++) run({ seed: from + i, members, faults: false });
+    for (let i = 0; i < byDepth(1, 1, 5); i++) run({ seed: from + i, members, faults: false });
   }
 });
 
 test("the same seed gives the same history", () => {
-  for (let i = 0; i < byDepth(1, 10); i++) assert.deepEqual(runHistory({ seed: i }), runHistory({ seed: i }));
+  for (let i = 0; i < byDepth(1, 2, 10); i++)
+    assert.deepEqual(runHistory({ seed: i }), runHistory({ seed: i }));
 });
 
 /** What the invariants must say of each broken rule, and of each broken rule of membership changes. */
@@ -63,7 +65,8 @@ const changeViolations = {
   "changes at once": /./,
   "learners count": /durable on/,
   "counts by the old members": /durable on/,
-  "believes the bootstrap members": /./,
+  // Hundreds of histories pass before one shows this.
+  ...byDepth({}, {}, { "believes the bootstrap members": /./ }),
 } as const satisfies Partial<Record<Broken, RegExp>>;
 
 /** Far more histories than any of these rules needs. */

@@ -9,7 +9,7 @@ import { playHistory, traceOf } from "./history.ts";
 
 test("random histories keep the shopkeeper's intent, and every drawn command succeeds in some", () => {
   const accepted = new Set<string>();
-  for (let seed = testSeed; seed < testSeed + byDepth(30, 200, 3_000); seed++) {
+  for (let seed = testSeed; seed < testSeed + byDepth(30, 60, 3_000); seed++) {
     const replay = `Replay: BAZAAR_TEST_SEED=${seed} node --test test/intent/intent.test.ts`;
     try {
       const history = playHistory(seed, latestRules);

@@ -88,7 +88,7 @@ test("a market is closed, started again and restored", async (t) => {
     const { stdout } = await bazaar("restore", market.file("backup"), "--data", market.file("restored"));
     assert.match(stdout, /^access +private; after a restore, 1 key waits for `key resume ID`$/m);
     const restored = await startMarket(t, {
-      ...small,
+      standalone: true,
       prepare: (data) => renameSync(market.file("restored"), data),
     });
     assert.equal(outcome(await call(`${restored.url}/stocks`)), "401 unauthorized");
@@ -102,7 +102,10 @@ test("a market is closed, started again and restored", async (t) => {
 });
 
 test("a dialect obeys the kind of access, also where it buys by GET", async (t) => {
-  const market = await startMarket(t, { ...small, words: ["--dialect", "pygmy", "--access", "shop"] });
+  const market = await startMarket(t, {
+    standalone: true,
+    words: ["--dialect", "pygmy", "--access", "shop"],
+  });
   const statuses = (request: Request = {}): Promise<number[]> =>
     Promise.all(
       ["lookup", "buy"].map(async (path) => (await call(`${market.url}/${path}?item=1`, request)).status),
@@ -116,7 +119,7 @@ test("a dialect obeys the kind of access, also where it buys by GET", async (t) 
 
 test("a market whose items are called keys keeps that path, and manages its keys under /api/-", async (t) => {
   const market = await startMarket(t, {
-    ...small,
+    standalone: true,
     definition: { name: "locksmith", resource: "keys", items: [{ name: "Skeleton", price: 3, quantity: 9 }] },
     words: ["--access", "shop"],
   });

@@ -31,7 +31,7 @@ test("sells need the token and pages of an allowed origin read replies, whicheve
 });
 
 test("a market that had a token stays protected, also when it is restored, until --no-token", async (t) => {
-  const shape = { orders: 1, catalogs: 0 };
+  const shape = { standalone: true };
   const market = await startMarket(t, { ...shape, environment: { BAZAAR_TOKEN: "sesame" } });
   const statuses = ({ url }: Market): Promise<number[]> =>
     Promise.all([{}, { token: "sesame" }].map(async (sent) => (await call(`${url}/orders`, sent)).status));

@@ -11,7 +11,7 @@ import { startMarket, succeed, temporaryDirectory } from "./market.test-support.
 
 test("`archive copy` repairs a truncated segment, and a vanished folder awaits `archive acknowledge`", async (t) => {
   const archive = temporaryDirectory(t);
-  const market = await startMarket(t, { orders: 1, catalogs: 0, words: ["--archive", archive] });
+  const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
   const buy = async (): Promise<void> => {
     dataOf(await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1 } }));
     await caughtUp(market);

@@ -18,8 +18,7 @@ test("a market takes a replaced key and stops while S3 hangs, and a restore outl
   writeFileSync(keyFile, "old");
   const environment = { ...s3.environment, AWS_ACCESS_KEY_ID: "", AWS_ACCESS_KEY_ID_FILE: keyFile };
   const market = await startMarket(t, {
-    orders: 1,
-    catalogs: 0,
+    standalone: true,
     environment,
     words: ["--archive", "s3://shop"],
   });

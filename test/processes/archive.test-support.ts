@@ -44,7 +44,7 @@ export async function startRestored(t: TestContext, words: readonly string[], op
   const { code, stdout, stderr } = await bazaar("restore", ...words, "--orders", "1", "--data", directory);
   assert.equal(code, 0, stdout + stderr);
   const market = await startMarket(t, {
-    catalogs: 0,
+    standalone: true,
     ...options,
     prepare: (data) => renameSync(directory, data),
   });

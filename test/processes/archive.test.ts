@@ -16,7 +16,7 @@ test("a market whose data is deleted under load comes back from its archive", as
   const restored = await loseEverything(t, [market], archive);
 
   await restored.stop();
-  await restored.up({ catalogs: 0, words: ["--archive", archive] });
+  await restored.up({ standalone: true, words: ["--archive", archive] });
   await caughtUp(restored);
   assert.deepEqual(readdirSync(archive).sort(), [original, restored.cluster].sort());
   const { code, stderr } = await bazaar("restore", archive, "--check");
@@ -28,7 +28,7 @@ test("a market whose data is deleted under load comes back from its archive", as
 
 test("a restore to the moment before a wrong import has the old prices, and today's protection", async (t) => {
   const archive = temporaryDirectory(t);
-  const market = await startMarket(t, { orders: 1, catalogs: 0, words: ["--archive", archive] });
+  const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
   const buy = async (customer: string) =>
     dataOf(await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, customer } }));
   const json = async (subcommand: string, ...words: string[]) =>
@@ -93,8 +93,7 @@ test("a restore to the moment before a wrong import has the old prices, and toda
 test("orders go on while the archive is missing, and it becomes whole again", async (t) => {
   const archive = join(temporaryDirectory(t), "archive");
   const market = await startMarket(t, {
-    orders: 1,
-    catalogs: 0,
+    standalone: true,
     logKeep: 0.0625,
     logSegment: 0.0625,
     words: ["--archive", archive],

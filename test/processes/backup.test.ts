@@ -20,7 +20,7 @@ import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { ordersOf } from "../proof/large-market.ts";
-import { startMarket, succeed } from "./market.test-support.ts";
+import { isFullDepth, startMarket, succeed } from "./market.test-support.ts";
 
 async function order(market: Market, key?: string): Promise<Answer> {
   const body = { name: "FishCo", quantity: 1, customer: "Ada" };
@@ -45,16 +45,17 @@ async function exported(market: Market, name: string, position: number | string)
 }
 
 test("exports are equal, and a backup under load has every order acknowledged before it", async (t) => {
-  const market = await startMarket(t, { catalogs: 1 });
+  const market = await startMarket(t, { catalogs: 0 });
   const early = await order(market, "early");
   // Only ticks lead to this position, and an idle replica does not write them by itself in time.
   assert.match(await exported(market, "order-1", positionOf(early) + 4), /FishCo/);
-  const shopping = market.run("shop", "--iterations", "150", "--clients", "8");
-  await placed(market, 200);
+  const ordersMin = isFullDepth ? 400 : 100;
+  const shopping = market.run("shop", "--iterations", `${isFullDepth ? 150 : 40}`, "--clients", "8");
+  await placed(market, ordersMin / 2);
   await market.strikeLeader("kill");
   const cancelled = await call(`${market.url}/orders/0/cancel`, { body: {} });
   assert.equal(cancelled.status, 200);
-  await placed(market, 400);
+  await placed(market, ordersMin);
 
   await t.test(
     "every replica exports the same bytes, also one that was killed, or does not run",
@@ -70,7 +71,7 @@ test("exports are equal, and a backup under load has every order acknowledged be
       for (const [i, other] of others.entries()) assert.ok(other === first, `${replicas[i + 1]} differs`);
       const [header = "", ...rows] = first.trimEnd().split("\r\n");
       assert.match(header, /^order_number,line,position,at,/);
-      assert.ok(rows.length >= 400, `${rows.length} rows`);
+      assert.ok(rows.length >= ordersMin, `${rows.length} rows`);
       const numbers = rows.map((row) => Number(row.split(",")[0]));
       assert.deepEqual(numbers, [...rows.keys()], "these orders have one line each, and none is missing");
 
@@ -133,7 +134,7 @@ test("exports are equal, and a backup under load has every order acknowledged be
 });
 
 test("a backup never replaces a file unasked, and an interrupted restore is done again from the beginning", async (t) => {
-  const market = await startMarket(t, { orders: 1, catalogs: 0 });
+  const market = await startMarket(t, { standalone: true });
   await order(market, "mine");
   const file = market.file("one.bak");
   await succeed(market, "backup", file);

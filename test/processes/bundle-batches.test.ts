@@ -12,8 +12,7 @@ const items = [
   ...parts,
 ];
 const market = shareMarket({
-  orders: 1,
-  catalogs: 0,
+  standalone: true,
   definition: { name: "boxes", resource: "goods", items },
 });
 

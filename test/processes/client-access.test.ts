@@ -19,8 +19,7 @@ import { cleanUp, shareMarket } from "./market.test-support.ts";
 const operatorToken = "the-operator's-token";
 const pagePort = await choosePort();
 const market = shareMarket({
-  orders: 1,
-  catalogs: 0,
+  standalone: true,
   definition: {
     name: "tea-shop",
     resource: "teas",

@@ -6,7 +6,7 @@ import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { cleanUp, startMarket } from "./market.test-support.ts";
 
 test("the typed client manages webhooks, ships orders and imports items", async (t) => {
-  const market = await startMarket(t, { orders: 1, catalogs: 0, words: ["--allow-private-webhooks"] });
+  const market = await startMarket(t, { standalone: true, words: ["--allow-private-webhooks"] });
   const client = new BazaarClient({ url: market.url });
   cleanUp(t, () => client.close());
   // Nobody listens there.

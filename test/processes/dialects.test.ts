@@ -68,7 +68,7 @@ test("`shop --alone` records that a market restocks, in the toy store's words an
   const items = ["tux", "fox"].map((name) => ({ name, price: 1, quantity: 100 }));
   const restock = { every: 1, when: 0, to: 100 };
   const market = await startMarket(t, {
-    ...{ orders: 1, catalogs: 0, words: ["--dialect", "toystore"] },
+    ...{ standalone: true, words: ["--dialect", "toystore"] },
     definition: { name: "toys", resource: "products", sides: ["buy"], restock, items },
   });
   for (const [item, ...words] of [

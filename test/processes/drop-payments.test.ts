@@ -28,8 +28,7 @@ test("the example shop charges only currencies that Stripe counts as Bazaar does
 test("the example shop turns every payment into one order or one refund", async (t) => {
   const token = "the-token-of-the-operator";
   const market = await startMarket(t, {
-    orders: 1,
-    catalogs: 0,
+    standalone: true,
     words: ["--access", "shop", "--longest-hold", `${14 * 86_400}`],
     environment: { BAZAAR_TOKEN: token },
   });

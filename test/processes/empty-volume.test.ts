@@ -33,7 +33,7 @@ const restore = (start: EmptyStart) =>
 test("a market whose data is lost is not created again", async (t) => {
   const archive = join(temporaryDirectory(t), "archive");
   const small = { orders: 1, catalogs: 0 };
-  const market = await startMarket(t, { ...small, words: ["--archive", archive] });
+  const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
   const id = market.cluster;
   const emptyStart = (location = archive): EmptyStart => ({
     data: temporaryDirectory(t),
@@ -127,7 +127,7 @@ test("a market whose data is lost is not created again", async (t) => {
 
   await t.test("an unreadable archive gives a warning, and an alarm when it is back", async (t) => {
     const mount = market.file("mount");
-    const second = await startMarket(t, { ...small, words: ["--archive", join(mount, "shop")] });
+    const second = await startMarket(t, { standalone: true, words: ["--archive", join(mount, "shop")] });
     assert.match(second.said, /the archive \S+ cannot be read/);
     await buy(second);
     mkdirSync(mount);

@@ -7,9 +7,9 @@ import { call } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { number, sheetXml, workbook } from "../../src/api/spreadsheets/xlsx/workbook.test-support.ts";
 import { BazaarClient } from "../../src/client/client.ts";
-import { shareMarket } from "./market.test-support.ts";
+import { isFullDepth, shareMarket } from "./market.test-support.ts";
 
-const theMarket = shareMarket({ frontends: 2 });
+const theMarket = shareMarket({ frontends: 2, catalogs: 1 });
 
 async function run(subcommand: string, ...words: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await theMarket().run(subcommand, ...words);
@@ -67,11 +67,12 @@ test("columns are named by the subcommand and by the client, and both report wha
 
 test("an import is carried out wholly or not at all, whichever processes are killed", async () => {
   const market = theMarket();
-  const rows = 8_000;
+  const rows = isFullDepth ? 8_000 : 3_000;
+  const victims = ["leader", "frontend-1", ...(isFullDepth ? ["leader"] : [])];
   const count = async (): Promise<number> =>
     (await run("export", "items", "--format", "jsonl")).split("\n").length;
   let before = await count();
-  for (const [round, victim] of ["leader", "frontend-1", "leader"].entries()) {
+  for (const [round, victim] of victims.entries()) {
     const items = Array.from({ length: rows }, (_, i) => `Round ${round} item ${i},1.5,${i % 1_000}\n`);
     const file = fileWith(`many-${round}.csv`, `name,price,quantity\n${items.join("")}`);
     const importing = market.run("import", file);
@@ -91,7 +92,7 @@ test("an import is carried out wholly or not at all, whichever processes are kil
     assert.ok(after === before + rows || (after === before && code !== 0), `${after} items after ${before}`);
     assert.match(
       await run("import", file),
-      after === before ? /^8000 added/ : /^0 added, 0 changed, 8000 unchanged/,
+      new RegExp(after === before ? `^${rows} added` : `^0 added, 0 changed, ${rows} unchanged`),
     );
     before += rows;
   }

@@ -14,7 +14,7 @@ import { present } from "../../src/lib/assert.ts";
 import { watchSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
 import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { joinMarket, secretOf } from "./hosts.test-support.ts";
-import { cleanUp, startMarket, succeed } from "./market.test-support.ts";
+import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-support.ts";
 
 const skip = hasEtcd ? false : "etcd is not installed";
 
@@ -40,7 +40,7 @@ test("a market moves from one machine to three hosts, survives the loss of one w
   cleanUp(t, () => etcd.close());
   const hosts = etcd.options.endpoints.map(({ host, port }) => `${host}:${port}`);
   const url = `etcd://${hosts.join(",")}/shop`;
-  const single = await startMarket(t, { orders: 1, catalogs: 0 });
+  const single = await startMarket(t, { standalone: true });
   await succeed(single, "shop", "--iterations", "20");
   const moving = single.file("moving.backup");
   await succeed(single, "backup", moving);
@@ -87,7 +87,7 @@ test("a market moves from one machine to three hosts, survives the loss of one w
   const { code, stderr } = await c.run("kill", "order-11");
   assert.deepEqual([code, stderr], [0, "order-11 was killed\n"]);
 
-  const shopping = b.run("shop", "--url", b.url, "--seconds", "8");
+  const shopping = b.run("shop", "--url", b.url, "--seconds", "8", ...(isFullDepth ? [] : ["--rate", "30"]));
   await eventually("the first orders", async () => {
     const row = (await b.status()).processes.find(({ name }) => name === "order-21");
     return (row?.orders ?? 0) > movedOrders + 5;
@@ -114,7 +114,10 @@ test("a market moves from one machine to three hosts, survives the loss of one w
   await succeed(c, "backup", returning);
   const all = await ordersOf(c, replica, last);
   await Promise.all([b, c, replaced].map((host) => host.stop()));
-  const home = await startMarket(t, await restored(returning, "--orders", "3"));
+  const home = await startMarket(t, {
+    catalogs: 0,
+    ...(await restored(returning, "--orders", isFullDepth ? "3" : "1")),
+  });
   assert.equal(await ordersOf(home, "order-1", last), all);
   assert.ok(all.startsWith(first) && all.length > first.length);
 });

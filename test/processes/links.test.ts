@@ -17,7 +17,7 @@ const item = "BoarCo";
 /** A front-end must notice the change within this many reads. */
 const readsMax = 15;
 
-const theMarket = shareMarket({ frontends: 2 });
+const theMarket = shareMarket({ frontends: 2, catalogs: 1 });
 let ledger: Ledger | undefined;
 /** Of all orders, until the first test that orders without it. */
 const theLedger = (): Ledger => {

@@ -10,7 +10,7 @@ import { fill, largeMarket } from "../proof/large-market.ts";
 import { proveOrdersFirst } from "../proof/orders-first.ts";
 import { isFullDepth, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-const items = 5_000;
+const items = isFullDepth ? 5_000 : 2_000;
 
 test("orders are accepted while other requests compete, and an export that nobody reads does no harm", async (t) => {
   const directory = temporaryDirectory(t);
@@ -19,7 +19,7 @@ test("orders are accepted while other requests compete, and an export that nobod
   await t.test("no order is refused while all kinds of requests compete", async () => {
     const findings = new Findings("orders-first");
     const options = {
-      orders: isFullDepth ? 20_000 : 5_000,
+      orders: isFullDepth ? 20_000 : 2_000,
       seconds: isFullDepth ? 3 : 1,
       kinds: loadKinds,
       onlyTogether: true,

@@ -18,6 +18,7 @@ import {
 import { join, relative } from "node:path";
 import { after, before, test } from "node:test";
 import { isAlive } from "../../lab/harness/processes.ts";
+import { isCi } from "../../scripts/test-file.ts";
 import { number, sheetXml, workbook } from "../../src/api/spreadsheets/xlsx/workbook.test-support.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { isFullDepth } from "./market.test-support.ts";
@@ -32,9 +33,11 @@ const esbuild = join(root, "node_modules/.bin/esbuild");
 const terminal = new Terminal("empty");
 after(() => terminal.close());
 before(async () => {
+  // In CI, `npm ci` has just run the same build.
+  const unbuilt = isCi && !isFullDepth ? "--ignore-scripts" : "";
   for (const folder of [".", "./dist/client"])
     await terminal.run(
-      `cd '${root}' && npm pack ${folder} --silent --pack-destination '${terminal.directory}'`,
+      `cd '${root}' && npm pack ${folder} --silent ${unbuilt} --pack-destination '${terminal.directory}'`,
     );
   await terminal.run(`npm install ${quickly} ./bazaar-*.tgz`, installWithinMs);
   symlinkSync(join(root, "node_modules/@types"), join(terminal.directory, "node_modules/@types"));

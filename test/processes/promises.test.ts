@@ -20,14 +20,14 @@ async function prove(proof: (market: Market, findings: Findings) => Promise<void
   assert.deepEqual(await theMarket().unexpectedEnds(), []);
 }
 
-const directReaders = { items: hotItems, readersPerReplica: 2, askEveryMs: 40 };
+const directReaders = { items: hotItems, readersPerReplica: 2, askEveryMs: isFullDepth ? 40 : 200 };
 const paced = {
   writers: 4,
   readers: 2,
   crossReaders: 1,
-  rate: 150,
-  readRate: 100,
-  pipelinedEveryMs: 50,
+  rate: isFullDepth ? 150 : 40,
+  readRate: isFullDepth ? 100 : 40,
+  pipelinedEveryMs: isFullDepth ? 50 : 250,
   directReaders,
 };
 
@@ -35,7 +35,7 @@ const paced = {
 const together: LoadScenario = {
   ...paced,
   ports: "all",
-  orders: 500,
+  orders: isFullDepth ? 500 : 200,
   falsifies: true,
   faults: {
     "leader killed while a front-end was paused": 1,
@@ -84,7 +84,9 @@ test("`bazaar shop` ends well in every mode though leaders are killed", async (t
   const market = theMarket();
   const modes = ["session", "mixed", "search", "lookup", "order", "query"];
   // Paced, so that verifying every order at the end does not take longer than the test.
-  const visitors = modes.map((mode) => new Visitor(t, market, "--mode", mode, "--rate", "40"));
+  const visitors = modes.map(
+    (mode) => new Visitor(t, market, "--mode", mode, "--rate", isFullDepth ? "40" : "20"),
+  );
   await Promise.all(visitors.map((one) => one.untilShopping()));
   for (let kills = isFullDepth ? 3 : 1; kills > 0; kills--) await killLeader(market, 50);
   for (const { ordersVerified, ordersPlaced } of await Promise.all(visitors.map((one) => one.leave()))) {

@@ -21,7 +21,7 @@ import { type ProxyName, startProxy, without } from "./proxy.test-support.ts";
 
 const token = "sesame";
 const market = shareMarket({
-  ...{ orders: 1, catalogs: 0, environment: { BAZAAR_TOKEN: token } },
+  ...{ standalone: true, environment: { BAZAAR_TOKEN: token } },
   words: ["--access", "shop", "--trust-proxy", "127.0.0.1"],
 });
 
@@ -120,7 +120,10 @@ for (const name of ["nginx", "caddy"] as const) {
     );
 
     await t.test("a large import arrives, and its export is streamed whole", async () => {
-      const rows = Array.from({ length: 5_000 }, (_, i) => `${name}-${i},1.50,3,${"x".repeat(1_000)}\n`);
+      const rows = Array.from(
+        { length: isFullDepth ? 5_000 : 2_000 },
+        (_, i) => `${name}-${i},1.50,3,${"x".repeat(1_000)}\n`,
+      );
       parsed(await asShop("/stocks/import", `name,price,quantity,ignored\n${rows.join("")}`, csv));
       const { headers, body } = await asShop("/stocks?format=csv");
       assert.equal(headers["transfer-encoding"], "chunked");
@@ -161,7 +164,7 @@ for (const name of ["nginx", "caddy"] as const) {
         const page = await browser.newPage({ ignoreHTTPSErrors: true });
         const wrong: string[] = [];
         watchPage(page, origin, wrong);
-        for (const base of ["", "/api", "/api/-"]) {
+        for (const base of isFullDepth || name === "nginx" ? ["", "/api", "/api/-"] : [""]) {
           await page.goto(`${origin}/bazaar${base}/openapi.html`);
           const form = page.getByRole("form", { name: "GET /stocks/{name}", exact: true });
           await form.getByRole("button", { name: "Send" }).click();

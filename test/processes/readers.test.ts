@@ -131,7 +131,7 @@ test(`a history with every kind of change (seed ${testSeed})`, async (t) => {
   const receiver = createServer((_, response) => response.end()).listen(0, "127.0.0.1");
   await once(receiver, "listening");
   cleanUp(t, () => receiver.close());
-  const options = { orders: 1, catalogs: 0, words: ["--allow-private-webhooks", "--access", "open"] };
+  const options = { standalone: true, words: ["--allow-private-webhooks", "--access", "open"] };
   const market = await startMarket(t, options);
   const { draws, learn } = generators(
     testSeed,

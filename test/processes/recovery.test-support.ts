@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Market, MarketOptions } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { Ledger } from "./ledger.test-support.ts";
-import { shareMarket, startMarket } from "./market.test-support.ts";
+import { isFullDepth, shareMarket, startMarket } from "./market.test-support.ts";
 
 /** Small log files, which are dropped as early as possible. */
 export const shortLog = { logKeep: 0, logSegment: 0.0625 } as const;
@@ -69,7 +69,7 @@ export async function outgrowLogs(market: Market, ledger: Ledger, name: string):
 }
 
 /** Between batches, because a client without pauses would take the processors from the replicas. */
-const restMs = 25;
+const restMs = isFullDepth ? 25 : 150;
 
 /** Place orders, one batch after another, until `during` is over. */
 export async function whileOrdersFlow(ledger: Ledger, during: () => Promise<void>): Promise<void> {

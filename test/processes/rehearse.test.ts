@@ -21,8 +21,7 @@ const shoe = (size: string) => ({
   quantity: 8,
 });
 const market = shareMarket({
-  orders: 1,
-  catalogs: 0,
+  standalone: true,
   definition: {
     ...{ name: "shoes", resource: "shoes", currency: "EUR", sides: ["buy"] },
     items: [shoe("42"), shoe("43"), { name: "Laces", priceMinor: 300, quantity: 5 }],

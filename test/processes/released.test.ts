@@ -28,7 +28,7 @@ async function restored(t: TestContext, backup: string): Promise<Market> {
   const { code, stderr } = await bazaar("restore", backup, "--data", `${backup}.restored`, "--orders", "1");
   assert.equal(code, 0, stderr);
   return await startMarket(t, {
-    words: ["--standalone"],
+    standalone: true,
     prepare: (data) => renameSync(`${backup}.restored`, data),
   });
 }
@@ -36,7 +36,8 @@ async function restored(t: TestContext, backup: string): Promise<Market> {
 async function opensWhole(t: TestContext, format: Format, rules: number): Promise<void> {
   const held = { release: (): void => undefined };
   const market = await startMarket(t, {
-    catalogs: 1,
+    // released-1.test.ts has a catalog at every depth.
+    catalogs: isFullDepth ? 1 : 0,
     prepare: (data) => {
       unpack(format, data);
       // One replica cannot start: nobody knows whether it knows newer rules.

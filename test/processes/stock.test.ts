@@ -8,11 +8,11 @@ import { bazaar } from "../../lab/harness/processes.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import type { Change, Hold, Item } from "../../src/client/types.ts";
 import { present } from "../../src/lib/assert.ts";
-import { cleanUp, shareMarket, startMarket, succeed } from "./market.test-support.ts";
+import { cleanUp, isFullDepth, shareMarket, startMarket, succeed } from "./market.test-support.ts";
 
-const hallSeats = 1_000;
-const earlyTickets = 120;
-const buyers = 300;
+const hallSeats = isFullDepth ? 1_000 : 200;
+const earlyTickets = isFullDepth ? 120 : 24;
+const buyers = isFullDepth ? 300 : 60;
 const seatsOf = { Early: 1, Regular: 1, Family: 4 } as const;
 type Ticket = keyof typeof seatsOf;
 const tickets = Object.keys(seatsOf) as Ticket[];
@@ -67,7 +67,7 @@ function leftAfter(sold: Readonly<Record<Ticket, number>>): Readonly<Record<stri
   return { Hall: seats, Early: early, Regular: seats, Family: Math.floor(seats / seatsOf.Family) };
 }
 
-test("300 buyers get exactly the hall through three kinds of ticket while the leader is killed twice, and no read is stale", async (t) => {
+test("buyers get exactly the hall through three kinds of ticket while the leader is killed twice, and no read is stale", async (t) => {
   const clients = (await market().frontendUrls()).map((url) => connect(t, url));
   const clientOf = (i: number): BazaarClient => present(clients[i % 2], "a front-end");
   /** Acknowledged orders and holds. No unit returns, so a later read must not show more than they leave. */
@@ -133,7 +133,7 @@ test("300 buyers get exactly the hall through three kinds of ticket while the le
     }
   };
   const watch = async (): Promise<void> => {
-    for (; isSelling; await sleep(10)) await readEverything();
+    for (; isSelling; await sleep(isFullDepth ? 10 : 200)) await readEverything();
   };
   await Promise.all([sell(), watch()]);
   await readEverything();
@@ -282,7 +282,7 @@ test("a restart with the same file, and a restored backup, keep products with th
   const restored = await bazaar("restore", file, "--data", directory, "--orders", "1");
   assert.equal(restored.code, 0, restored.stderr);
   await assertContinues(
-    await startMarket(t, { catalogs: 1, prepare: (data) => renameSync(directory, data) }),
+    await startMarket(t, { standalone: true, prepare: (data) => renameSync(directory, data) }),
   );
 });
 
@@ -290,7 +290,7 @@ test("the manual's market file with all these fields bootstraps a market and sta
   const page = readFileSync(new URL("../../docs/market-files.md", import.meta.url), "utf8");
   const [, text] = /^## Products, uses and locations$.*?^```json\n(.*?)^```/ms.exec(page) ?? [];
   const definition = JSON.parse(present(text, "the example")) as object;
-  const small = await startMarket(t, { orders: 1, catalogs: 0, definition });
+  const small = await startMarket(t, { standalone: true, definition });
   await small.stop();
   await small.up();
   assert.partialDeepStrictEqual(await connect(t, small.url).allItems(), [

@@ -7,7 +7,7 @@ import { allFaultKinds } from "../../lab/torture/fault-kinds.ts";
 import type { TortureReport } from "../../lab/torture/report.ts";
 import { isFullDepth } from "./market.test-support.ts";
 
-const words = isFullDepth ? ["--seconds", "60"] : ["--seconds", "20", "--clients", "12", "--rate", "100"];
+const words = isFullDepth ? ["--seconds", "60"] : ["--seconds", "15", "--clients", "8", "--rate", "60"];
 
 test("faults of all kinds break no promise, and those that are impossible here are named", async (t) => {
   const child = spawn(process.execPath, [entry, "torture", ...words, "--faults", "all", "--json"]);

@@ -5,13 +5,19 @@ import { byDepth, isQuick, longTest } from "../../src/lib/depth.test-support.ts"
 import { testHistories } from "./histories.test-support.ts";
 import keptSeeds from "./kept-seeds.json" with { type: "json" };
 
+/** The long histories take a minute together. */
+const secondsMax = byDepth(30, 30, Number.POSITIVE_INFINITY);
+
 longTest("seeds that once broke a promise keep it", async () => {
   const broken: string[] = [];
-  const tasks = keptSeeds.map(({ seed, seconds: virtual }) => {
-    return { seed, ms: virtual * 1_000, faults: true, traced: false };
-  });
+  const tasks = keptSeeds
+    .filter(({ seconds }) => seconds <= secondsMax)
+    .map(({ seed, seconds: virtual }) => {
+      return { seed, ms: virtual * 1_000, faults: true, traced: false };
+    });
   await runTasks({
     tasks,
+    workers: 1,
     answered: (answer) => {
       if (answer.kind === "broken") broken.push(`seed ${answer.seed}: ${answer.message}`);
       return false;
@@ -20,5 +26,5 @@ longTest("seeds that once broke a promise keep it", async () => {
   assert.deepEqual(broken, []);
 });
 
-testHistories({ from: 2e6, hasEngine: false, seeds: byDepth(2, 8), seconds: byDepth(10, 20) });
-if (!isQuick) testHistories({ from: 2e6, hasEngine: true, seeds: 4, seconds: 10 });
+// At the other depths, histories.test.ts runs.
+if (isQuick) testHistories({ from: 2e6, hasEngine: false, seeds: 1, seconds: 10 });

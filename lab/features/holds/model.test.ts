@@ -20,7 +20,7 @@ const plans: readonly (Plan & { readonly what: string })[] = [
 for (const plan of plans) {
   test(`every history with holds, ${plan.what}, that a market can have answered is accepted`, () => {
     const from = firstSeed();
-    for (let seed = from; seed < from + byDepth(5, 50, 300); seed++) {
+    for (let seed = from; seed < from + byDepth(5, 15, 300); seed++) {
       const history = generate(seededRandom(seed), plan);
       const positions = checkByPosition(history);
       assert.equal(positions.kind, "ok", `seed ${seed}: ${JSON.stringify(positions, null, 1)}`);

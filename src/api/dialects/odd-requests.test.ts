@@ -46,7 +46,7 @@ for (const dialect of dialectNames) {
         assert.ok(reply.status < 500, `${reply.status}: ${told}`);
         if (reply.headers.get("content-type")?.startsWith("application/json")) JSON.parse(told);
       }),
-      { numRuns: byDepth(40, 400) },
+      { numRuns: byDepth(40, 80, 400) },
     );
   });
 }

@@ -48,7 +48,7 @@ test("any bytes are decoded or refused with a message", () => {
         decoded.ok ? decoded.text.isWellFormed() : decoded.problem.endsWith("Save the file as UTF-8."),
       );
     }),
-    { numRuns: byDepth(200, 2_000) },
+    { numRuns: byDepth(200, 200, 2_000) },
   );
 });
 
@@ -112,6 +112,6 @@ test("every other text gives a message", () => {
       const parsed = parseJsonText(parts.join(""));
       assert.ok(parsed.ok || /\(line \d+ column \d+\)|Unexpected end/.test(parsed.problem), parts.join(""));
     }),
-    { numRuns: byDepth(200, 2_000) },
+    { numRuns: byDepth(200, 200, 2_000) },
   );
 });

@@ -155,7 +155,7 @@ test("decoding random bytes throws nothing but DecodeError", () => {
       refused(() => decodeReply(bytes));
       refused(() => decodeCommand(bytes));
     }),
-    { numRuns: byDepth(200, 2_000) },
+    { numRuns: byDepth(200, 200, 2_000) },
   );
 });
 
@@ -169,7 +169,7 @@ test("an entry with flipped bits is refused, or a market can apply it", () => {
       if (batch.commands.some((command) => command.kind === "found")) return;
       openShop().run(batch.commands);
     }),
-    { numRuns: byDepth(100, 1_000) },
+    { numRuns: byDepth(100, 100, 1_000) },
   );
 });
 

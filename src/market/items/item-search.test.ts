@@ -139,6 +139,6 @@ test("the result of a paused search is consistent with its end, whatever changed
         assert.deepEqual(search.run(), plainly(table, filter));
       },
     ),
-    { numRuns: byDepth(10, 50) },
+    { numRuns: byDepth(10, 10, 50) },
   );
 });

@@ -98,7 +98,7 @@ test("decoding a damaged or truncated state throws DecodeError, or a market can 
       }
       restoreMarket(state);
     }),
-    { numRuns: byDepth(100, 1_000) },
+    { numRuns: byDepth(100, 100, 1_000) },
   );
 });
 

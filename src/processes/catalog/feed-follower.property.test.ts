@@ -152,6 +152,6 @@ test("the served position never decreases, its items are always right, and in th
       while (world.deliver());
       assert.equal(world.follower.served?.index, history.last.index);
     }),
-    { numRuns: byDepth(50, 500) },
+    { numRuns: byDepth(50, 50, 500) },
   );
 });

@@ -117,7 +117,7 @@ for (const meanMs of [
   [5, 2_000, 5],
 ]) {
   test(`a group whose disks need some ${meanMs.join(", ")} ms for a write elects a leader`, () => {
-    for (let seed = 1; seed <= byDepth(5, 50); seed++) {
+    for (let seed = 1; seed <= byDepth(5, 5, 50); seed++) {
       const ms = untilElected(meanMs, seed);
       assert.ok(ms < 20_000, `seed ${seed}: ${ms} ms`);
     }
@@ -126,7 +126,7 @@ for (const meanMs of [
 
 test("leadership does not keep moving if all disks stall again and again for a second or more", () => {
   const stalls: WriteMs = (random) => (random() < 0.02 ? 1_000 + 1_000 * random() : 10 * random());
-  for (let seed = 1; seed <= byDepth(1, 5); seed++) {
+  for (let seed = 1; seed <= byDepth(1, 1, 5); seed++) {
     let terms = 0;
     const group = { disks: [stalls, stalls, stalls], seed, forMs: 300_000, proposeEveryMs: 100 };
     run(group, (_, rafts) => {

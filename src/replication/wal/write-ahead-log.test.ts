@@ -82,7 +82,7 @@ test("random writes, truncations, compactions, resets and restarts match a plain
       }
       await wal.close();
     }),
-    { numRuns: byDepth(10, 60) },
+    { numRuns: byDepth(10, 10, 60) },
   );
 });
 

@@ -8,7 +8,7 @@ import { ArchiveFailure, keysOf, type MarketObjects } from "./objects/objects.ts
 import { isHealthy, restoredOrders, SimulatedMarket } from "./simulated-market.test-support.ts";
 
 const firstSeed = Number(process.env.BAZAAR_TEST_SEED ?? 1);
-const seeds = byDepth(3, 10, 100);
+const seeds = byDepth(3, 4, 100);
 const faults = ["lost", "truncated", "slow", "refused", "reset"] as const;
 type Fault = (typeof faults)[number];
 

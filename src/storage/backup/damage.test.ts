@@ -64,7 +64,7 @@ for (const [what, damage] of Object.entries(damages)) {
   test(`a backup is refused if ${what}`, async (t) => {
     const { bytes, file } = await backupOf(t);
     await file.check();
-    for (let i = 0; i < byDepth(3, 25); i++) {
+    for (let i = 0; i < byDepth(3, 3, 25); i++) {
       const changed = damage(bytes, boundaries(bytes));
       await file.change(changed);
       // A flipped bit in the first line may change the format number, which gives another error.

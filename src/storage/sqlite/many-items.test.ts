@@ -12,6 +12,7 @@ import { sampleRows } from "../store/sample-entries.test-support.ts";
 import { Scratch } from "./scratch.test-support.ts";
 import { threadLimits } from "./store-thread.ts";
 
+// Needs its own process, because it changes the limits of all threads.
 /** With a million items and the threads' memory limits, this test would take a minute. */
 Object.assign(threadLimits, { maxOldGenerationSizeMb: 32 });
 const count = 60_000;

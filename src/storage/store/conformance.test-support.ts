@@ -86,7 +86,7 @@ const filters: readonly Omit<OrderFilter, "limit">[] = [
 
 export async function assertSameOrders(store: Store, model: Store): Promise<void> {
   for (const filter of filters) {
-    for (const limit of byDepth([7], [1, 7, 100_000])) {
+    for (const limit of byDepth([7], [7, 100_000], [1, 7, 100_000])) {
       const asked = { ...filter, limit };
       assert.deepEqual(await findOrders(store, asked), await findOrders(model, asked), JSON.stringify(asked));
     }
@@ -161,7 +161,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
     it("returns each order, at once and after it was written to disk", async () => {
       const next = await nextOrder();
       for (const when of ["at once", "after a flush"]) {
-        for (let number = 0; number < next; number += byDepth(37, 3)) {
+        for (let number = 0; number < next; number += byDepth(37, 37, 3)) {
           const order = await store.order(orderNumber(number));
           assert.deepEqual(order, await model.order(orderNumber(number)), when);
         }

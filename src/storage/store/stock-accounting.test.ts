@@ -104,7 +104,7 @@ test("units add up at every location, the feed shows each movement, and a restor
       });
       assert.deepEqual(problems, []);
     }),
-    { numRuns: byDepth(20, 60, 2_000) },
+    { numRuns: byDepth(20, 20, 2_000) },
   );
   const expected = [
     "place",

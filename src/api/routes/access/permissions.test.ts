@@ -72,7 +72,9 @@ describe("each caller may do exactly what the table says", { concurrency: true }
         for (const [j, [name, headers]] of Object.entries(callers).entries()) {
           const body = row.method === "GET" ? undefined : { unknown: 1 };
           // Twice, so that the second one may be cached, and answered directly.
-          for (const url of [spellings[0], spellings[(i + j) % spellings.length]].slice(byDepth(1, 0))) {
+          for (const url of [spellings[0], spellings[(i + j) % spellings.length]].slice(
+            byDepth(1, kind === "private" ? 0 : 1, 0),
+          )) {
             const response = await fetch(world.url + url, sending(row.method, headers, body));
             await response.arrayBuffer();
             const may =

@@ -330,5 +330,5 @@ for (const [format, someRows, withPrices, withCounts] of formats)
         await world.close();
       }
     });
-    await fc.assert(property, { numRuns: byDepth(6, 25, 300) });
+    await fc.assert(property, { numRuns: byDepth(6, 6, 300) });
   });

@@ -352,6 +352,6 @@ test("in any course of events, every read is answered once, by its deadline, and
       pass(4_000);
       assert.equal(dispatcher.size, 0);
     }),
-    { numRuns: byDepth(50, 500) },
+    { numRuns: byDepth(50, 50, 500) },
   );
 });
