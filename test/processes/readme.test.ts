@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { isQuick, longTest } from "../../src/lib/depth.test-support.ts";
+import { byDepth, isQuick, longTest } from "../../src/lib/depth.test-support.ts";
 import { root, signalGroup, Terminal } from "./terminal.test-support.ts";
 
 const install = "npm ci && ";
@@ -68,8 +68,13 @@ test("the README's quick start does what it says", async (t) => {
     recoveredWithinMs,
   );
 
-  // Ten seconds of full load.
-  if (!isQuick) assert.match(await terminal.run(shop[0]), /^5 clients.*\n[\s\S]*verified/m);
+  // Unpaced, this takes both processors for ten seconds.
+  const pace = byDepth("", " --rate 50", "");
+  if (!isQuick)
+    assert.match(
+      await terminal.run(`${shop[0]?.replace(/ +#.*/, "")}${pace}`),
+      /^5 clients.*\n[\s\S]*verified/m,
+    );
   await terminal.run(shop[1]);
 
   await terminal.status();
