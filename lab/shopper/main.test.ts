@@ -136,12 +136,16 @@ test("a lookup that shows an older position than an acknowledged order is found 
 });
 
 test("dropped connections are retried under the same key: no errors, each order once", async (t) => {
-  let requests = 0;
+  const keys = new Set<string | undefined>();
   const {
     url,
     market: { orders },
   } = await fake(t, {
-    fault: ({ method }) => (method === "POST" && ++requests % 3 === 0 ? { kind: "drop-after" } : undefined),
+    // Every third order loses its first reply.
+    fault: ({ method, key }) =>
+      method === "POST" && !keys.has(key) && keys.add(key).size % 3 === 0
+        ? { kind: "drop-after" }
+        : undefined,
   });
   const report = await startShop({
     url,

@@ -168,6 +168,7 @@ const samples: readonly Sample[] = [
   sample(copyReplies.state, { index, term: term(2), more: true, bytes: rows }, 52, "07020103010203"),
   sample(copyReplies.rows, { rows }, 53, "03010203"),
   sample(copyReplies.refused, { code: "unavailable" }, 54, "0b756e617661696c61626c65"),
+  sample(serviceFrames.traced, { correlationId: 1, request: 2 }, 91, "0102"),
   sample(copyReplies.rules, { version: 2 }, 56, "02"),
 ];
 
