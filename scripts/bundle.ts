@@ -39,6 +39,9 @@ const startParts = [
   "src/cli/startup/creation-guard.ts",
   "src/cli/startup/auto-restore.ts",
   "src/processes/supervisor/warm-up.ts",
+  "src/processes/supervisor/hosts/host-setup.ts",
+  "src/replication/external/open-engine.ts",
+  "src/storage/archive/shipping/start-archiver.ts",
 ];
 
 /** Before the processes write their compile cache (src/cli/programs/run-role.ts). */

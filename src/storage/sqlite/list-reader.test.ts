@@ -88,7 +88,7 @@ test("a list whose deadline has passed is not read", async () => {
 
 test("no list waits for a thread to start, and a few short lists start none", async () => {
   const threads = new Threads();
-  assert.deepEqual([await threads.list(99), threads.started], [0, 0]);
+  assert.deepEqual([await threads.list(499), threads.started], [0, 0]);
   assert.deepEqual([await threads.list(1), threads.started], [0, 1]);
   assert.deepEqual([await threads.list(5_000), threads.started], [0, 1]);
   threads.becomeReady();
@@ -97,7 +97,7 @@ test("no list waits for a thread to start, and a few short lists start none", as
 
 test("when a thread fails, its current list is rejected, and later lists get a new thread", async () => {
   const threads = new Threads();
-  await threads.list(100);
+  await threads.list(500);
   threads.becomeReady();
   await assert.rejects(threads.list(1, "fail"), { code: "storage" });
   assert.equal(await threads.list(1), 0);
@@ -110,7 +110,7 @@ test("a list that ends after the store was closed starts no thread", async () =>
   const read = threads.reader.orders({ limit: 1 }, nobodyElse);
   await turn();
   await threads.reader.close();
-  threads.nowMs = 100;
+  threads.nowMs = 500;
   threads.asked[0]?.end();
   await read;
   assert.equal(threads.started, 0);

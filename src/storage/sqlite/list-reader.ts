@@ -17,7 +17,7 @@ import { Turns } from "./turns.ts";
 const waitingMax = 32;
 
 /** The thread is started once lists have taken this long in total. A few short lists cost less than its start. */
-const sharedMsMax = 100;
+const sharedMsMax = 500;
 
 /** Starts a thread and registers a callback for its failure. */
 type StartThread = (onFailure: () => void) => ReadThread;
