@@ -31,7 +31,10 @@ const isInstalled = (command: string): boolean => findProgram(command) !== undef
 
 const tools: readonly Tool[] = [
   { debianPackage: "strace", isThere: () => isInstalled("strace") },
-  { debianPackage: "chromium", isThere: () => isInstalled("chromium") },
+  {
+    debianPackage: "chromium-headless-shell",
+    isThere: () => ["chromium-headless-shell", "chromium"].some(isInstalled),
+  },
   { debianPackage: "iproute2", isThere: () => isInstalled("ip") },
   { debianPackage: "nginx", isThere: () => isInstalled("nginx") },
   { debianPackage: "caddy", isThere: () => isInstalled("caddy") },

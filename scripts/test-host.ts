@@ -5,6 +5,10 @@
 import "./seed-properties.ts";
 import { suite, test } from "node:test";
 import { pathToFileURL } from "node:url";
+import { byDepth } from "../src/lib/depth.test-support.ts";
+import { reuseStoreThreads } from "./reuse-store-threads.ts";
+
+if (byDepth(true, true, false)) reuseStoreThreads();
 
 // A test may wait for a timer that does not keep the process alive. Node allows for that only in the first file.
 const keepAlive = setInterval(() => {}, 60_000);

@@ -24,13 +24,13 @@ const faultTests =
 
 const longUnitTests = [
   /^src\/storage\/sqlite\/(file\/damage|disk-full|many-items|order-history|read-only-view|refill-note|revenue\/revenue)\./,
-  /^src\/storage\/sqlite\/(skipped-orders|snapshots|indexes\/(clock-steps|customer-spellings|fulfillment-index))\./,
+  /^src\/storage\/sqlite\/(open-sqlite-store|skipped-orders|snapshots|indexes\/(clock-steps|customer-spellings|fulfillment-index))\./,
   /^src\/storage\/archive\/(maintenance\/verification|storage-faults)\./,
   /^src\/api\/(routes\/waiting-room\/room|routes\/webhooks\/webhooks|spreadsheets\/xlsx\/workbook)\.test/,
-  /^src\/(cli\/restore\/restore-until|ui\/manual\/html-pages)\./,
+  /^src\/(cli\/restore\/|ui\/manual\/html-pages\.)/,
   /^lab\/sim\/(mutant-hunt|course-search|modules\/store-threads)\./,
-  /^lab\/(check\/(minimize|random-histories)|shopper\/dialects\/dialects)\./,
-  /^scripts\/layers\./,
+  /^lab\/(check|cli|course|evaluate|shopper|sim\/market)\//,
+  /^scripts\/(api-types|layers|test-file)\./,
 ];
 
 const group = (name: string, files: RegExp, limitMs: number): Group => ({
@@ -59,6 +59,8 @@ export const groups: readonly Group[] = [
   group("simulator", /^test\/sim\//, 600_000),
   group("archives", /^test\/archive\//, 900_000),
   group("containers", /^test\/containers\//, 900_000),
+  // readers.test.ts erases a customer too, and unit tests show that lists give way to orders.
+  group("variants", /^test\/processes\/(forget-customer|orders-first)\./, 600_000),
   group("faults", faultTests, 600_000),
   group("processes", /./, 600_000),
 ];
@@ -66,13 +68,18 @@ export const groups: readonly Group[] = [
 /** Signs that a test file changes or measures its whole process. */
 const needsOwnProcess = /process\.env\.\w+ = |"node:v8"|\/hooks\.ts"|^\/\/ Needs its own process/m;
 
-/** Divide a group's files among processes. In the quick groups and in `long-unit`, those of a folder such as `src/market/core` share one. */
+/** So many of the shorter files in test/ share a process. More would leave one process running alone at the end. */
+const filesPerProcess = 5;
+
+/** Divide a group's files among processes. Unit tests share one with the others of a folder such as `src/market`. */
 export function processesOf(group: string, files: readonly string[]): readonly (readonly string[])[] {
-  const mayShare = group === "long-unit" || quickStages.some((stage) => stage.groups.includes(group));
-  const keyOf = (file: string): string =>
-    mayShare && !needsOwnProcess.test(readFileSync(resolve(root, file), "utf8"))
-      ? dirname(file).split("/", 2).join("/")
-      : file;
+  const isByFolder = group === "long-unit" || quickStages.some((stage) => stage.groups.includes(group));
+  let shorter = 0;
+  const keyOf = (file: string): string | number => {
+    if (needsOwnProcess.test(readFileSync(resolve(root, file), "utf8"))) return file;
+    if (isByFolder) return dirname(file).split("/", 2).join("/");
+    return group === "processes" && !longest.includes(file) ? Math.floor(shorter++ / filesPerProcess) : file;
+  };
   return [...Map.groupBy(files, keyOf).values()];
 }
 
@@ -83,11 +90,13 @@ export const quickStages: readonly Stage[] = [
 
 export const slowStages: readonly Stage[] = [
   { groups: ["histories", "engine-histories"], concurrency: 1 },
-  { groups: ["servers", "faults", "processes", "long-unit"], concurrency: 4 },
+  { groups: ["servers", "faults", "processes", "long-unit"], concurrency: 3 },
 ];
 
-/** Only for `npm run prove`. They need programs that CI does not install, so all their tests may be skipped. */
-export const proveStages: readonly Stage[] = [{ groups: ["archives", "containers"], concurrency: 1 }];
+/** Only for `npm run prove`. Some need programs that CI does not install, so all their tests may be skipped. */
+export const proveStages: readonly Stage[] = [
+  { groups: ["variants", "archives", "containers"], concurrency: 1 },
+];
 
 const proofs = (...names: readonly string[]): readonly string[] =>
   names.map((name) => `test/proof/run.ts ${name}`);

@@ -1,5 +1,7 @@
 /** Plain HTTP: a request is sent exactly as given, and only once. */
+import { type IncomingMessage, request as send } from "node:http";
 import { connect } from "node:net";
+import { text as readText } from "node:stream/consumers";
 import { eventually } from "./wait.ts";
 
 export interface Answer {
@@ -25,20 +27,24 @@ export interface Request {
   readonly answerWithinMs?: number;
 }
 
-/** Send a request over a connection of its own. */
+/** Send a request over a connection of its own. `fetch` would take several times the processor time. */
 export async function call(url: string, request: Request = {}): Promise<Answer> {
   const { body, text = body === undefined ? undefined : JSON.stringify(body) } = request;
   const { method = text === undefined ? "GET" : "POST", type = "application/json", key, token } = request;
   const headers: Record<string, string> = { connection: "close" };
-  if (text !== undefined) headers["content-type"] = type;
+  if (text !== undefined)
+    Object.assign(headers, { "content-type": type, "content-length": Buffer.byteLength(text) });
   if (key !== undefined) headers["idempotency-key"] = key;
   if (token !== undefined) headers.authorization = `Bearer ${token}`;
   const started = performance.now();
   const signal = AbortSignal.timeout(request.answerWithinMs ?? answerWithinMs);
-  const reply = await fetch(url, { method, headers, signal, ...(text !== undefined && { body: text }) });
-  const answer = await reply.text();
+  const reply = await new Promise<IncomingMessage>((resolve, reject) => {
+    send(url, { method, headers, signal, agent: false }, resolve).on("error", reject).end(text);
+  });
+  const answer = await readText(reply);
   const tookMs = performance.now() - started;
-  return { status: reply.status, headers: new Map(reply.headers), body: answer, tookMs };
+  const received = new Map(Object.entries(reply.headers).map(([name, value]) => [name, String(value)]));
+  return { status: reply.statusCode ?? 0, headers: received, body: answer, tookMs };
 }
 
 /** The reply's `data`. Throws if it is an error. */

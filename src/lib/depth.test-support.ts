@@ -18,3 +18,6 @@ export function byDepth<Size>(quick: Size, standard: Size, full: Size = standard
 export const longTest: (name: string, body: (t: TestContext) => void | Promise<void>) => unknown = isQuick
   ? () => {}
   : test;
+
+/** Like `test`, for a costly variant of a behaviour that another test covers. Only `npm run prove` runs it. */
+export const fullTest: typeof longTest = depth === "full" ? test : () => {};

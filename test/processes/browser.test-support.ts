@@ -6,8 +6,8 @@ import { findProgram } from "../../scripts/debian-tools.ts";
 import { buildPages } from "../../scripts/pages.ts";
 import { present } from "../../src/lib/assert.ts";
 
-/** Debian's Chromium, because a browser from a registry would not get its security updates. */
-const executablePath = findProgram("chromium");
+/** Debian's Chromium, because a browser from a registry would not get its security updates. The headless shell costs less. */
+const executablePath = findProgram("chromium-headless-shell") ?? findProgram("chromium");
 
 /** Why tests in a browser are skipped, if they are. */
 export const withoutChromium = executablePath === undefined && "chromium is not installed";

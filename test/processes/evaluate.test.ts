@@ -8,9 +8,9 @@ import { pathToFileURL } from "node:url";
 import { type Evaluation, evaluate, evaluationPage, isSound } from "../../lab/evaluate/main.ts";
 import { bazaar, entry, exitOf, isMarked } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import type { longTest } from "../../src/lib/depth.test-support.ts";
+import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
-import { cleanUp, isFullDepth, temporaryDirectory } from "./market.test-support.ts";
+import { cleanUp, temporaryDirectory } from "./market.test-support.ts";
 
 /** Start it with its markets in `directory`, so that whatever it leaves can be found there. */
 function start(directory: string, ...words: readonly string[]) {
@@ -73,9 +73,7 @@ test("each experiment has its plots, each victim had its role, and the orders ad
   assert.equal(isSound({ latency, faults: { ...faults, replicas: withLostOrder } }), false);
 });
 
-/** The command starts three whole markets, which only `npm run prove` can afford. */
-const fullTest: typeof longTest = isFullDepth ? test : () => {};
-
+// The command starts three whole markets, which only `npm run prove` can afford.
 fullTest("the short form writes a complete page beside other files, and leaves no process", async (t) => {
   const directory = temporaryDirectory(t);
   const report = join(directory, "report");

@@ -5,6 +5,7 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
+import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { Ledger } from "./ledger.test-support.ts";
 import { isFullDepth, leaseWithinMs, shareMarket, succeed } from "./market.test-support.ts";
 import { agree, preferredReplicaLeads } from "./recovery.test-support.ts";
@@ -90,7 +91,8 @@ test("a follower that does not hear the leader deposes nobody, though it is hear
   await healed(market);
 });
 
-test("a leader that its followers do not reach steps down, though they hear it", async () => {
+// The test above cuts one direction, and the one below makes a leader step down.
+fullTest("a leader that its followers do not reach steps down, though they hear it", async () => {
   const market = await undisturbed();
   for (const follower of followers) await succeed(market, "cut", follower, leader, "--one-way");
   await market.leaderAfter(leader);

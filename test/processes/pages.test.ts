@@ -165,7 +165,8 @@ async function openReference(t: TestContext, base: string): Promise<Opened> {
   return opened;
 }
 
-const formOf = (page: Page, name: string): Locator => page.getByRole("form", { name, exact: true });
+/** `getByRole` would compute the role of every element of this long page, at each step. */
+const formOf = (page: Page, name: string): Locator => page.locator(`//h3[.="${name}"]/following::form[1]`);
 
 /** Sends a form of the reference, and returns the reply that it shows, which must have status 200. */
 async function send(form: Locator): Promise<string> {

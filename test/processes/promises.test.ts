@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Market } from "../../lab/harness/market.ts";
 import { hotItems } from "../../lab/torture/test-market.ts";
+import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { Findings } from "../proof/findings.ts";
 import { type LoadScenario, proveUnderLoad, scenarioMarket } from "../proof/load-scenarios.ts";
 import { proveMajorityLost } from "../proof/majority-lost.ts";
@@ -94,10 +95,18 @@ test("`bazaar shop` ends well in every mode though leaders are killed", async (t
   }
 });
 
-test("one key sent many times, across a leader's death and a restart, makes one order and one answer", async () => {
-  await prove((market, findings) => proveOneKey(market, { copies: 50, rounds: 2 }, findings));
-});
+// Lesson 2 and session.test.ts repeat a key across a failover and a restart.
+fullTest(
+  "one key sent many times, across a leader's death and a restart, makes one order and one answer",
+  async () => {
+    await prove((market, findings) => proveOneKey(market, { copies: 50, rounds: 2 }, findings));
+  },
+);
 
-test("without a majority orders are refused or unknown, and every unknown one can be repeated under its key", async () => {
-  await prove((market, findings) => proveMajorityLost(market, { orders: 20 }, findings));
-});
+// Lesson 7 and recovery.test.ts lose the majority too.
+fullTest(
+  "without a majority orders are refused or unknown, and every unknown one can be repeated under its key",
+  async () => {
+    await prove((market, findings) => proveMajorityLost(market, { orders: 20 }, findings));
+  },
+);

@@ -15,7 +15,7 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { testSeed } from "../../scripts/test-seed.ts";
 import type { Command } from "../../src/app/schema.ts";
 import { integerBetween, seededRandom } from "../../src/lib/random.ts";
-import { cleanUp, startMarket, succeed } from "./market.test-support.ts";
+import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-support.ts";
 
 type Change = Request & { readonly path: string };
 
@@ -235,7 +235,9 @@ test(`a history with every kind of change (seed ${testSeed})`, async (t) => {
       await succeed(market, "backup", market.file("running.backup"));
       await market.stop();
       await succeed(market, "backup", market.file("stopped.backup"), "--from", "order-1");
-      for (const file of ["running", "stopped"].map((name) => market.file(`${name}.backup`))) {
+      for (const file of (isFullDepth ? ["running", "stopped"] : ["stopped"]).map((name) =>
+        market.file(`${name}.backup`),
+      )) {
         assert.equal((await bazaar("restore", file, "--data", `${file}.restored`)).code, 0);
         const restored = await startMarket(t, {
           ...options,

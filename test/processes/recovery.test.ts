@@ -14,6 +14,7 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { logFiles, type Segment, segmentsOf } from "../../lab/torture/log-damage.ts";
 import { cannotInjectSyncFaults, SyncFaults } from "../../lab/torture/sync-faults.ts";
 import { present } from "../../src/lib/assert.ts";
+import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { proveCatchUp } from "../proof/catch-up.ts";
 import { Findings } from "../proof/findings.ts";
 import {
@@ -30,7 +31,8 @@ const scene = shareScene({ catalogs: 0, logSegment: shortLog.logSegment });
 const follower = async (market: Market): Promise<string> =>
   present((await market.followers())[0], "a follower");
 
-test("a replica that was down while thousands of orders were placed comes back by the log", async (t) => {
+// In the tests below, replicas catch up with fewer orders.
+fullTest("a replica that was down while thousands of orders were placed comes back by the log", async (t) => {
   const { market, ledger } = scene();
   const findings = new Findings(t.name);
   await proveCatchUp(market, { orders: isFullDepth ? 5_000 : 2_000, by: "log" }, findings, ledger);

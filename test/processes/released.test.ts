@@ -93,7 +93,7 @@ for (const { format, rules } of [
     opensWhole(t, format, rules));
 }
 
-// An archive begins with a backup, so the standard depth leaves out two of these.
+// The standard depth restores one market of each format. An archive begins with a backup.
 for (const format of isFullDepth ? ([2, 6, 7, "7-stocks"] as const) : ([2, "7-stocks"] as const)) {
   test(`a backup of format ${format} is restored whole`, async (t) => {
     const backup = join(temporaryDirectory(t), "market.backup");
@@ -104,7 +104,7 @@ for (const format of isFullDepth ? ([2, 6, 7, "7-stocks"] as const) : ([2, "7-st
   });
 }
 
-for (const format of [6, 7, "7-stocks"] as const) {
+for (const format of isFullDepth ? ([6, 7, "7-stocks"] as const) : ([6, "7-stocks"] as const)) {
   test(`an archive of format ${format} is restored whole`, async (t) => {
     const archive = join(temporaryDirectory(t), "archive");
     unpack(format, archive, "archive.tar.gz");

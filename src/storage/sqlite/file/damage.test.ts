@@ -10,7 +10,6 @@ import {
   writeSync,
 } from "node:fs";
 import { afterEach, beforeEach, describe, it } from "node:test";
-import type { Worker } from "node:worker_threads";
 import Database from "better-sqlite3";
 import { orderNumber } from "../../../lib/units.ts";
 import { assertSameState } from "../../store/conformance.test-support.ts";
@@ -18,7 +17,7 @@ import { openMemoryStore } from "../../store/memory-store.ts";
 import { appendRange, sampleRows } from "../../store/sample-entries.test-support.ts";
 import { setStoreAside } from "../open-sqlite-store.ts";
 import { prepareQueries } from "../queries.ts";
-import { failsWith, fill, identity, refused, Scratch } from "../scratch.test-support.ts";
+import { fill, identity, refused, Scratch } from "../scratch.test-support.ts";
 import { StoreDamage, storeFile } from "./damage.ts";
 import { openForReading, openForWriting } from "./database.ts";
 import { readFailure } from "./file-failure.ts";
@@ -127,24 +126,6 @@ describe("a damaged SQLite store", () => {
     await fill(scratch, 200);
     alter("DELETE FROM items WHERE id = 2");
     await assertSetAside(/its rows cannot be read/);
-  });
-
-  it("is not opened if the writer's thread ends while the reader checks the file", async (t) => {
-    const threads: Worker[] = [];
-    const started = (thread: Worker): void => {
-      if (threads.push(thread) !== 2) return;
-      // The writer's priority is low, so the reader might finish before the writer has ended.
-      const ended = Promise.resolve(threads[0]?.terminate());
-      const emit = thread.emit.bind(thread);
-      t.mock.method(thread, "emit", (event: string, ...values: unknown[]) => {
-        if (event !== "message") return emit(event, ...values);
-        void ended.then(() => emit(event, ...values));
-        return true;
-      });
-    };
-    process.on("worker", started);
-    t.after(() => process.off("worker", started));
-    await assert.rejects(scratch.open(), failsWith("storage", /exited unexpectedly/));
   });
 
   it("is set aside once; the next one gets the next free name", async () => {

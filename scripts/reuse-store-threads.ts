@@ -1,0 +1,70 @@
+/**
+ * Lets the SQLite stores of a test process reuse their threads. Tests open hundreds of stores, and loading a thread's modules
+ * takes several times as long as such a test.
+ *
+ * A reused thread evaluates its entry module again, with a new port. A thread that has failed really ends, because only that closes
+ * its database. Real markets, single test files and `npm run prove` start every thread anew.
+ */
+import { EventEmitter } from "node:events";
+import { syncBuiltinESMExports } from "node:module";
+import threads, { type Worker, type WorkerOptions } from "node:worker_threads";
+import type { ThreadData } from "../src/lib/threads/start-thread.ts";
+import type { ThreadReport } from "../src/storage/sqlite/file/thread-messages.ts";
+
+const RealWorker = threads.Worker;
+
+/** Replaces the last statement of the bootstrap code in src/lib/threads/start-thread.ts. */
+const importOnRequest = `
+  const threads = require("node:worker_threads");
+  // A thread could not raise its priority again for the next store.
+  require("node:os").setPriority = () => {};
+  threads.parentPort.on("message", ({ parentPort, data }) => {
+    Object.assign(threads, { parentPort, workerData: { data } });
+    require("node:module").syncBuiltinESMExports();
+    const url = entry + "?" + sources.size;
+    sources.set(url, sources.get(entry));
+    import(url);
+  });`;
+
+/** Idle threads, by their entry module and memory limits. */
+const idle = new Map<string, Worker[]>();
+
+/** Returns the part of a `Worker` that the store uses. */
+function borrowThread(bootstrap: string, options: WorkerOptions): EventEmitter {
+  const { entry, data }: ThreadData<unknown> = options.workerData;
+  const key = JSON.stringify([entry, options.resourceLimits]);
+  const worker =
+    idle.get(key)?.pop() ?? new RealWorker(bootstrap.replace("import(entry);", importOnRequest), options);
+  const { port1: port, port2: parentPort } = new threads.MessageChannel();
+  const thread = new EventEmitter();
+  let isClosing = false;
+  let hasFailed = false;
+  const onError = (error: unknown): boolean => thread.emit("error", error);
+  worker.on("error", onError).postMessage({ parentPort, data }, [parentPort]);
+  worker.unref();
+  port.on("message", (report: ThreadReport) => {
+    hasFailed ||= report.kind === "failed";
+    thread.emit("message", report);
+  });
+  port.on("close", () => {
+    if (hasFailed || !isClosing) return void worker.terminate().then(() => thread.emit("exit"));
+    idle.set(key, [...(idle.get(key) ?? []), worker.off("error", onError)]);
+    thread.emit("exit");
+  });
+  return Object.assign(thread, {
+    postMessage(message: unknown): void {
+      isClosing ||= message === "close";
+      port.postMessage(message);
+    },
+  });
+}
+
+export function reuseStoreThreads(): void {
+  threads.Worker = new Proxy(RealWorker, {
+    construct: (_, [code, options]) =>
+      /\/(reader|writer)-worker\.ts$/.test(options?.workerData?.entry)
+        ? borrowThread(code, options)
+        : new RealWorker(code, options),
+  });
+  syncBuiltinESMExports();
+}
