@@ -11,6 +11,7 @@
 import { keyLifetimeTicks } from "./values/idempotency-key-lifetime.ts";
 import {
   batchKeysSince,
+  correctionsSince,
   customerKeysSince,
   integritySince,
   journalSince,
@@ -80,6 +81,7 @@ export const kernelRules = ruleSet(
     [customerKeysSince]: { clockStepMsMax: 30_000 },
     [stockSince]: { reportsHeldUnits: true, erasesNotesOfCommands: true },
     [integritySince]: { countsWriteOffs: true, countsAllVariants: true },
+    [correctionsSince]: {},
   },
 );
 

@@ -38,3 +38,6 @@ export const salesSince = 8;
  * Orders have adjustments, refunds, metadata, fulfilments and exchanges. Sold units can be committed until they are shipped.
  */
 export const integritySince = 9;
+
+/** A restore carries later shipments, refunds, returns and cancellations over, and marks them as copies. */
+export const correctionsSince = 10;
