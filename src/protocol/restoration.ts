@@ -12,6 +12,11 @@ export interface Restoration {
   readonly nextOrder?: number;
   /** The position after which the restored market continues. */
   readonly resumedAfter: number;
+  /**
+   * For archived markets, by cluster id: the log index up to which the restore has included their history, or dropped it
+   * on request. The highest index among a market's restorations counts. Versions before 0.5 did not write this field.
+   */
+  readonly accepted?: Readonly<Record<string, number>>;
 }
 
 /** Whether this position was lost: it was assigned after a backup that the market was restored from. */

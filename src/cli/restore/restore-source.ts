@@ -13,11 +13,11 @@ import { spansOf } from "../../storage/archive/maintenance/inventory.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import { damageIn } from "../../storage/archive/restore/check-archive.ts";
 import { findMarket, readCurrent } from "../../storage/archive/restore/find-market.ts";
+import { inScratch } from "../../storage/archive/restore/newest-state.ts";
 import { findRelatives } from "../../storage/archive/restore/relatives.ts";
 import {
   type ArchiveRestore,
   fillFromArchive,
-  inScratch,
   newest,
   replayToGoal,
   startingCopy,
@@ -97,7 +97,7 @@ async function fileSource(path: string, { print, progress }: RestoreOutput): Pro
     origin,
     check: () => Promise.resolve(),
     async fill(store) {
-      const restoration = restorationOf(state.counters);
+      const restoration = { ...restorationOf(state.counters), accepted: {} };
       const base = { index: logIndex(contents.index), term: term(contents.term) };
       return {
         state: await fillStore(progress.ofFile(file, "restoring"), backup, restoration, store),

@@ -49,21 +49,33 @@ export async function findRelatives(
 
 async function ifRelated({ location, objects }: MarketFolder, own: Origin): Promise<readonly Relative[]> {
   const other = await originOf(objects);
-  if (other?.secret !== own.secret) return [];
+  const shared = other && sharedThrough(own, other);
+  if (shared === undefined) return [];
   const inventory = await takeInventory(objects);
   const restoration = own.restorations.at(-1);
   const sinceMs = restoration === undefined ? 0 : restoredAtMs(restoration);
   // The restore that created this market has already seen a relative that had ended by then.
   if ([...inventory.copies, ...inventory.segments].every(({ atMs }) => atMs < sinceMs)) return [];
-  const forks = [...unshared(own, other), ...unshared(other, own)];
-  const sharedThrough = Math.min(...forks.map(({ backupPosition }) => backupPosition));
-  return [{ location, objects, inventory, sharedThrough }];
+  return [{ location, objects, inventory, sharedThrough: shared }];
 }
 
-const unshared = (of: Origin, other: Origin): readonly Restoration[] =>
+type Ancestry = Pick<Origin, "market" | "secret" | "restorations">;
+
+/**
+ * The position up to which two different markets have the same history, or `undefined` if they are unrelated. An equal
+ * secret is not enough, because an operator can give one BAZAAR_SECRET to several markets.
+ */
+export function sharedThrough(own: Ancestry, other: Ancestry): number | undefined {
+  const forks = [...unshared(own, other), ...unshared(other, own)];
+  if (own.secret !== other.secret || own.market !== other.market || forks.length === 0) return undefined;
+  return Math.min(...forks.map(({ backupPosition }) => backupPosition));
+}
+
+const unshared = (of: Ancestry, other: Ancestry): readonly Restoration[] =>
   of.restorations.filter(({ resumedAfter }, i) => resumedAfter !== other.restorations[i]?.resumedAfter);
 
-async function originOf(objects: MarketObjects): Promise<Origin | undefined> {
+/** `undefined`: no full copy has a readable description. */
+export async function originOf(objects: MarketObjects): Promise<Origin | undefined> {
   for (const copy of (await listCopies(objects)).copies.toReversed()) {
     try {
       for await (const { kind, bytes } of readChunks(copyFile(objects, copy)))

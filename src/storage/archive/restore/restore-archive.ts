@@ -1,18 +1,17 @@
 /** Restores an archive to its end, or to a moment. */
 
-import { rmSync } from "node:fs";
 import { restoreMarket } from "../../../app/schema.ts";
-import { present } from "../../../lib/assert.ts";
 import { CommandFailure, exitCodes } from "../../../lib/command-line/command-failure.ts";
 import { isoTime } from "../../../lib/iso-time.ts";
 import { position } from "../../../lib/units.ts";
 import type { AnyCommand } from "../../../market/core/command.ts";
-import { counters, marketState, replaceMarket } from "../../../market/state/market.ts";
+import { counters, marketState } from "../../../market/state/market.ts";
 import { newOrderNumber } from "../../../market/state/order-numbers.ts";
-import { withNewStore } from "../../backup/new-store.ts";
 import type { Filled } from "../../backup/restored-replicas.ts";
 import { restorationOf, restoredState } from "../../backup/restored-state.ts";
 import type { Store } from "../../store/port.ts";
+import { endOf } from "../maintenance/inventory.ts";
+import { type NewestState, noUsableCopy, type Scratch, withNewest } from "./newest-state.ts";
 import type { Relative } from "./relatives.ts";
 import { type ArchivedMarket, type Replayed, replay, type SoundCopy, soundCopy } from "./replay.ts";
 import { type DroppedSink, finalCommands, protect, protectingCommands, revealedItems } from "./rewind.ts";
@@ -20,14 +19,11 @@ import { skippingCommands, type UsedNumbers, usedNumbers } from "./used-numbers.
 
 export const newest = Number.POSITIVE_INFINITY;
 
-export interface ArchiveRestore {
+export interface ArchiveRestore extends Scratch {
   readonly archive: ArchivedMarket;
   /** Unix milliseconds, or `newest`. */
   readonly untilMs: number;
-  /** A directory for a second database. It is deleted before and after. */
-  readonly scratch: string;
   warn(message: string): void;
-  onFull(full: boolean): void;
   readonly relatives?: readonly Relative[];
   readonly dropped?: DroppedSink;
   /** With a moment: called while `scratch` has the closed database of the newest state. */
@@ -42,12 +38,7 @@ export async function startingCopy({ archive, untilMs, warn }: ArchiveRestore): 
   const found = await soundCopy(archive, untilMs, warn);
   if (found !== undefined) return found;
   const next = archive.inventory.copies.find(({ atMs }) => atMs > untilMs);
-  if (next === undefined) {
-    throw cannot(
-      "The archive has no full copy that can be used, and its log alone restores nothing.",
-      "If the market runs, `status` says why there is none yet. Otherwise restore a backup file.",
-    );
-  }
+  if (next === undefined) throw noUsableCopy();
   throw cannot(
     `The archive does not reach back to ${isoTime(untilMs)}.`,
     `The earliest moment is --until ${isoTime(next.atMs)}.`,
@@ -72,22 +63,6 @@ export async function replayToGoal(
   );
 }
 
-/** Runs `use` with an empty store in the scratch directory, and `after` when that is closed. */
-export async function inScratch<Result>(
-  { scratch, onFull }: ArchiveRestore,
-  use: (store: Store) => Promise<Result>,
-  after?: () => void,
-): Promise<Result> {
-  rmSync(scratch, { recursive: true, force: true });
-  try {
-    const result = await withNewStore(scratch, { cluster: "0".repeat(32), replica: 1 }, onFull, use);
-    after?.();
-    return result;
-  } finally {
-    rmSync(scratch, { recursive: true, force: true });
-  }
-}
-
 /** Fills an empty store with the initial state of the restored market. `kept`: the kinds of the commands that protect it. */
 export async function fillFromArchive(
   restore: ArchiveRestore,
@@ -103,11 +78,12 @@ export async function fillFromArchive(
   const restored = { ...moment, market: restoreMarket(state) };
   await protect(restored, commands);
   const kept = commands.map(({ kind }) => kind);
+  const accepted = { [copy.backup.origin.cluster]: endOf(restore.archive.inventory) };
   const nextOrder = newOrderNumber(restored.market);
   return {
     state: marketState(restored.market),
     base: restored.last,
-    restoration: { ...restoration, nextOrder },
+    restoration: { ...restoration, nextOrder, accepted },
     atMs: moment.atMs,
     kept,
   };
@@ -139,22 +115,16 @@ async function firstCommands(restore: ArchiveRestore, moment: Replayed): Promise
   return [...skipping, ...kept.flatMap(({ commands }) => commands)];
 }
 
-/** Restores the newest state into the scratch directory, as far as it can be read. */
-async function keptOfNewest(
+function keptOfNewest(
   restore: ArchiveRestore,
-  commandsOf: (end: Replayed & { readonly problem?: string }) => Promise<readonly AnyCommand[]>,
+  commandsOf: (end: NewestState) => Promise<readonly AnyCommand[]>,
   after?: () => void,
 ): Promise<Kept> {
-  const copy = await startingCopy({ ...restore, untilMs: newest });
-  const keep = async (store: Store): Promise<Kept> => {
-    const end = await replay(restore.archive, copy, newest, store);
-    if (end.problem !== undefined) {
-      // The market may have a part of an entry that threw. The store has none of it.
-      replaceMarket(end.market, present((await store.load()).state, "the replayed state"));
-    }
-    return { used: await usedNumbers(restore.archive, end), commands: await commandsOf(end) };
-  };
-  return await inScratch(restore, keep, after);
+  const keep = async (end: NewestState): Promise<Kept> => ({
+    used: await usedNumbers(restore.archive, end),
+    commands: await commandsOf(end),
+  });
+  return withNewest(restore.archive, restore, keep, after);
 }
 
 function keptOfRelative(restore: ArchiveRestore, moment: Replayed, relative: Relative): Promise<Kept> {

@@ -10,17 +10,13 @@ import type { AnyChange } from "../../../market/changes/change.ts";
 import { personalRow, withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import type { AnyCommand } from "../../../market/core/command.ts";
 import { isHidden } from "../../../market/items/item-table.ts";
-import type { ChangesFilter } from "../../../market/state/changes-page.ts";
 import type { Market } from "../../../market/state/market.ts";
 import { accessSince } from "../../../market/versions.ts";
-import type { Store } from "../../store/port.ts";
 import { decodeRange } from "../../store/row-ranges.ts";
+import { restorer } from "./irreversible.ts";
 import { laterEntries } from "./later-entries.ts";
+import { changePages, changesAfter } from "./newest-state.ts";
 import { type ArchivedMarket, appendEntry, type Replayed } from "./replay.ts";
-
-/** The id 0 stands for the operator's own token. */
-const restorer = { key: { id: 0, name: "restore" } };
-const changesPerPage = 1_000;
 
 const rewinds = schema.features.flatMap(({ rewind }) => rewind ?? []);
 const finals = new Map(rewinds.flatMap(({ final = [] }) => final.map((each) => [each.change.name, each])));
@@ -86,8 +82,8 @@ export async function finalCommands(
   after: Position,
 ): Promise<readonly AnyCommand[]> {
   const commands: AnyCommand[] = [];
-  for await (const rows of changePages(relative.store, { after, through: relative.market.position }))
-    commands.push(...(await keepFinal(moment, changesOf(rows).map(anonymous))));
+  for await (const { changes } of changesAfter(relative, after))
+    commands.push(...(await keepFinal(moment, changes.map(anonymous))));
   return commands;
 }
 
@@ -98,10 +94,7 @@ function anonymous(change: AnyChange): AnyChange {
     : { ...change, [schema.personalField(change) as string]: withoutCustomer(row) };
 }
 
-async function keepFinal(
-  { market, store }: Replayed,
-  changes: readonly AnyChange[],
-): Promise<readonly AnyCommand[]> {
+async function keepFinal(moment: Replayed, changes: readonly AnyChange[]): Promise<readonly AnyCommand[]> {
   const commands: AnyCommand[] = [];
   for (const change of changes) {
     const final = finals.get(change.kind);
@@ -109,20 +102,11 @@ async function keepFinal(
     const key = final.change.key?.(change);
     const own: AnyChange[] = [];
     if (key !== undefined)
-      for await (const rows of changePages(store, { key, after: position(0), through: market.position }))
-        own.push(...changesOf(rows));
+      for await (const row of changesAfter(moment, position(0), { key })) own.push(...row.changes);
     const command = final.keep(change, own);
     if (command !== undefined) commands.push(command);
   }
   return commands;
-}
-
-async function* changePages(store: Store, filter: Omit<ChangesFilter, "limit">): AsyncGenerator<Uint8Array> {
-  for (let { after } = filter; after < filter.through; ) {
-    const { rows, next } = await store.changes({ ...filter, after, limit: changesPerPage });
-    yield rows;
-    after = next;
-  }
 }
 
 const changesOf = (rows: Uint8Array): readonly AnyChange[] =>

@@ -1,0 +1,29 @@
+/** Says which changes have effects outside the market, so that a market without them may sell, ship or pay twice. */
+import { type JournalChange, schema } from "../../../app/schema.ts";
+import type { AnyChange, ChangeRow } from "../../../market/changes/change.ts";
+
+/** The actor of the commands that a restore adds. The id 0 stands for the operator's own token. */
+export const restorer = { key: { id: 0, name: "restore" } };
+
+const irreversibleKinds = new Set<string>([
+  ...([
+    "order-placed",
+    "hold-made",
+    "order-cancelled",
+    "units-returned",
+    "order-fulfilled",
+    "fulfillment-cancelled",
+    "order-refunded",
+  ] satisfies JournalChange["kind"][]),
+  ...schema.features.flatMap(({ rewind }) => rewind?.final?.map(({ change }) => change.name) ?? []),
+]);
+
+/** A hold counts, because its payment may be under way. */
+export const isIrreversible = ({ kind }: AnyChange): boolean => irreversibleKinds.has(kind);
+
+/** Whether a restore has added this row. It then only repeats what a related market has done. */
+export const isFromRestore = ({ changes }: ChangeRow<JournalChange>): boolean =>
+  changes.some(
+    (change) =>
+      change.kind === "acted" && change.key?.id === restorer.key.id && change.key.name === restorer.key.name,
+  );

@@ -1,0 +1,92 @@
+/** Replays an archive to its end in a scratch directory, to learn what happened after some state of the market. */
+
+import { rmSync } from "node:fs";
+import { type JournalChange, readChangeRow } from "../../../app/schema.ts";
+import { present } from "../../../lib/assert.ts";
+import { CommandFailure, exitCodes } from "../../../lib/command-line/command-failure.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { ChangeRow } from "../../../market/changes/change.ts";
+import type { ChangesFilter } from "../../../market/state/changes-page.ts";
+import { replaceMarket } from "../../../market/state/market.ts";
+import { withNewStore } from "../../backup/new-store.ts";
+import type { Store } from "../../store/port.ts";
+import { decodeRange } from "../../store/row-ranges.ts";
+import { type ArchivedMarket, type Replayed, replay, soundCopy } from "./replay.ts";
+
+const changesPerPage = 1_000;
+
+export interface Scratch {
+  /** A directory for a temporary database. It is deleted before and after. */
+  readonly scratch: string;
+  onFull(full: boolean): void;
+  /** Hears of damaged full copies. */
+  warn?(message: string): void;
+}
+
+/** `problem` says why the archive could not be replayed to its end. */
+export type NewestState = Replayed & { readonly problem?: string };
+
+export const noUsableCopy = (): CommandFailure =>
+  new CommandFailure(
+    exitCodes.verification,
+    "The archive has no full copy that can be used, and its log alone restores nothing.",
+    ["If the market runs, `status` says why there is none yet. Otherwise restore a backup file."],
+  );
+
+/** Runs `use` with an empty store in the scratch directory, and `after` when that is closed. */
+export async function inScratch<Result>(
+  { scratch, onFull }: Scratch,
+  use: (store: Store) => Promise<Result>,
+  after?: () => void,
+): Promise<Result> {
+  rmSync(scratch, { recursive: true, force: true });
+  try {
+    const result = await withNewStore(scratch, { cluster: "0".repeat(32), replica: 1 }, onFull, use);
+    after?.();
+    return result;
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+/** Like `inScratch`, with the newest state that can be read. Throws `CommandFailure` if no full copy can be used. */
+export async function withNewest<Result>(
+  archive: ArchivedMarket,
+  scratch: Scratch,
+  use: (end: NewestState) => Promise<Result>,
+  after?: () => void,
+): Promise<Result> {
+  const copy = await soundCopy(archive, Number.POSITIVE_INFINITY, (message) => scratch.warn?.(message));
+  if (copy === undefined) throw noUsableCopy();
+  const replayAndUse = async (store: Store): Promise<Result> => {
+    const end = await replay(archive, copy, Number.POSITIVE_INFINITY, store);
+    if (end.problem !== undefined) {
+      // The market may have a part of an entry that threw. The store has none of it.
+      replaceMarket(end.market, present((await store.load()).state, "the replayed state"));
+    }
+    return await use(end);
+  };
+  return await inScratch(scratch, replayAndUse, after);
+}
+
+/** Yields the rows of each `ChangesPage`. */
+export async function* changePages(
+  store: Store,
+  filter: Omit<ChangesFilter, "limit">,
+): AsyncGenerator<Uint8Array> {
+  for (let { after } = filter; after < filter.through; ) {
+    const { rows, next } = await store.changes({ ...filter, after, limit: changesPerPage });
+    yield rows;
+    after = next;
+  }
+}
+
+/** Yields what each command after a position has changed, oldest first. */
+export async function* changesAfter(
+  { store, market }: Replayed,
+  after: Position,
+  filter: Pick<ChangesFilter, "key" | "order"> = {},
+): AsyncGenerator<ChangeRow<JournalChange>> {
+  for await (const rows of changePages(store, { ...filter, after, through: market.position }))
+    yield* decodeRange(rows, readChangeRow);
+}
