@@ -36,7 +36,8 @@ const handling = {
       kind: "change",
       key: undefined,
       // Another system may answer 503 after it has placed the order. Only `Retry-After` invites a repetition.
-      isFinal: ({ status, retryAfterMs }) => status === 503 && retryAfterMs === undefined,
+      isRejection: (answer) =>
+        isClientError(answer) || (answer.status === 503 && answer.retryAfterMs !== undefined),
     },
     // These statuses reject the credentials, the method and the encoding, whatever is ordered.
     isDenial: (answer) => isClientError(answer) && ![401, 405, 415].includes(answer.status),
@@ -58,9 +59,9 @@ export function dialectService(choice: DialectChoice, options: ClientOptions): S
   /** Sends a request and parses its reply. After a denial, `value` is undefined. */
   const send = async <About, Told>(call: Call<About, Told>, about: About, { effect, isDenial }: Handling) => {
     const request = attemptOf(call.ask(about), options);
-    const { answer, facts } = await sender.exchange(request, effect);
+    const { answer, facts } = await sender.send(request, effect);
     const { status, body } = answer;
-    const exchanged = {
+    const reply = {
       answer,
       quote: () => replyText(request, answer),
       factsWith: (status: number) => ({ ...facts, status }),
@@ -68,14 +69,14 @@ export function dialectService(choice: DialectChoice, options: ClientOptions): S
     try {
       const value = call.read(body, status);
       understoodCalls.add(call);
-      return { ...exchanged, value };
+      return { ...reply, value };
     } catch (cause) {
       if (!(cause instanceof MalformedReply)) throw cause;
-      if (isDenial(answer, understoodCalls.has(call))) return { ...exchanged, value: undefined };
+      if (isDenial(answer, understoodCalls.has(call))) return { ...reply, value: undefined };
       const definite = effect.kind === "read" || isClientError(answer);
       const code = !definite && status >= 500 ? "outcome-unknown" : "bad-reply";
       const problem = status < 300 ? `${cause.message}: ` : "";
-      throw new ClientFailure(code, problem + exchanged.quote(), { definite, status, cause });
+      throw new ClientFailure(code, problem + reply.quote(), { definite, status, cause });
     }
   };
 

@@ -3,8 +3,8 @@
  */
 import { ClientFailure } from "./failure.ts";
 import { type Fields, MalformedReply } from "./fields.ts";
-import { parseBatch, parseBody, parseRefusal, reasonIn } from "./parse.ts";
-import type { Answered, Exchanged } from "./sender.ts";
+import { isBazaarError, parseBatch, parseBody, parseRefusal, reasonIn } from "./parse.ts";
+import type { Answered, FinalReply } from "./sender.ts";
 import type { Refused } from "./types.ts";
 
 /** These have the status 403, but are about a buyer's ticket and not about the caller's credentials. */
@@ -30,18 +30,19 @@ export function readOptionalData<T>(
 }
 
 /** The result of a change: data, or a refusal by the service. */
-export function changeResult<T>(exchanged: Exchanged, key: string, parse: (body: Fields) => T): T | Refused {
-  const { answer } = exchanged;
-  if (answer.status !== 200) return refusalOf(exchanged, key);
+export function changeResult<T>(reply: FinalReply, key: string, parse: (body: Fields) => T): T | Refused {
+  const { answer } = reply;
+  if (answer.status !== 200) return refusalOf(reply, key);
   return parsed(answer, key, (body) => parse(parseBody(body)));
 }
 
 /** The refusal in a reply whose status is not 200. Throws if the reply is anything else. `key`: that of a change. */
-export function refusalOf({ answer, first }: Exchanged, key: string | undefined): Refused {
+export function refusalOf({ answer, first }: FinalReply, key: string | undefined): Refused {
   const { status } = answer;
   const lacksAccess = isUnauthorised(status) && !ticketReasons.has(reasonIn(answer.body));
   if (!isRefusal(status) || lacksAccess) throw unexpected(answer, key, first);
   const refusal = refusalIn(answer, key);
+  if (!isBazaarError(answer.body, status)) throw unexpected(answer, key, first);
   switch (refusal.reason) {
     case "not-found":
     case "method-not-allowed":
@@ -84,7 +85,7 @@ function isUnauthorised(status: number): boolean {
 
 /**
  * The failure for an unexpected reply. `key`: that of a change. A change certainly had no effect only if it was
- * refused and no earlier attempt can have reached the service (`first`).
+ * refused and none of its attempts can have been carried out (`first`).
  */
 export function unexpected({ status, body }: Answered, key: string | undefined, first = true): ClientFailure {
   const code = isUnauthorised(status) ? "not-authorised" : "bad-reply";

@@ -4,7 +4,7 @@
  */
 
 export type ClientFailureCode =
-  /** There was no reply until the deadline, or only 503. */
+  /** There was no usable reply until the deadline, and the call had no effect. */
   | "unreachable"
   /** An order may have been carried out, but there was no reply. Repeat it with the `key` of this failure. */
   | "outcome-unknown"
@@ -27,7 +27,7 @@ export type ClientFailureCode =
 export class ClientFailure extends Error {
   override readonly name = "ClientFailure";
   readonly code: ClientFailureCode;
-  /** Whether the request certainly had no effect. Always true of reads. */
+  /** Whether this call certainly had no effect: each attempt got no connection, or Bazaar itself rejected it. Always true of reads. */
   readonly definite: boolean;
   /** The HTTP status of the last reply, if there was one. */
   readonly status: number | undefined;

@@ -1,4 +1,4 @@
-/** Sends requests with `fetch`, where Node's modules are missing, and those for streams. The browser owns the connections. */
+/** Sends requests with `fetch`, on runtimes other than Node, and those for streams. The runtime owns the connections. */
 import {
   type Attempt,
   type AttemptOutcome,

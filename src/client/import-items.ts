@@ -26,7 +26,7 @@ export async function importItems(
     body,
   };
   const key = api.newKey();
-  const exchanged = await api.sender.exchange(what, { kind: "change", key }, { delayMs: importMs });
+  const reply = await api.sender.send(what, { kind: "change", key }, { delayMs: importMs });
   const parse = ({ data }: Fields) => ({ kind: "imported", ...parseImport(data) }) as const;
-  return { ...changeResult(exchanged, key, parse), key, facts: exchanged.facts };
+  return { ...changeResult(reply, key, parse), key, facts: reply.facts };
 }

@@ -3,7 +3,7 @@ import { readData } from "./answers.ts";
 import { ClientFailure } from "./failure.ts";
 import { parseCluster, reasonIn } from "./parse.ts";
 import type { Query, Requester } from "./requester.ts";
-import type { Exchanged } from "./sender.ts";
+import type { FinalReply } from "./sender.ts";
 
 /** The path of the items in every market, whatever it calls them. Services before 0.3 lack it. */
 const anyResource = "-/items";
@@ -37,11 +37,11 @@ export class ItemPath {
   }
 
   /** Read a path below that of the items. Only an older service is asked what it calls them. */
-  async read(below: string, query: Query = {}): Promise<Exchanged> {
+  async read(below: string, query: Query = {}): Promise<FinalReply> {
     if (this.#resource === undefined) {
-      const exchanged = await this.#requester.read(`/${anyResource}${below}`, query);
-      const { status, body } = exchanged.answer;
-      if (status !== 404 || reasonIn(body) === "item-not-found") return exchanged;
+      const reply = await this.#requester.read(`/${anyResource}${below}`, query);
+      const { status, body } = reply.answer;
+      if (status !== 404 || reasonIn(body) === "item-not-found") return reply;
     }
     return await this.#requester.read(`/${await this.find()}${below}`, query);
   }

@@ -39,7 +39,7 @@ async function* connect(
   signal?.addEventListener("abort", close);
   try {
     const request = api.request("GET", withQuery("/-/live", of), undefined, { accept: "text/event-stream" });
-    const { answer } = await api.sender.exchange(
+    const { answer } = await api.sender.send(
       { ...request, streamUntil: connection.signal },
       { kind: "read" },
       { signal },

@@ -2,7 +2,7 @@
 import type { Agent, ClientRequest } from "node:http";
 import type { Duplex } from "node:stream";
 import type { ClockNs } from "./clock.ts";
-import { attempt, httpModule, type Target } from "./exchange.ts";
+import { attempt, httpModule, type Target } from "./node-attempt.ts";
 import type { Attempt, AttemptOutcome, AttemptTimeouts, Transport } from "./transport.ts";
 
 /**
@@ -11,8 +11,14 @@ import type { Attempt, AttemptOutcome, AttemptTimeouts, Transport } from "./tran
  */
 const connectionAgeMsMax = 5_000;
 
-/** False in a browser, and in Node before 20.16 and 22.3. */
-export const hasNodeModules = typeof globalThis.process?.getBuiltinModule === "function";
+/**
+ * Whether Node's own `node:http` is available. It is not in a browser, or in Node before 20.16 and 22.3. Cloudflare's workerd,
+ * Bun and Deno have imitations, whose events do not prove that a request was not sent.
+ */
+export const hasNodeModules =
+  typeof globalThis.process?.getBuiltinModule === "function" &&
+  Boolean(process.versions.llhttp) &&
+  !("bun" in process.versions || "deno" in process.versions);
 
 export class NodeTransport implements Transport {
   readonly #target: Target;

@@ -52,6 +52,11 @@ export function reasonIn(body: string): string | undefined {
   }
 }
 
+/** Whether a body is an error in Bazaar's format, for this status. A gateway's JSON may have some of the same fields. */
+export function isBazaarError(body: string, status: number): boolean {
+  return reasonIn(body) !== undefined && fields(parseBody(body).error, `"error"`).code === status;
+}
+
 export const parseItem: Parser<Item> = generated.parseItem;
 
 export function parseItems(value: unknown): Item[] {

@@ -20,9 +20,9 @@ export async function askQueue(
   signal?: AbortSignal,
 ): Promise<QueueResult> {
   const what = api.request("POST", `${salePath(sale)}/queue`, { ticket, customer });
-  const exchanged = await api.sender.exchange(what, { kind: "read" }, { signal });
-  const { answer, facts } = exchanged;
-  if (answer.status !== 200) return { ...refusalOf(exchanged, undefined), facts };
+  const reply = await api.sender.send(what, { kind: "read" }, { signal });
+  const { answer, facts } = reply;
+  if (answer.status !== 200) return { ...refusalOf(reply, undefined), facts };
   const state = readData(answer, (body) => parseQueueState(body.data));
   return { ...state, kind: state.status, facts };
 }

@@ -39,7 +39,7 @@ import {
 } from "./parse-stock.ts";
 import { dataOf, lookup, pageOf, result } from "./results.ts";
 import type { WaitingListEntryResult } from "./sale-types.ts";
-import type { Exchanged } from "./sender.ts";
+import type { FinalReply } from "./sender.ts";
 import type { ChangesPage, ItemResult } from "./types.ts";
 
 export const changedItem = result("changed", "item", parseItem);
@@ -94,19 +94,19 @@ export const leader = dataOf(parseLeader);
 export const cluster = dataOf(parseCluster);
 
 /** The item of a list that has one at most. */
-export function onlyItem(exchanged: Exchanged): ItemResult {
+export function onlyItem(reply: FinalReply): ItemResult {
   const {
     items: [found],
     facts,
-  } = items(exchanged);
+  } = items(reply);
   return found === undefined ? { kind: "missing", facts } : { kind: "found", item: found, facts };
 }
 
-export function entryOrOffer({ answer, facts }: Exchanged): WaitingListEntryResult {
+export function entryOrOffer({ answer, facts }: FinalReply): WaitingListEntryResult {
   const found = readOptionalData(answer, "entry-not-found", ({ data }) => parseEntryOrOffer(data));
   return { ...(found ?? { kind: "missing" }), facts };
 }
 
-export function changes({ answer, facts }: Exchanged): ChangesPage {
+export function changes({ answer, facts }: FinalReply): ChangesPage {
   return readData(answer, (body) => ({ changes: parseChanges(body.data), next: text(body, "next"), facts }));
 }

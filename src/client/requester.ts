@@ -7,7 +7,7 @@ import { ClientFailure } from "./failure.ts";
 import { type Fields, fields, optionalText } from "./fields.ts";
 import type { ClientOptions, Consistency } from "./options.ts";
 import { parseBody } from "./parse.ts";
-import { type CallTimes, type Exchanged, Sender } from "./sender.ts";
+import { type CallTimes, type FinalReply, Sender } from "./sender.ts";
 import { TokenCache } from "./token-cache.ts";
 import type { Attempt } from "./transport.ts";
 import type { Refused, ReplyFacts } from "./types.ts";
@@ -48,27 +48,27 @@ export class Requester {
     query: Query = {},
     times: CallTimes = {},
     headers: Headers = {},
-  ): Promise<Exchanged> {
+  ): Promise<FinalReply> {
     const what = this.request("GET", withQuery(path, query), undefined, headers);
-    return await this.sender.exchange(what, { kind: "read" }, times);
+    return await this.sender.send(what, { kind: "read" }, times);
   }
 
   /** As `get`, and remember the position of the reply. Throws if the market was restored to an earlier one. */
-  async readCurrent(path: string, query?: Query, times?: CallTimes, headers?: Headers): Promise<Exchanged> {
-    const exchanged = await this.get(path, query, times, headers);
-    const { status } = exchanged.answer;
+  async readCurrent(path: string, query?: Query, times?: CallTimes, headers?: Headers): Promise<FinalReply> {
+    const reply = await this.get(path, query, times, headers);
+    const { status } = reply.answer;
     if (status === 410) {
-      const { message } = refusalIn(exchanged.answer, undefined);
-      const next = optionalText(fields(parseBody(exchanged.answer.body).error, `"error"`), "next");
+      const { message } = refusalIn(reply.answer, undefined);
+      const next = optionalText(fields(parseBody(reply.answer.body).error, `"error"`), "next");
       this.#position = 0;
       throw new ClientFailure("state-lost", message, { definite: true, status, next });
     }
-    this.#saw(exchanged.facts);
-    return exchanged;
+    this.#saw(reply.facts);
+    return reply;
   }
 
   /** As `readCurrent`, with the consistency of this client. */
-  async read(path: string, query: Query = {}, headers?: Headers): Promise<Exchanged> {
+  async read(path: string, query: Query = {}, headers?: Headers): Promise<FinalReply> {
     return await this.readCurrent(path, { ...query, ...this.#freshness() }, {}, headers);
   }
 
@@ -82,10 +82,10 @@ export class Requester {
     isWhole: (body: string) => boolean = () => true,
   ): Promise<Outcome<T>> {
     const what = this.request(method, path, content);
-    const exchanged = await this.sender.exchange(what, { kind: "change", key, isWhole });
-    const { facts } = exchanged;
+    const reply = await this.sender.send(what, { kind: "change", key, isWhole });
+    const { facts } = reply;
     this.#saw(facts);
-    return { ...changeResult(exchanged, key, parse), key, facts };
+    return { ...changeResult(reply, key, parse), key, facts };
   }
 
   /** A request with this client's credentials, and with `content` as JSON. */

@@ -1,7 +1,7 @@
 /** The forms of the client's results: that of a change, of a lookup, and of a page. Each has its data in a named field. */
 import { readData, readOptionalData } from "./answers.ts";
 import { type Fields, optionalText } from "./fields.ts";
-import type { Exchanged } from "./sender.ts";
+import type { FinalReply } from "./sender.ts";
 import type { ReplyFacts } from "./types.ts";
 
 /** The largest page of the service, so that reading everything takes the fewest requests. */
@@ -33,7 +33,7 @@ export function result<Kind extends string, Name extends string, T>(
   return ({ data }) => ({ kind, ...field(name, parse(data)) });
 }
 
-export function dataOf<T>(parse: Parse<T>): (reply: Exchanged) => T {
+export function dataOf<T>(parse: Parse<T>): (reply: FinalReply) => T {
   return ({ answer }) => readData(answer, ({ data }) => parse(data));
 }
 
@@ -42,7 +42,7 @@ export function lookup<Name extends string, T>(
   reason: string,
   name: Name,
   parse: Parse<T>,
-): (reply: Exchanged) => Found<Name, T> & { readonly facts: ReplyFacts } {
+): (reply: FinalReply) => Found<Name, T> & { readonly facts: ReplyFacts } {
   return ({ answer, facts }) => {
     const found = readOptionalData(answer, reason, ({ data }) => field(name, parse(data)));
     return found === undefined ? { kind: "missing", facts } : { kind: "found", ...found, facts };
@@ -52,7 +52,7 @@ export function lookup<Name extends string, T>(
 export function pageOf<Name extends string, Row>(
   name: Name,
   parse: Parse<readonly Row[]>,
-): (reply: Exchanged) => Page<Name, Row> {
+): (reply: FinalReply) => Page<Name, Row> {
   return ({ answer, facts }) =>
     readData(answer, (body) => ({
       ...field(name, parse(body.data)),

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import type { AttemptOutcome } from "./exchange.ts";
 import { backOffMs, mayHaveHappened, retryCause, waitBeforeRetryMs } from "./retry.ts";
+import type { AttemptOutcome } from "./transport.ts";
 
 function answered(status: number, retryAfterMs?: number): AttemptOutcome {
   return {
     kind: "answered",
     status,
-    body: "",
+    body: JSON.stringify({ error: { code: status, reason: "any", message: "" } }),
     position: undefined,
     replayed: false,
     cache: undefined,

@@ -4,12 +4,12 @@
  * - A read can always be repeated.
  * - A change with a key can always be repeated too: the service returns the first result again and executes the
  *   change only once.
- * - A change without a key can be repeated only if it certainly had no effect: no byte reached a server, or the
- *   status is 503, 429 or 408.
+ * - A change without a key can be repeated only if it certainly had no effect: no byte reached a server, or
+ *   Bazaar itself answered 503, 429 or 408.
  * - A refusal is a final reply and is never repeated. The 429 `buyer-limit` is one: it may last for minutes.
  */
 import type { Random } from "../lib/random.ts";
-import { reasonIn } from "./parse.ts";
+import { isBazaarError, reasonIn } from "./parse.ts";
 import type { Answered, AttemptOutcome } from "./transport.ts";
 
 /** Whether a request changes anything, and how it can be repeated. */
@@ -21,8 +21,8 @@ export type Effect =
       readonly key: string | undefined;
       /** Whether the body of a reply with status 200 is complete. Default: always. */
       readonly isWhole?: (body: string) => boolean;
-      /** Whether a reply is final although its status allows a retry. This is for servers with other rules than the API's. */
-      readonly isFinal?: (answer: Answered) => boolean;
+      /** Whether a reply proves that its request had no effect. This is for servers with other rules than the API's. */
+      readonly isRejection?: (answer: Answered) => boolean;
     };
 
 export type RetryCause = "lost" | "503" | "504" | "429";
@@ -33,9 +33,10 @@ export type RetryCause = "lost" | "503" | "504" | "429";
  */
 export const backOffMs = { first: 10, last: 500 } as const;
 
-/** Why to send the request again; `undefined`: do not. `repeatable`: the request is a read or has a key. */
+/** Why to send the request again; `undefined`: do not. `repeatable`: the request has a key, or is known to have had no effect. */
 export function retryCause(outcome: AttemptOutcome, repeatable: boolean): RetryCause | undefined {
-  if (outcome.kind === "lost") return repeatable || outcome.definite ? "lost" : undefined;
+  if (!repeatable && mayHaveHappened(outcome)) return undefined;
+  if (outcome.kind === "lost") return "lost";
   switch (outcome.status) {
     case 408:
       // The service timed out before it had received the whole request.
@@ -44,7 +45,7 @@ export function retryCause(outcome: AttemptOutcome, repeatable: boolean): RetryC
       return "503";
     case 502: // A proxy has lost its connection to the service.
     case 504:
-      return repeatable ? "504" : undefined;
+      return "504";
     case 500:
       // Some services reply 500 for an unknown outcome, with a key for repeating the request.
       return outcome.key === undefined ? undefined : "504";
@@ -65,10 +66,14 @@ export function wholeOutcome(outcome: AttemptOutcome, effect: Effect): AttemptOu
   return isWhole ? outcome : { ...outcome, status: 504 };
 }
 
-/** Whether a change with this outcome may have been carried out. */
-export function mayHaveHappened(outcome: AttemptOutcome): boolean {
-  if (outcome.kind === "lost") return !outcome.definite;
-  return outcome.status >= 500 && outcome.status !== 503;
+/** A status alone proves nothing: a proxy such as Envoy also answers 503 if it has forwarded a request and lost the reply. */
+function isBazaarRejection({ status, body }: Answered): boolean {
+  return ((status >= 400 && status < 500) || status === 503) && isBazaarError(body, status);
+}
+
+/** Whether a change with this outcome may have been carried out. That is so unless it was never sent, or was rejected. */
+export function mayHaveHappened(outcome: AttemptOutcome, isRejection = isBazaarRejection): boolean {
+  return outcome.kind === "lost" ? !outcome.definite : !isRejection(outcome);
 }
 
 /** The delay after attempt number `attempts`, counted from 1. `Retry-After` is the minimum; jitter is added to it. */

@@ -1,9 +1,9 @@
 /** Changes without a key, as clients of other systems send them. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import type { Attempt } from "./exchange.ts";
 import { type FakeHttp, type Fault, startFakeHttp } from "./fake-http.test-support.ts";
 import { Sender } from "./sender.ts";
+import type { Attempt } from "./transport.ts";
 
 const change: Attempt = { method: "POST", path: "/orders", headers: {}, body: "{}" };
 const keyless = { kind: "change", key: undefined } as const;
@@ -32,7 +32,7 @@ async function against(
 
 test("a change without a key is not sent again after its connection broke, and its outcome is unknown", async (t) => {
   const { service, sender } = await against(t, [{ kind: "drop-after" }]);
-  await assert.rejects(sender.exchange(change, keyless), { code: "outcome-unknown", definite: false });
+  await assert.rejects(sender.send(change, keyless), { code: "outcome-unknown", definite: false });
   assert.equal(service.requests.length, 1);
 });
 
@@ -44,12 +44,12 @@ test("an option that is undefined has its default", async (t) => {
     attemptTimeoutMs: undefined,
   } as never);
   t.after(() => sender.close());
-  assert.equal((await sender.exchange(change, keyless)).answer.status, 200);
+  assert.equal((await sender.send(change, keyless)).answer.status, 200);
 });
 
 test("a change without a key is repeated after 503, because it had no effect", async (t) => {
   const { service, sender } = await against(t, [{ kind: "status", status: 503 }]);
-  assert.equal((await sender.exchange(change, keyless)).answer.status, 200);
+  assert.equal((await sender.send(change, keyless)).answer.status, 200);
   assert.deepEqual(
     service.requests.map(({ key }) => key),
     [undefined, undefined],
@@ -59,7 +59,7 @@ test("a change without a key is repeated after 503, because it had no effect", a
 test("after 504 a change is repeated with the key from the reply, even if a connection then breaks", async (t) => {
   const unknown = { kind: "status", status: 504, headers: { "idempotency-key": "bz-1" } } as const;
   const { service, sender } = await against(t, [unknown, { kind: "drop-after" }]);
-  assert.equal((await sender.exchange(change, keyless)).answer.status, 200);
+  assert.equal((await sender.send(change, keyless)).answer.status, 200);
   assert.deepEqual(
     service.requests.map(({ key }) => key),
     [undefined, "bz-1", "bz-1"],
@@ -69,20 +69,20 @@ test("after 504 a change is repeated with the key from the reply, even if a conn
 test("after 500 with a key, which some dialects use like 504, a change is repeated too", async (t) => {
   const unknown = { kind: "status", status: 500, headers: { "idempotency-key": "bz-1" } } as const;
   const { service, sender } = await against(t, [unknown]);
-  assert.equal((await sender.exchange(change, keyless)).answer.status, 200);
+  assert.equal((await sender.send(change, keyless)).answer.status, 200);
   assert.equal(service.requests.at(-1)?.key, "bz-1");
 });
 
 test("a 504 without a key is returned to the caller", async (t) => {
   const { service, sender } = await against(t, [{ kind: "status", status: 504 }]);
-  assert.equal((await sender.exchange(change, keyless)).answer.status, 504);
+  assert.equal((await sender.send(change, keyless)).answer.status, 504);
   assert.equal(service.requests.length, 1);
 });
 
 test("a change without a key waits for its reply until the deadline", async (t) => {
   const { service, sender } = await against(t, [{ kind: "hang" }], { attemptTimeoutMs: 10, deadlineMs: 200 });
   const startedMs = performance.now();
-  await assert.rejects(sender.exchange(change, keyless), { code: "outcome-unknown" });
+  await assert.rejects(sender.send(change, keyless), { code: "outcome-unknown" });
   assert(performance.now() - startedMs >= 190);
   assert.equal(service.requests.length, 1);
 });

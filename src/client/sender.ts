@@ -27,12 +27,19 @@ const interruptionMsMax = 2_000;
 
 export type { Answered };
 
-export interface Exchanged {
+/** The reply that ends a call, after any number of attempts. */
+export interface FinalReply {
   readonly answer: Answered;
-  /** Whether no earlier attempt can have had an effect. */
+  /** Whether no attempt, including the last, can have had an effect. */
   readonly first: boolean;
   readonly facts: ReplyFacts;
 }
+
+/**
+ * @deprecated Use `FinalReply`.
+ * @public
+ */
+export type Exchanged = FinalReply;
 
 /** The defaults documented in `ConnectionOptions`. */
 const defaults = {
@@ -121,11 +128,11 @@ export class Sender {
    * Send a request until there is a final reply. Rejects with a `ClientFailure` if there is none within the deadline,
    * or if the request must not be repeated.
    */
-  async exchange(
+  async send(
     what: Attempt,
     effect: Effect,
     { withinMs = Infinity, delayMs = 0, signal }: CallTimes = {},
-  ): Promise<Exchanged> {
+  ): Promise<FinalReply> {
     const { clock, attemptTimeoutMs, deadlineMs } = this.#options;
     const call: PendingCall = {
       what,
@@ -151,9 +158,14 @@ export class Sender {
     }
   }
 
-  async #sendUntilAnswered(call: PendingCall): Promise<Exchanged> {
+  /** @deprecated Use `send`. */
+  exchange(what: Attempt, effect: Effect, times?: CallTimes): Promise<FinalReply> {
+    return this.send(what, effect, times);
+  }
+
+  async #sendUntilAnswered(call: PendingCall): Promise<FinalReply> {
     const { clock, random } = this.#options;
-    const { startNs, deadlineMs, reads, effect } = call;
+    const { startNs, deadlineMs, reads } = call;
     const tokens = this.#tokens;
     let mayRenew = true;
     for (;;) {
@@ -167,8 +179,7 @@ export class Sender {
         }
       }
       const endNs = clock();
-      const isFinal = outcome.kind === "answered" && effect.kind === "change" && effect.isFinal?.(outcome);
-      const cause = isFinal ? undefined : retryCause(outcome, reads || call.key !== undefined);
+      const cause = retryCause(outcome, call.definite || call.key !== undefined);
       if (cause === undefined && outcome.kind === "answered") {
         const { status, position, replayed, cache, ageMs } = outcome;
         const { attempts } = call;
@@ -227,8 +238,8 @@ export class Sender {
     if (signal !== undefined) await this.#wait(wholeMs, call, sent);
     const outcome = wholeOutcome(await sent, call.effect);
     if (outcome.kind === "lost" && outcome.silent) call.silenceMs *= 2;
-    if (!call.reads) {
-      if (mayHaveHappened(outcome)) call.definite = false;
+    if (call.effect.kind === "change") {
+      if (mayHaveHappened(outcome, call.effect.isRejection)) call.definite = false;
       if (outcome.kind === "answered") call.key ??= outcome.key;
     }
     return outcome;

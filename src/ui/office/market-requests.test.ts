@@ -2,6 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { marketApi } from "./market-requests.ts";
 
+test("a proxy's error leaves the outcome of a change unknown", async (t) => {
+  const statuses = [403, 408, 503];
+  t.mock.method(globalThis, "fetch", async () =>
+    Response.json({ message: "No." }, { status: Number(statuses.pop()) }),
+  );
+  const { request } = marketApi("/", "secret");
+  while (statuses.length > 0)
+    await assert.rejects(request("POST", "orders/1/refund", {}), /not known whether this was done/);
+});
+
 test("a change keeps its key until its outcome is known, or the attempt ends", async (t) => {
   const answers = [undefined, 504, 503, 200, 409, 504, 504, 200];
   const keys: unknown[] = [];
@@ -9,7 +19,9 @@ test("a change keeps its key until its outcome is known, or the attempt ends", a
     keys.push(headers["idempotency-key"]);
     const status = answers.shift();
     if (status === undefined) throw new TypeError("Failed to fetch");
-    return Response.json(status === 200 ? { data: {} } : { error: { message: "No." } }, { status });
+    return Response.json(status === 200 ? { data: {} } : { error: { code: status, message: "No." } }, {
+      status,
+    });
   });
   const { request, beginAttempt } = marketApi("/", "secret");
   const end = beginAttempt();

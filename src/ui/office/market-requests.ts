@@ -34,6 +34,9 @@ export function marketApi(base: string, secret: string, onRefusal?: (status: num
       .catch(() => {
         throw noAnswer(method, path, isFile);
       });
+    // A proxy may send an error of its own after it has forwarded the change.
+    if (method !== "GET" && !response.ok && answer?.error?.code !== response.status)
+      throw noAnswer(method, path, isFile);
     if (response.status < 500 && response.status !== 429) keys?.delete(change);
     if (response.ok) return { ...answer, position: Number(response.headers.get("bazaar-position")) };
     onRefusal?.(response.status);

@@ -1,0 +1,75 @@
+/** A failure is definite only with proof: an error in Bazaar's own format, or a connection that was never made. */
+import assert from "node:assert/strict";
+import http from "node:http";
+import { test } from "node:test";
+import { wish } from "./client.test-support.ts";
+import { type Answer, startFakeHttp } from "./fake-http.test-support.ts";
+import { NodeTransport } from "./node-transport.ts";
+import { refusal, scripted } from "./scripted.test-support.ts";
+import { Sender } from "./sender.ts";
+
+/** The delay is longer than the deadline, so the client gives up at once. */
+const lasting = (answer: Answer): Answer => ({ ...answer, headers: { "retry-after": "3600" } });
+const proxyError = { status: 503, body: "upstream connect error or disconnect/reset before headers" };
+const change = { method: "POST", path: "/orders", headers: {}, body: "{}" } as const;
+
+test("an error that is not Bazaar's is neither definite nor a refusal, whatever its status", async (t) => {
+  for (const status of [302, 401, 403, 408, 409, 429, 503])
+    for (const body of [
+      "",
+      proxyError.body,
+      { error: { code: status, message: "Try later." } },
+      { error: { reason: "upstream-reset" } },
+      refusal(504, "outcome-unknown").body,
+    ]) {
+      const { client } = await scripted(t, [lasting({ status, body })]);
+      await assert.rejects(client.order(wish, "k"), { definite: false, status, key: "k" });
+    }
+});
+
+test("Bazaar's own rejection is definite, unless a proxy has answered an earlier attempt", async (t) => {
+  const reasons = { unauthorized: 401, "request-timeout": 408, "too-many-requests": 429, unavailable: 503 };
+  for (const [reason, status] of Object.entries(reasons)) {
+    const { client } = await scripted(t, [proxyError, lasting(refusal(status, reason))], {
+      attemptTimeoutMs: 30_000,
+    });
+    await assert.rejects(client.order(wish), { definite: false, status });
+    await assert.rejects(client.order(wish), { definite: true, status });
+  }
+});
+
+test("a change without a key is not repeated after a proxy's 503", async (t) => {
+  const proxy = await startFakeHttp(() => proxyError);
+  t.after(() => proxy.close());
+  const sender = new Sender({ url: proxy.url });
+  t.after(() => sender.close());
+  await sender.send(change, { kind: "change", key: undefined });
+  assert.equal(proxy.requests.length, 1);
+});
+
+test("a request that only waited for a connection of the pool had no effect", async (t) => {
+  const service = await startFakeHttp(
+    () => proxyError,
+    () => ({ kind: "hang" }),
+  );
+  t.after(() => service.close());
+  const transport = new NodeTransport(new URL(service.url), 1, () => 0);
+  t.after(() => transport.close());
+  void transport.send(change, { silenceMs: 60_000, wholeMs: 60_000 });
+  assert.partialDeepStrictEqual(await transport.send(change, { silenceMs: 1, wholeMs: 1 }), {
+    definite: true,
+  });
+});
+
+test("a lost reply is not definite if `node:http` has no `socket` event", async (t) => {
+  const { request } = http;
+  t.mock.method(http, "request", (options: http.RequestOptions) => {
+    const outgoing = request(options);
+    const emit = outgoing.emit.bind(outgoing);
+    outgoing.emit = (event: string, ...values: unknown[]): boolean =>
+      event !== "socket" && emit(event, ...values);
+    return outgoing;
+  });
+  const { client } = await scripted(t, [{ kind: "drop-after" }, lasting(refusal(503, "unavailable"))]);
+  await assert.rejects(client.order(wish), { code: "outcome-unknown", definite: false });
+});
