@@ -76,7 +76,7 @@ async function ship(runMs: number): Promise<void> {
 /** Its segments follow from the clock. They read as pruned, which takes the same request and no decoding. */
 function growingArchive(): MarketObjects {
   const others = new MemoryObjects();
-  const missing = new ArchiveFailure("pruned", undefined, true);
+  const missing = new ArchiveFailure("pruned", undefined, "missing");
   const indexIn = (key: string): number => Number(/\d{16}/.exec(key)?.[0] ?? 0);
   let pruned = lastIndex();
   return {

@@ -11,9 +11,10 @@ import { MockS3 } from "../../src/storage/archive/objects/mock-s3.test-support.t
 import { caughtUp } from "./archive.test-support.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-test("a market takes a replaced key and stops while S3 hangs, and a restore outlasts an outage", async (t) => {
+test("a market archives where missing keys answer 403, takes a replaced key and stops while S3 hangs, and a restore outlasts an outage", async (t) => {
   const s3 = await MockS3.start();
   cleanUp(t, () => s3.close());
+  s3.hidesMissingKeys = true;
   const keyFile = join(temporaryDirectory(t), "key");
   writeFileSync(keyFile, "old");
   const environment = { ...s3.environment, AWS_ACCESS_KEY_ID: "", AWS_ACCESS_KEY_ID_FILE: keyFile };

@@ -40,6 +40,8 @@ export const isHealthy = ({ isRestorable, problem, lagMs }: ArchiveStatus): bool
 export class SimulatedMarket {
   readonly notes = new MemoryObjects();
   readonly archivers: Archiver[] = [];
+  /** While this is set, the log's entries are ticks instead of orders. */
+  isIdle = false;
   readonly #t: TestContext;
   readonly #storageOf: (replica: number) => MarketObjects;
   readonly #market = emptyMarket();
@@ -102,13 +104,11 @@ export class SimulatedMarket {
     }
   }
 
-  /** Five orders a second. One task runs at a time, so a seed repeats; a slow storage calls this again to let the others run. */
+  /** Five entries a second. One task runs at a time, so a seed repeats; a slow storage calls this again to let the others run. */
   async run(seconds: number): Promise<void> {
     for (let ms = 0; ms < seconds * 1_000; ms += stepMs) {
       this.#t.mock.timers.tick(stepMs);
-      const id = { kind: "client", key: sampleKey(this.#orderTimes.push(Date.now())), earlier: [] } as const;
-      const lines = [{ item: { kind: "id", id: itemId(1) }, quantity: 1 }] as const;
-      this.#commit({ kind: "place", id, side: "buy", shape: "single", lines });
+      this.#commit(this.isIdle ? { kind: "tick" } : this.#nextOrder());
       for (const archiver of this.archivers) {
         await archiver.exchangeNotes();
         await this.#unlessBusy(archiver.shipper, () => archiver.shipper.poll());
@@ -130,13 +130,19 @@ export class SimulatedMarket {
     this.#busy.delete(worker);
   }
 
+  #nextOrder(): Command {
+    const id = { kind: "client", key: sampleKey(this.#orderTimes.push(Date.now())), earlier: [] } as const;
+    const lines = [{ item: { kind: "id", id: itemId(1) }, quantity: 1 }] as const;
+    return { kind: "place", id, side: "buy", shape: "single", lines };
+  }
+
   #commit(command: Command): void {
     const index = logIndex(this.#entries.length + 1);
     const { rows } = apply(this.#market, { at: Date.now(), commands: [command] }, this.#rows);
     this.#rows.remember(rows);
     this.#store.append(index, term(1), rows);
     this.#entries.push({ index, term: term(1), payload: encodeBatch(Date.now(), [encodeCommand(command)]) });
-    for (const { shipper } of this.archivers) shipper.add(index, true);
+    for (const { shipper } of this.archivers) shipper.add(index, !this.isIdle);
   }
 
   readonly #backUp = async (output: BackupOutput): Promise<Contents> => {

@@ -19,6 +19,8 @@ export interface Findings {
   survey?: ArchiveSurvey;
   /** The keys of segments and the folders of copies, each with the index of its last entry. */
   readonly damaged: Record<string, number>;
+  /** Since when each verification has stopped at an object that the storage did not return. */
+  unreadableSinceMs: number | undefined;
   /** Segments that end after this index are new to the verification. */
   verifiedThrough: number;
   /** The pass over older segments. It continues with those that end before `below`, and is complete at 0. */
@@ -29,10 +31,15 @@ export interface Findings {
   listed?: { readonly segments: readonly Segment[]; readonly validFor: string };
 }
 
-/** Findings that trust nothing but the known damage. */
-export const freshFindings = ({ surveyors = [], damaged = {} }: Partial<Findings> = {}): Findings => ({
+/** Findings that trust nothing but the known damage and failures. */
+export const freshFindings = ({
+  surveyors = [],
+  damaged = {},
+  unreadableSinceMs,
+}: Partial<Findings> = {}): Findings => ({
   surveyors,
   damaged,
+  unreadableSinceMs,
   verifiedThrough: 0,
   sweep: { below: 0, begunMs: 0, continuedMs: 0 },
 });

@@ -1,5 +1,6 @@
 /** What the archive of one market has, and which times can be restored from it, judged by the keys alone. */
 
+import { isoTime } from "../../../lib/iso-time.ts";
 import type { ArchiveSurvey } from "../../../protocol/archive.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { chainAfter, listSegments, type Segment } from "../objects/segment.ts";
@@ -33,7 +34,7 @@ export async function takeInventory(objects: MarketObjects): Promise<Inventory> 
 export const endOf = ({ copies, segments }: Inventory): number =>
   Math.max(copies.at(-1)?.index ?? 0, segments.at(-1)?.last ?? 0);
 
-/** Oldest first. There is a gap between any two. */
+/** Oldest first. The archive lacks entries between any two. */
 export function spansOf({ copies, segments }: Inventory): readonly Span[] {
   const spans: Span[] = [];
   for (const { index, atMs } of copies.filter(hasAllParts)) {
@@ -47,6 +48,16 @@ export function spansOf({ copies, segments }: Inventory): readonly Span[] {
     spans.push({ fromMs: atMs, toMs, lastIndex: chain.at(-1)?.last ?? index });
   }
   return spans;
+}
+
+/** Describes each span for `restore`. Entries after the index `logEnd` may still arrive, so their absence is no gap. */
+export function spanLines(spans: readonly Span[], logEnd: number): readonly string[] {
+  return spans.map(({ fromMs, toMs }, i) => {
+    const before = spans[i - 1];
+    if (before !== undefined && before.lastIndex >= logEnd)
+      return `full copy   of ${isoTime(toMs)}, which is newer than the archived log`;
+    return `${before === undefined ? "archive    " : "after a gap"} from ${isoTime(fromMs)} to ${isoTime(toMs)}`;
+  });
 }
 
 /** `through`: the index of an entry that must be included. No key tells of entries that a shipper had to skip. */

@@ -9,7 +9,7 @@ export class Pruned extends ArchiveFailure {
     super(
       `The market has deleted ${key} meanwhile, because it is older than --archive-keep.`,
       undefined,
-      true,
+      "missing",
     );
   }
 }

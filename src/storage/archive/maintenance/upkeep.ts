@@ -41,7 +41,7 @@ export async function keepUp(upkeep: Upkeep): Promise<void> {
   const { objects, folder, notes, keepDays, through, surveyor, now, report } = upkeep;
   const stored = await readFindings(objects);
   const isTrusted = stored.surveyors.includes(surveyor) && !(await isCopyRequested(notes));
-  const findings = isTrusted ? stored : freshFindings(stored);
+  const findings = isTrusted ? { ...stored } : freshFindings(stored);
   const shared = surveyByAnother(findings, upkeep);
   if (shared !== undefined) {
     await checkMarker(objects, notes, folder);
@@ -50,8 +50,7 @@ export async function keepUp(upkeep: Upkeep): Promise<void> {
   findings.surveyors = [...stored.surveyors.filter((each) => each !== surveyor), surveyor].slice(
     -surveyorsKept,
   );
-  await verifySegments(objects, findings, through, now());
-  let examined = await examine(objects, findings, through, now());
+  let examined = await verify(upkeep, findings, stored);
   // Bad news does not wait for the writes, which may fail.
   if (!examined.survey.isRestorable) report(examined.survey);
   try {
@@ -61,6 +60,25 @@ export async function keepUp(upkeep: Upkeep): Promise<void> {
   } finally {
     // Also if nothing may be deleted.
     await renew(upkeep, findings, examined.survey);
+  }
+}
+
+/** A verification that fails has skipped objects, so its progress is not stored. */
+async function verify(
+  { objects, through, now }: Upkeep,
+  findings: Findings,
+  stored: Findings,
+): Promise<Examination> {
+  try {
+    await verifySegments(objects, findings, through, now());
+    const examined = await examine(objects, findings, through, now());
+    findings.unreadableSinceMs = undefined;
+    return examined;
+  } catch (error) {
+    const { unreadableSinceMs } = findings;
+    if (unreadableSinceMs !== stored.unreadableSinceMs)
+      await writeFindings(objects, { ...stored, unreadableSinceMs });
+    throw error;
   }
 }
 

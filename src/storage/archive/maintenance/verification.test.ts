@@ -12,7 +12,7 @@ import { isHealthy, restoredOrders, SimulatedMarket } from "../simulated-market.
 import { freshFindings } from "./findings.ts";
 import { checkMarker } from "./folder-marker.ts";
 import { listCopies } from "./full-copy.ts";
-import { takeInventory } from "./inventory.ts";
+import { spanLines, spansOf, takeInventory } from "./inventory.ts";
 import { despitePruning } from "./pruned.ts";
 import { verifySegments } from "./verification.ts";
 
@@ -74,7 +74,7 @@ test("verification begins with the newest segments, keeps its budget, and reache
   );
   for (const key of keys) await objects.put(key, new Uint8Array(0));
   const read: string[] = [];
-  const missing = new ArchiveFailure("pruned", undefined, true);
+  const missing = new ArchiveFailure("pruned", undefined, "missing");
   t.mock.method(objects, "get", async (key: string) => {
     read.push(key);
     throw missing;
@@ -94,7 +94,7 @@ test("verification begins with the newest segments, keeps its budget, and reache
   assert.deepEqual([read[keys.length], findings.damaged], [keys.at(-1), {}]);
 });
 
-test("an outage is no damage, but a single object that cannot be read is", async (t) => {
+test("an outage is no damage, but a single object that stays unreadable is", async (t) => {
   const { objects, market, copies, assertWhole } = await started(t);
   const [, bad] = await keysOf(objects, "log/");
   const get = objects.get.bind(objects);
@@ -108,9 +108,37 @@ test("an outage is no damage, but a single object that cannot be read is", async
   assert.deepEqual([market.status.problem, market.status.damaged], ["the storage is down", undefined]);
   isOutage = false;
   await market.skip();
-  assert.deepEqual([market.status.damaged, await copies()], [bad, 2]);
-  await assertWhole();
+  assert.deepEqual([market.status.problem, market.status.damaged], ["EIO", undefined]);
+  market.restart(0, 1, 2);
+  for (let run = 0; run < 2; run++) {
+    await market.skip();
+    assert.deepEqual([market.status.damaged, await copies()], [bad, 2]);
+    await assertWhole();
+  }
 });
+
+for (const [folder, reason, minutes] of [
+  ["log/", "unavailable", 5],
+  ["copies/", "unavailable", 5],
+  ["", "forbidden", 60],
+] as const)
+  test(`objects in /${folder} that are twice ${reason} for ${minutes} minutes are not damaged`, async (t) => {
+    const { objects, market, copies, assertWhole } = await started(t);
+    const get = objects.get.bind(objects);
+    for (let outage = 0; outage < 2; outage++) {
+      objects.get = (key) =>
+        key.startsWith(folder) && objects.stored.has(key)
+          ? Promise.reject(new ArchiveFailure(reason, undefined, reason))
+          : get(key);
+      await market.skip();
+      await market.skip(minutes * 60_000);
+      assert.deepEqual([market.status.problem, market.status.damaged], [reason, undefined]);
+      objects.get = get;
+      await market.skip();
+      await assertWhole();
+    }
+    assert.deepEqual([market.status.gaps, await copies()], [[], 1]);
+  });
 
 test("a storage that lists but refuses all reads has no damage", async (t) => {
   const { objects, market, copies, assertWhole } = await started(t);
@@ -152,6 +180,22 @@ test("a request brings one full copy", async (t) => {
   await requestCopy(market.notes);
   await market.run(10);
   assert.deepEqual([await isCopyRequested(market.notes), await copies()], [false, 2]);
+});
+
+test("a full copy of an idle market shows no gap, and the log reaches it at once", async (t) => {
+  const { objects, market, copies } = await started(t);
+  const shown = async (): Promise<string> => {
+    const inventory = await takeInventory(objects);
+    assert.deepEqual(market.status.gaps, []);
+    return spanLines(spansOf(inventory), inventory.segments.at(-1)?.last ?? 0).join("\n");
+  };
+  market.isIdle = true;
+  await market.run(5);
+  await requestCopy(market.notes);
+  while ((await copies()) < 2) await market.run(0.2);
+  assert.match(await shown(), /^archive .*\nfull copy .* newer than the archived log$/);
+  await market.run(0.4);
+  assert.match(await shown(), /^archive .*$/);
 });
 
 test("each loss of the folder is reported until it is acknowledged, and its return is not", async (t) => {

@@ -18,6 +18,15 @@ const budget = {
 /** An archive that does not fit into one budget is read at most this often. */
 const sweepEveryMs = dayMs;
 const concurrentReads = 8;
+/** An object that the storage has not returned for this long counts as damaged, so that a full copy replaces it. */
+const unreadableMaxMs = 10 * 60_000;
+
+/** Wrong bytes prove damage, but a failed request does not: this throws it until the failures have lasted too long. */
+function postponeVerdict(findings: Findings, key: string, nowMs: number, failure: unknown): void {
+  if (key in findings.damaged) return;
+  findings.unreadableSinceMs ??= nowMs;
+  if (Math.abs(nowMs - findings.unreadableSinceMs) < unreadableMaxMs) throw failure;
+}
 
 /** Reads the new segments, newest first, and older ones with the rest of the budget. `end`: about the newest index. */
 export async function verifySegments(
@@ -35,7 +44,8 @@ export async function verifySegments(
   };
   const verify = async (segment: Segment): Promise<void> => {
     left.segments--;
-    if (await persistentRead(objects, () => read(segment))) delete findings.damaged[segment.key];
+    const onFailure = (error: unknown): void => postponeVerdict(findings, segment.key, nowMs, error);
+    if (await persistentRead(objects, () => read(segment), onFailure)) delete findings.damaged[segment.key];
     else findings.damaged[segment.key] = segment.last;
     findings.verifiedThrough = Math.max(findings.verifiedThrough, segment.last);
   };
@@ -92,7 +102,11 @@ export async function verifyCopies(
   const { damaged, verifiedCopy } = findings;
   const copies = listed.copies.filter(hasAllParts).reverse();
   const isSound = (copy: FullCopy): Promise<boolean | undefined> =>
-    persistentRead(objects, async () => (await damageOfCopy(objects, copy)) === undefined);
+    persistentRead(
+      objects,
+      async () => (await damageOfCopy(objects, copy)) === undefined,
+      (error) => postponeVerdict(findings, copy.folder, nowMs, error),
+    );
   if (findings.survey === undefined)
     for (const copy of copies)
       if (copy.folder in damaged && (await isSound(copy))) delete damaged[copy.folder];

@@ -18,14 +18,22 @@ import {
 } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { systemCode } from "../../../lib/failure.ts";
-import { ArchiveFailure, type Objects } from "./objects.ts";
+import { ArchiveFailure, type FailureReason, type Objects } from "./objects.ts";
 
 /** An archive has customers' texts and the market's secret. */
 const modes = { file: 0o600, directory: 0o700 } as const;
 
+const reasons: Readonly<Record<string, FailureReason>> = {
+  ENOENT: "missing",
+  EACCES: "forbidden",
+  EPERM: "forbidden",
+  EROFS: "forbidden",
+};
+
 function failed(error: unknown): never {
-  if (error instanceof ArchiveFailure || systemCode(error) === undefined) throw error;
-  throw new ArchiveFailure((error as Error).message, error, systemCode(error) === "ENOENT");
+  const code = systemCode(error);
+  if (error instanceof ArchiveFailure || code === undefined) throw error;
+  throw new ArchiveFailure((error as Error).message, error, reasons[code]);
 }
 
 async function syncDirectory(path: string): Promise<void> {
@@ -111,14 +119,14 @@ export class DirectoryObjects implements Objects {
       const code = await access(parent, constants.W_OK).catch(systemCode);
       if (code !== "EROFS" && code !== "EACCES") {
         const message = `${this.#root} does not exist: mount its volume, or create the directory if the volume is new`;
-        throw new ArchiveFailure(message, error, true);
+        throw new ArchiveFailure(message, error, "missing");
       }
       const advice =
         code === "EROFS"
           ? "mount it writable; under systemd, add it to ReadWritePaths"
           : "mount it, or create it for this user";
       const message = `${this.#root} does not exist, and ${parent} is read-only (${code}): ${advice}`;
-      throw new ArchiveFailure(message, error, true);
+      throw new ArchiveFailure(message, error, "missing");
     }
   }
 

@@ -50,9 +50,20 @@ export function bucketOf(location: string, environment: Environment): Bucket {
   return { url: bucketUrl(name, region, environment), prefix, region, credentials };
 }
 
+/** Amazon's partitions that have their own domain, by the prefix of their regions' names. */
+const partitionDomains = [
+  ["cn-", "amazonaws.com.cn"],
+  ["eusc-", "amazonaws.eu"],
+  ["eu-isoe-", "cloud.adc-e.uk"],
+  ["us-iso-", "c2s.ic.gov"],
+  ["us-isob-", "sc2s.sgov.gov"],
+  ["us-isof-", "csp.hci.ic.gov"],
+] as const;
+
 function bucketUrl(name: string, region: string, environment: Environment): string {
   const custom = environment.AWS_ENDPOINT_URL_S3 || environment.AWS_ENDPOINT_URL;
-  const endpoint = custom || `https://s3.${region}.amazonaws.com${region.startsWith("cn-") ? ".cn" : ""}`;
+  const domain = partitionDomains.find(([prefix]) => region.startsWith(prefix))?.[1] ?? "amazonaws.com";
+  const endpoint = custom || `https://s3.${region}.${domain}`;
   if (!/^https?:\/\/[^@?#]+$/.test(endpoint) || !URL.canParse(endpoint))
     throw usageFailure(
       "AWS_ENDPOINT_URL must be an address such as https://s3.example:9000, without a user.",

@@ -30,6 +30,8 @@ export class MockS3 {
   /** By key, without the bucket's name, which may be any. */
   readonly stored = new Map<string, Uint8Array>();
   readonly requests: S3Request[] = [];
+  /** Answers 403 for a missing key, as Ceph does if a policy allows lists only below a prefix. */
+  hidesMissingKeys = false;
   /** Is asked before each request. */
   fault: (request: S3Request) => S3Fault | undefined = () => undefined;
   readonly #server = createServer((request, response) => {
@@ -76,7 +78,8 @@ export class MockS3 {
     if (method === "LIST") return [200, this.#page(key, query)];
     if (method === "GET") {
       const bytes = this.stored.get(key);
-      return bytes === undefined ? error(404, "NoSuchKey") : [200, bytes];
+      if (bytes !== undefined) return [200, bytes];
+      return this.hidesMissingKeys ? error(403, "AccessDenied") : error(404, "NoSuchKey");
     }
     if (method === "DELETE") this.stored.delete(key);
     else if (fault?.kind !== "lost")

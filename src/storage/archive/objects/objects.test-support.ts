@@ -57,7 +57,7 @@ export class MemoryObjects implements Omit<Objects, "folders"> {
 
   async get(key: string): Promise<Uint8Array> {
     const bytes = this.stored.get(key);
-    if (bytes === undefined) throw new ArchiveFailure(`no ${key}`, undefined, true);
+    if (bytes === undefined) throw new ArchiveFailure(`no ${key}`, undefined, "missing");
     return bytes;
   }
 

@@ -32,10 +32,10 @@ test("a directory that cannot be created or written is reported with the reason"
   chmodSync(root, 0o555);
   const code = `const missing = new DirectoryObjects("shop");
     for (const call of [() => missing.folders(), () => missing.put("a/b", ""), () => new DirectoryObjects(".").put("a/b", "")])
-      await call().catch(({ message }) => console.log(message));`;
+      await call().catch(({ reason, message }) => console.log(reason, message));`;
   assert.match(
     await runUnprivileged(new URL("./directory-objects.ts", import.meta.url), root, code),
-    /^(shop does not exist, and \. is read-only \(EACCES\).*\n){2}EACCES: permission denied/,
+    /^(missing shop does not exist, and \. is read-only \(EACCES\).*\n){2}forbidden EACCES: permission denied/,
   );
 });
 
@@ -53,10 +53,13 @@ test("the address of a bucket", () => {
     place("s3://shop/x", { AWS_ENDPOINT_URL: "http://s3.example:9/" }),
     "http://s3.example:9/shop/ x/",
   );
-  assert.equal(
-    place("s3://shop", { AWS_REGION: "cn-north-1" }),
-    "https://shop.s3.cn-north-1.amazonaws.com.cn/ ",
-  );
+  for (const host of [
+    "cn-north-1.amazonaws.com.cn",
+    "eusc-de-east-1.amazonaws.eu",
+    "us-gov-west-1.amazonaws.com",
+    "us-isob-east-1.sc2s.sgov.gov",
+  ])
+    assert.equal(place("s3://shop", { AWS_REGION: host.split(".")[0] }), `https://shop.s3.${host}/ `);
   const styled = (style: string, endpoint: string) =>
     place("s3://shop", { AWS_S3_ADDRESSING_STYLE: style, AWS_ENDPOINT_URL: endpoint });
   assert.equal(styled("virtual", "https://s3.example:9"), "https://shop.s3.example:9/ ");

@@ -16,14 +16,24 @@ export interface Objects {
   folders(): Promise<readonly string[]>;
 }
 
+/**
+ * - `missing`: the storage has answered that there is no such object, or that the archive's directory does not exist.
+ * - `forbidden`: the storage denies access. That lasts until an operator changes permissions or credentials.
+ * - `unavailable`: any other failure, such as a timeout or throttling. It says nothing about the object.
+ */
+export type FailureReason = "missing" | "forbidden" | "unavailable";
+
 /** The storage cannot be reached, or refuses. Its contents may be sound. */
 export class ArchiveFailure extends OperatingFailure {
-  /** The storage has answered that there is no such object. */
-  readonly isMissing: boolean;
+  readonly reason: FailureReason;
 
-  constructor(message: string, cause?: unknown, isMissing = false) {
+  constructor(message: string, cause?: unknown, reason: FailureReason = "unavailable") {
     super("storage", message, { cause });
-    this.isMissing = isMissing;
+    this.reason = reason;
+  }
+
+  get isMissing(): boolean {
+    return this.reason === "missing";
   }
 }
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { AwsClient } from "aws4fetch";
 import { type CredentialSource, Credentials } from "./credentials.ts";
-import { ArchiveFailure } from "./objects.ts";
+import { ArchiveFailure, type FailureReason } from "./objects.ts";
 
 export interface Bucket {
   /** Ends with `/`. */
@@ -23,7 +23,10 @@ export interface Retries {
 
 /** For a running market, which reports the failure and tries again by itself. */
 export const promptly: Retries = { forMs: 500, attempts: 1 };
-/** R2 allows one write a second to a key, and several replicas may write the same one. */
+/**
+ * Replaces `promptly` where throttling is normal. R2 allows one write a second to a key, and several replicas may write the
+ * same one. S3 may answer a verification's burst of reads with `SlowDown`.
+ */
 const throttled: Retries = { forMs: 4_000, attempts: 1 };
 
 const pauseMs = { first: 100, most: 5_000 } as const;
@@ -43,6 +46,12 @@ export const elements = (xml: string, name: string): readonly string[] =>
 const entities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
 export const unescaped = (text: string): string =>
   text.replace(/&(\w+);/g, (all, name) => entities[name] ?? all);
+
+function reasonOf({ status, url }: Response, code: string): FailureReason {
+  // Only a list has a query. Its 404 is about the bucket, or comes from a proxy.
+  if (status === 404 && code !== "NoSuchBucket" && !url.includes("?")) return "missing";
+  return status === 401 || status === 403 || credentialCodes.test(code) ? "forbidden" : "unavailable";
+}
 
 interface Failed {
   readonly failure: ArchiveFailure;
@@ -112,7 +121,8 @@ export class S3Client {
     }
   }
 
-  #refusal(method: string, { status, headers }: Response, body: Buffer): Failed {
+  #refusal(method: string, response: Response, body: Buffer): Failed {
+    const { status, headers } = response;
     const xml = body.subarray(0, 2_000).toString();
     const [code = ""] = elements(xml, "Code");
     const words = [code, ...elements(xml, "Message")].map(unescaped).join(": ");
@@ -120,9 +130,9 @@ export class S3Client {
     const style = /virtual.?host|path.?style/i.test(words) ? "; set AWS_S3_ADDRESSING_STYLE=virtual" : "";
     const advice = region === this.#bucket.region ? style : `; set AWS_REGION=${region}`;
     const message = `${this.#bucket.url} answers ${method} with ${status} ${words}${advice}`;
-    const failure = new ArchiveFailure(message, undefined, status === 404 && code !== "NoSuchBucket");
-    if (status === 429 && method === "PUT" && this.#retries === promptly)
-      return { failure, retries: throttled };
+    const failure = new ArchiveFailure(message, undefined, reasonOf(response, code));
+    const isThrottled = status === 429 || (code === "SlowDown" && method === "GET");
+    if (isThrottled && this.#retries === promptly) return { failure, retries: throttled };
     if ((status >= 500 && status !== 501) || status === 408 || status === 429 || transientCodes.test(code))
       return { failure, retries: this.#retries };
     return { failure, rejectsCredentials: status === 401 || credentialCodes.test(code) };

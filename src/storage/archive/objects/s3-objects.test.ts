@@ -70,6 +70,36 @@ test("a write outlasts R2's limit of one a second, while two other replicas go f
   assert.deepEqual(s3.stored.get("x/market.json"), bytes);
 });
 
+test("a running market's read outlasts two seconds of SlowDown", async (t) => {
+  const { s3, objects } = await start(t);
+  s3.stored.set("x/a", bytes);
+  failSlowly(t, s3, 1_000, () => (performance.now() <= 2_000 ? refused(503) : undefined));
+  assert.deepEqual(await objects.get("a"), bytes);
+});
+
+test("after a 403, an object is missing only if a list lacks it", async (t) => {
+  const { s3, objects } = await start(t, { forMs: 0, attempts: 1 });
+  const denied = refused(403, "AccessDenied");
+  s3.stored.set("x/ab", bytes);
+  for (const [key, listFault, reason] of [
+    ["a", undefined, "missing"],
+    ["ab", undefined, "forbidden"],
+    ["a", denied, "forbidden"],
+    ["a", refused(503), "unavailable"],
+    ["a", refused(404, "NotFound"), "unavailable"],
+  ] as const) {
+    s3.fault = ({ method }) => (method === "LIST" ? listFault : denied);
+    await assert.rejects(objects.get(key), { reason });
+  }
+});
+
+test("an object that is written between a 403 and the list is read", async (t) => {
+  const { s3, objects } = await start(t);
+  s3.hidesMissingKeys = true;
+  s3.fault = ({ method }) => void (method === "LIST" && s3.stored.set("x/a", bytes));
+  assert.deepEqual(await objects.get("a"), bytes);
+});
+
 test("a restore does not wait for what cannot get better", async (t) => {
   const { s3, objects } = await start(t, patiently);
   for (const [code, attempts, message] of [
@@ -78,7 +108,7 @@ test("a restore does not wait for what cannot get better", async (t) => {
     ["PathStyleDomainForbidden", 1, /set AWS_S3_ADDRESSING_STYLE=virtual/],
   ] as const) {
     s3.fault = () => refused(403, code);
-    await assert.rejects(objects.get("a"), message);
+    await assert.rejects(keysOf(objects, "a/"), { message, reason: "forbidden" });
     assert.equal(s3.requests.splice(0).length, attempts);
   }
 });

@@ -21,8 +21,21 @@ export class S3Objects implements Objects {
     await this.#client.request(this.#bucket.prefix + key, { method: "PUT", headers, body }, body.length);
   }
 
-  get(key: string): Promise<Uint8Array> {
-    return this.#client.request(this.#bucket.prefix + key, { method: "GET" }, downloadBytes);
+  /**
+   * A server answers 403 for a missing key unless the caller may list the bucket, and Ceph does so even if the caller may
+   * list the key's prefix. A list then tells a missing object from a forbidden one.
+   */
+  async get(key: string): Promise<Uint8Array> {
+    const path = this.#bucket.prefix + key;
+    const download = (): Promise<Uint8Array> => this.#client.request(path, { method: "GET" }, downloadBytes);
+    try {
+      return await download();
+    } catch (error) {
+      if (!(error instanceof ArchiveFailure && error.reason === "forbidden")) throw error;
+      // If the object is listed, another replica may have written it since the first request.
+      for await (const listed of this.list(key)) if (listed === key) return await download();
+      throw new ArchiveFailure(`${this.#bucket.url} has no object ${path}`, error, "missing");
+    }
   }
 
   async delete(key: string): Promise<void> {

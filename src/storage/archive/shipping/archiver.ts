@@ -46,6 +46,7 @@ export class Archiver {
   #notesDueMs = 0;
   #wasFailing = false;
   #knownDamage: string | undefined;
+  #knownCopyAtMs: number | undefined;
 
   constructor({ location, keepDays }: Omit<ArchiveConfig, "data">, host: ArchiverHost, ports: ArchiverPorts) {
     this.#location = location;
@@ -79,13 +80,16 @@ export class Archiver {
   /** Warns of new trouble, and runs the upkeep if it is due. */
   async maintain(): Promise<void> {
     const { log, warn } = this.#host;
-    const { problem, damaged } = this.status;
+    const { problem, damaged, fullCopyAtMs } = this.status;
     if (problem !== undefined && !this.#wasFailing)
       warn(`The archive ${this.#location} is not written: ${problem}`);
     this.#wasFailing = problem !== undefined;
     if (damaged !== undefined && damaged !== this.#knownDamage)
       warn(`The archive ${this.#location} has a damaged file: ${damaged}.`);
     this.#knownDamage = damaged;
+    // The moments just before a new full copy can be restored only when the archived log reaches that copy.
+    if (fullCopyAtMs !== this.#knownCopyAtMs) this.shipper.hurry();
+    this.#knownCopyAtMs = fullCopyAtMs;
     // A full copy of another history would spoil the archive.
     if (this.shipper.isVerified) await this.#upkeep.poll(log.leadership.leading, this.shipper.cursor);
   }

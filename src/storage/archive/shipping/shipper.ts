@@ -77,6 +77,8 @@ export class Shipper {
   #written: readonly string[] = [];
   /** The term whose leader was seen to write into this replica's archive. */
   #sharedTerm: number | undefined;
+  /** Entries up to this index are written without the usual wait. */
+  #urgentThrough = 0;
   #isLocated = false;
   #isVerified = false;
   #hasOtherHistory = false;
@@ -121,6 +123,11 @@ export class Shipper {
     (hasCommands ? this.#commands : this.#ticks).add(index, this.#host.now());
   }
 
+  /** Makes the next poll write everything that is applied now. */
+  hurry(): void {
+    this.#urgentThrough = this.#host.applied().index;
+  }
+
   /** Entries up to `through` have waited for `lagMs` already, since before this replica started. */
   resumeLag(through: number, lagMs: number): void {
     this.#commands.prepend(through, this.#host.now() - lagMs);
@@ -150,6 +157,7 @@ export class Shipper {
   }
 
   #isDue(): boolean {
+    if (this.#cursor < this.#urgentThrough) return true;
     const waitMs = this.#host.log.leadership.leading ? patience.leaderMs : patience.followerMs;
     return (
       this.lagMs >= waitMs || this.#ticks.ageMs(this.#cursor, this.#host.now()) >= waitMs + patience.tickMs
