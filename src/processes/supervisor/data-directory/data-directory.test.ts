@@ -23,6 +23,15 @@ for (const prepare of [prepareDirectory, prepareForRestore]) {
     assert.equal(statSync(root).mode & 0o777, 0o700);
   });
 
+  test(`${prepare.name} accepts what systems put into an empty volume, but no other hidden entry`, (t) => {
+    const root = volume(t, 0o755);
+    for (const name of [".DS_Store", ".fseventsd", "._.Trashes", ".Trash-1000", "$RECYCLE.BIN", "@eaDir"])
+      mkdirSync(join(root, name));
+    prepare(root);
+    mkdirSync(join(root, ".git"));
+    assert.throws(() => prepare(root), /it contains \.git\)/);
+  });
+
   test(`${prepare.name} accepts another user's volume if it is writable, and keeps its contents private`, {
     skip,
   }, async (t) => {

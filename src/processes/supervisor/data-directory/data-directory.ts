@@ -77,9 +77,20 @@ const restoringMarker = "restoring";
 const secretFile = "secret";
 /** The commands that create a market with many items. */
 const bootstrapFileName = "founding";
-/** Files that a directory without a cluster may contain: the lock, leftovers of an interrupted creation, and a volume's own folders. */
-const ignoredEntries =
-  /^(lock\.sqlite(-[a-z]+)?|.*\.tmp|logs|archive-notes|supervisor\.json|control\.sock|lost\+found|\.snapshots?|\.zfs)$/;
+/** Files that a directory without a cluster may contain: the lock, and leftovers of an interrupted creation. */
+const leftovers = /^(lock\.sqlite(-[a-z]+)?|.*\.tmp|logs|archive-notes|supervisor\.json|control\.sock)$/;
+/** Entries that systems and tools put into an empty volume or folder. */
+const systemEntries = {
+  unix: /^(lost\+found|\.snap(shots?)?|\.zfs|\.Trash(-\d+)?|\.nfs[0-9a-f]+|\.directory|a?quota\.(user|group))$/,
+  macOs:
+    /^\.(DS_Store|_.*|fseventsd|Spotlight-V100|Trashes|TemporaryItems|DocumentRevisions-V100|VolumeIcon\.icns|localized|apdisk|metadata_never_index|com\.apple\..*)$/,
+  windows: /^(System Volume Information|\$RECYCLE\.BIN|Thumbs\.db|desktop\.ini)$/i,
+  networkStorage: /^(@eaDir|#recycle|#snapshot|@Recycle)$/,
+  git: /^\.(gitkeep|keep)$/,
+};
+
+const isIgnored = (entry: string): boolean =>
+  [leftovers, ...Object.values(systemEntries)].some((pattern) => pattern.test(entry));
 
 const isReplica = (entry: string): boolean => /^order-\d+$/.test(entry);
 
@@ -131,7 +142,7 @@ export function prepareForRestore(directory: string): void {
   });
   const advice = "Restore into an empty or new directory with --data DIR. Nothing was changed.";
   if (entries.includes(clusterJson)) throw usageFailure(`${directory} already contains a market.`, advice);
-  const some = entries.filter((entry) => !ignoredEntries.test(entry)).slice(0, 3);
+  const some = entries.filter((entry) => !isIgnored(entry)).slice(0, 3);
   if (some.length > 0 && !entries.includes(restoringMarker)) {
     throw usageFailure(`${directory} is not empty (it contains ${some.join(", ")}).`, advice);
   }
@@ -151,7 +162,7 @@ export function refuseInterruptedRestore(directory: string): void {
 }
 
 function refuseOtherFiles(directory: string, entries: readonly string[]): void {
-  const others = entries.filter((entry) => !ignoredEntries.test(entry));
+  const others = entries.filter((entry) => !isIgnored(entry));
   if (others.length === 0) return;
   refuseInterruptedRestore(directory);
   const some = others.slice(0, 3).join(", ");
