@@ -27,12 +27,17 @@ async function withLog(use: (path: string, wal: WriteAheadLog, model: LogModel) 
   }
 }
 
-async function readAll(path: string): Promise<readonly Entry[]> {
+async function readAll(path: string, from = 0): Promise<readonly Entry[]> {
   const entries: Entry[] = [];
-  await readLog(path, identity, (entry) => {
-    entries.push({ ...entry, payload: entry.payload.slice() });
-    return true;
-  });
+  await readLog(
+    path,
+    identity,
+    (entry) => {
+      entries.push({ ...entry, payload: entry.payload.slice() });
+      return true;
+    },
+    from,
+  );
   return entries;
 }
 
@@ -46,6 +51,8 @@ test("the log can be read from outside while it is written, truncated, compacted
       if (i % 9 === 8) await compact(wal, model, model.lastIndex - 5);
       if (i === 25) await reset(wal, model, model.lastIndex + 20, 1 + i, 2);
       assert.deepEqual(await readAll(path), model.behind(wal.stats.firstIndex - 1), `after write ${i}`);
+      const wanted = Math.max(wal.stats.firstIndex, model.lastIndex - (i % 7));
+      assert.deepEqual(await readAll(path, wanted), model.behind(wanted - 1), `from entry ${wanted}`);
     }
     assert.ok(wal.stats.firstIndex > model.base.index + 1, "it was compacted behind the reset too");
   });

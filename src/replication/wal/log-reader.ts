@@ -10,6 +10,7 @@
  */
 import { systemCode } from "../../lib/failure.ts";
 import { logIndex } from "../../lib/units.ts";
+import type { EntryId } from "../log/port.ts";
 import type { Entry } from "../raft/message.ts";
 import { type BaseRecord, readBase } from "./base-record.ts";
 import { WalDamaged } from "./damage.ts";
@@ -26,6 +27,8 @@ interface OpenLog {
   readonly base: BaseRecord;
   readonly segments: { readonly number: number; readonly file: WalFile }[];
 }
+
+type SkippedLog = OpenLog & { readonly skippedThrough: number };
 
 /** All segments of the log at one moment; `undefined` if it was compacted meanwhile. */
 async function openOnce(directory: LogDirectory): Promise<OpenLog | undefined> {
@@ -80,10 +83,24 @@ async function scanChain(
   }
 }
 
+/** The log as if it were compacted as far as possible without losing the entry `from`. */
+async function skipSegments(log: OpenLog, identity: WalIdentity, from: number): Promise<SkippedLog> {
+  for (let i = log.segments.length - 1; i > 0 && from > log.base.index; i--) {
+    const rest = { ...log, segments: log.segments.slice(i) };
+    let first: number | undefined;
+    await scanChain(rest, identity, ({ firstIndex, entries, place }) => {
+      if (entries > 0 && place.sequence >= log.base.sequence) first = firstIndex;
+      return first === undefined;
+    });
+    if (first !== undefined && first <= from) return { ...rest, skippedThrough: first - 1 };
+  }
+  return { ...log, skippedThrough: log.base.index };
+}
+
 /** For each group in order, its last entry that was not replaced by a later group; 0 if there is none. */
-async function lastOfGroups(log: OpenLog, identity: WalIdentity): Promise<readonly number[]> {
+async function lastOfGroups(log: SkippedLog, identity: WalIdentity): Promise<readonly number[]> {
   const groups: (readonly [first: number, last: number] | undefined)[] = [];
-  let last: number = log.base.index;
+  let last = log.skippedThrough;
   await scanChain(log, identity, ({ firstIndex, entries, place }) => {
     const counts = entries > 0 && place.sequence >= log.base.sequence;
     // If it does not continue, the log was reset while it was being read. What follows belongs to another log.
@@ -104,24 +121,28 @@ async function lastOfGroups(log: OpenLog, identity: WalIdentity): Promise<readon
 
 /**
  * Calls `each` with every entry of the log in the directory `path`, in order, until it returns false. The payload
- * is valid only during the call.
+ * is valid only during the call. Entries before `from` are left out. Resolves to the log's base.
  */
 export async function readLog(
   path: string,
   identity: WalIdentity,
   each: (entry: Entry) => boolean,
-): Promise<void> {
-  const log = await openLog(new LogDirectory(path));
+  from = 0,
+): Promise<EntryId> {
+  const whole = await openLog(new LogDirectory(path));
   try {
+    const log = await skipSegments(whole, identity, from);
     const lasts = await lastOfGroups(log, identity);
     let at = 0;
     await scanChain(log, identity, (group) => {
       const last = lasts[at++];
       if (last === undefined) return false;
-      if (last < group.firstIndex) return true;
-      return entriesOf(group, logIndex(group.firstIndex), logIndex(last)).every(each);
+      const first = Math.max(from, group.firstIndex);
+      if (last < first) return true;
+      return entriesOf(group, logIndex(first), logIndex(last)).every(each);
     });
+    return { index: log.base.index, term: log.base.term };
   } finally {
-    await closeLog(log);
+    await closeLog(whole);
   }
 }

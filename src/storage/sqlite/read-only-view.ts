@@ -6,6 +6,7 @@
 
 import { existsSync } from "node:fs";
 import type Database from "better-sqlite3";
+import { firstWhere } from "../../lib/binary-search.ts";
 import { type ItemId, type LogIndex, logIndex, type OrderNumber, type Position } from "../../lib/units.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
@@ -38,6 +39,8 @@ export interface ReadOnlyView {
   orders(through: Position): Iterable<OrderState>;
   /** The first order with this number or a higher one, without its content. `undefined`: there is none. */
   orderFrom(number: OrderNumber): PlacedOrder | undefined;
+  /** The time of the change at this position, in Unix milliseconds. `undefined`: the feed has no change there. */
+  timeAt(position: number): number | undefined;
   close(): void;
 }
 
@@ -63,9 +66,19 @@ function readView(database: Database.Database): ReadOnlyView | undefined {
   const definition = database.prepare("SELECT definition FROM market").pluck().get();
   if (state === undefined || typeof definition !== "string") return undefined;
   const { position, nextOrder } = countersFromColumns(state);
-  const orderFrom = database.prepare(
+  const selectOrder = database.prepare(
     "SELECT number, position, at FROM orders WHERE number BETWEEN +? AND +? ORDER BY number LIMIT 1",
   );
+  const orderFrom = (number: number) => selectOrder.get(number, nextOrder - 1) as PlacedOrder | undefined;
+  const timeAt = (wanted: number): number | undefined => {
+    const order = orderFrom(
+      firstWhere(0, nextOrder, (number) => (orderFrom(number)?.position ?? 0) >= wanted),
+    );
+    if (order?.position === wanted) return order.at;
+    const select =
+      "SELECT at FROM journal WHERE position = +? UNION SELECT at FROM cancellations WHERE position = +?";
+    return database.prepare(select).pluck().get(wanted, wanted) as number | undefined;
+  };
   return {
     index: logIndex(state.log_index),
     position,
@@ -77,7 +90,8 @@ function readView(database: Database.Database): ReadOnlyView | undefined {
     hasReturns: database.prepare("SELECT 1 FROM returns LIMIT 1").get() !== undefined,
     hasLocations: database.prepare("SELECT 1 FROM locations LIMIT 1").get() !== undefined,
     orders: (through) => ordersThrough(database, nextOrder, through < position ? through : position),
-    orderFrom: (number) => orderFrom.get(number, nextOrder - 1) as PlacedOrder | undefined,
+    orderFrom,
+    timeAt,
     close: () => database.close(),
   };
 }

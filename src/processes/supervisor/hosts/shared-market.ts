@@ -37,7 +37,7 @@ const attempts = 6;
 const retryMs = 250;
 
 /** Errors of the engine become `CommandFailure`. `act` may run several times. */
-async function using<T>(url: string, act: (engine: Engine) => Promise<T>): Promise<T> {
+export async function withEngine<T>(url: string, act: (engine: Engine) => Promise<T>): Promise<T> {
   let engine: Engine | undefined;
   try {
     engine = openEngine(url);
@@ -76,12 +76,12 @@ async function readShared(
 }
 
 export function hasMarket(url: string): Promise<boolean> {
-  return using(url, async (engine) => (await readShared(engine)) !== undefined);
+  return withEngine(url, async (engine) => (await readShared(engine)) !== undefined);
 }
 
 /** Whether the log continues a backup. A restore bootstraps it, and only the first start records the market. */
 export function isRestored(url: string): Promise<boolean> {
-  return using(url, async (engine) => ((await engine.read())?.base.index ?? 0) > 0);
+  return withEngine(url, async (engine) => ((await engine.read())?.base.index ?? 0) > 0);
 }
 
 /**
@@ -89,7 +89,7 @@ export function isRestored(url: string): Promise<boolean> {
  * elected first, and would take the empty log for a lost one.
  */
 export function isBootstrapped(url: string): Promise<boolean> {
-  return using(url, async (engine) => {
+  return withEngine(url, async (engine) => {
     const hosts = Array.from(
       (await engine.records(hostsPrefix)).values(),
       (text): HostRecord => JSON.parse(text),
@@ -103,7 +103,7 @@ export function isBootstrapped(url: string): Promise<boolean> {
 
 /** Throws `CommandFailure` if the log belongs to a market already. To be called before another one is created. */
 export function requireUnused(url: string): Promise<void> {
-  return using(url, async (engine) => {
+  return withEngine(url, async (engine) => {
     const found = await readShared(engine);
     // Hosts that run announce themselves again in an engine that has lost its data.
     if (found === undefined && (await engine.records(hostsPrefix)).size > 0)
@@ -123,18 +123,18 @@ export function requireUnused(url: string): Promise<void> {
 export async function beginLog(url: string, cluster: string): Promise<void> {
   // Another host may have created a market since the first check.
   await requireUnused(url);
-  await using(url, (engine) => bootstrapLog(engine, cluster));
+  await withEngine(url, (engine) => bootstrapLog(engine, cluster));
 }
 
 /** Stores the hash of the market's token for hosts that join later; `undefined` removes it. */
 export function shareToken(url: string, tokenHash: string | undefined): Promise<void> {
-  return using(url, (engine) =>
+  return withEngine(url, (engine) =>
     tokenHash === undefined ? engine.removeRecord(tokenKey) : engine.putRecord(tokenKey, tokenHash),
   );
 }
 
 export function sharedToken(url: string): Promise<string | undefined> {
-  return using(url, async (engine) => (await engine.records(tokenKey)).get(tokenKey));
+  return withEngine(url, async (engine) => (await engine.records(tokenKey)).get(tokenKey));
 }
 
 /**
@@ -142,7 +142,7 @@ export function sharedToken(url: string): Promise<string | undefined> {
  * it is: the replicas refuse it, and say what to do.
  */
 export function claimLog(url: string, file: ClusterFile, secret: string): Promise<void> {
-  return using(url, async (engine) => {
+  return withEngine(url, async (engine) => {
     const log = await engine.read();
     if (log === undefined) return;
     const { replicas: _, nextReplica: __, host: ___, ...common } = file;
@@ -160,7 +160,7 @@ export function claimLog(url: string, file: ClusterFile, secret: string): Promis
 
 /** The market that a new host joins. Throws `CommandFailure` if there is none, or the secret is not the market's. */
 export function marketToJoin(url: string, secret: string): Promise<ClusterFile> {
-  return using(url, async (engine) => {
+  return withEngine(url, async (engine) => {
     const found = await readShared(engine);
     if (found === undefined)
       throw usageFailure(
@@ -182,7 +182,7 @@ export function marketToJoin(url: string, secret: string): Promise<ClusterFile> 
  * this name is running.
  */
 export function hostNumber(url: string, name: string): Promise<number> {
-  return using(url, async (engine) => {
+  return withEngine(url, async (engine) => {
     const record = async (): Promise<HostRecord | undefined> => {
       const text = (await engine.records(hostKey(name))).get(hostKey(name));
       return text === undefined ? undefined : JSON.parse(text);

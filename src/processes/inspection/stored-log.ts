@@ -1,0 +1,49 @@
+/** Reads a replica's log without the replica, from its files or from an external engine. It changes nothing. */
+import { join } from "node:path";
+import { systemCode } from "../../lib/failure.ts";
+import { logIndex, term } from "../../lib/units.ts";
+import { engineLimits } from "../../replication/external/port/engine-times.ts";
+import type { EntryId } from "../../replication/log/port.ts";
+import type { Entry } from "../../replication/raft/message.ts";
+import { WalDamaged } from "../../replication/wal/damage.ts";
+import { readLog } from "../../replication/wal/log-reader.ts";
+import type { ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
+import type { ReplicaFiles } from "./replica-files.ts";
+
+const beginning: EntryId = { index: logIndex(0), term: term(0) };
+
+/** The market and the archive see a change of members as an empty entry. */
+const asApplied = (entry: Entry): Entry =>
+  entry.kind === "membership" ? { ...entry, payload: new Uint8Array(0) } : entry;
+
+export function logInFiles({ directory, identity }: ReplicaFiles): ReadStoredLog {
+  return (from, each) =>
+    readLog(join(directory, "log"), identity, (entry) => each(asApplied(entry)), from).catch(
+      (error: unknown) => {
+        if (error instanceof WalDamaged || systemCode(error) !== undefined) return beginning;
+        throw error;
+      },
+    );
+}
+
+/** Reads reject with `CommandFailure` if the engine cannot be reached. */
+export function logOnEngine(url: string): ReadStoredLog {
+  return async (from, each) => {
+    const { withEngine } = await import("../supervisor/hosts/shared-market.ts");
+    let next = from;
+    return await withEngine(url, async (engine) => {
+      const { base = beginning, last = 0 } = (await engine.read()) ?? {};
+      for (next = Math.max(next, base.index + 1); next <= last; ) {
+        const wanted = next;
+        for (const chunk of await engine.chunks(logIndex(next - 1), engineLimits.readBytes)) {
+          if (chunk.first > next) break;
+          for (const payload of chunk.payloads.slice(next - chunk.first))
+            if (!each({ index: logIndex(next++), term: chunk.term, payload })) return base;
+        }
+        // `withEngine` tries again. This machine of the engine lags, or the leader has just removed the entry.
+        if (next === wanted) throw new Error(`the engine does not show entry ${next}`);
+      }
+      return base;
+    });
+  };
+}
