@@ -24,7 +24,7 @@ import type { MarketState } from "../market/state/state.ts";
 import type { StoredRows } from "../market/state/stored-rows.ts";
 import type { RequestId } from "../market/values/request-id.ts";
 import { requestIdText } from "../market/values/request-id.ts";
-import { accessSince } from "../market/versions.ts";
+import { accessSince, correctionsSince } from "../market/versions.ts";
 import { features } from "./features.ts";
 import { policies } from "./policies.ts";
 
@@ -71,6 +71,7 @@ export function requiredRules(command: AnyCommand): number {
   return Math.max(
     typeof since === "number" ? since : since(command),
     command.by === undefined ? 1 : accessSince,
+    command.by?.carriedFrom === undefined ? 1 : correctionsSince,
   );
 }
 

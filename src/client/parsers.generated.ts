@@ -705,6 +705,95 @@ export function parseCustomerErased(value: unknown) {
   };
 }
 
+export const optionalOfChangeCarried_original_returned_lines = {
+  fulfilled: f.flag,
+};
+
+export function parseChangeCarried_original_returned_lines(value: unknown) {
+  const from = f.fields(value, "ChangeCarried.original.returned.lines");
+  return {
+    line: f.integer(from, "line"),
+    quantity: f.integer(from, "quantity"),
+    ...f.optionalFields(from, optionalOfChangeCarried_original_returned_lines),
+  };
+}
+
+export const optionalOfChangeCarried_original_returned = {
+  location: f.text,
+  refundMinor: f.integer,
+  exchangedFor: f.integer,
+};
+
+export function parseChangeCarried_original_returned(value: unknown) {
+  const from = f.fields(value, "ChangeCarried.original.returned");
+  return {
+    number: f.integer(from, "number"),
+    lines: f.each(f.nested(parseChangeCarried_original_returned_lines))(from, "lines"),
+    restocked: f.flag(from, "restocked"),
+    ...f.optionalFields(from, optionalOfChangeCarried_original_returned),
+  };
+}
+
+export const optionalOfChangeCarried_original_refund = {
+  reference: f.text,
+};
+
+export function parseChangeCarried_original_refund(value: unknown) {
+  const from = f.fields(value, "ChangeCarried.original.refund");
+  return {
+    number: f.integer(from, "number"),
+    refundMinor: f.integer(from, "refundMinor"),
+    ...f.optionalFields(from, optionalOfChangeCarried_original_refund),
+  };
+}
+
+export function parseChangeCarried_original_fulfillment_lines(value: unknown) {
+  const from = f.fields(value, "ChangeCarried.original.fulfillment.lines");
+  return {
+    line: f.integer(from, "line"),
+    quantity: f.integer(from, "quantity"),
+  };
+}
+
+export const optionalOfChangeCarried_original_fulfillment = {
+  lines: f.each(f.nested(parseChangeCarried_original_fulfillment_lines)),
+  tracking: f.text,
+};
+
+export function parseChangeCarried_original_fulfillment(value: unknown) {
+  const from = f.fields(value, "ChangeCarried.original.fulfillment");
+  return {
+    number: f.integer(from, "number"),
+    id: f.integer(from, "id"),
+    ...f.optionalFields(from, optionalOfChangeCarried_original_fulfillment),
+  };
+}
+
+export const optionalOfChangeCarried_original = {
+  order: f.nested(parseOrder),
+  returned: f.nested(parseChangeCarried_original_returned),
+  refund: f.nested(parseChangeCarried_original_refund),
+  fulfillment: f.nested(parseChangeCarried_original_fulfillment),
+};
+
+export function parseChangeCarried_original(value: unknown) {
+  const from = f.fields(value, "ChangeCarried.original");
+  return {
+    position: f.integer(from, "position"),
+    kind: f.text(from, "kind"),
+    number: f.integer(from, "number"),
+    ...f.optionalFields(from, optionalOfChangeCarried_original),
+  };
+}
+
+export function parseChangeCarried(value: unknown) {
+  const from = f.fields(value, "ChangeCarried");
+  return {
+    kind: f.word<"change-carried">(from, "kind"),
+    original: f.nested(parseChangeCarried_original)(from, "original"),
+  };
+}
+
 export function parseKey(value: unknown) {
   const from = f.fields(value, "Key");
   return {
@@ -957,6 +1046,7 @@ export const changeParsers = {
   "hold-extended": parseHoldExtended,
   "hold-ended": parseHoldEnded,
   "customer-erased": parseCustomerErased,
+  "change-carried": parseChangeCarried,
   "key-added": parseKeyAdded,
   "key-changed": parseKeyChanged,
   "access-changed": parseAccessChanged,

@@ -490,6 +490,7 @@ export type Change = {
 } & (
   | { readonly kind: "order-placed" | "order-cancelled"; readonly order: Order }
   | OrderEvent
+  | { readonly kind: "change-carried"; readonly original: CarriedChange }
   | {
       readonly kind: "units-returned";
       readonly returned: Omit<OrderReturn, "at"> & { readonly number: number };
@@ -576,6 +577,19 @@ export interface ClientCounters {
 }
 
 type OfOrder<Event> = Omit<Event, "at" | "cancelledAt"> & { readonly number: number };
+
+/** A change of an order that a restore has carried over, with the field of its kind. Do not pay or ship it again. */
+interface CarriedChange {
+  /** The position at which an earlier market made the change. */
+  readonly position: number;
+  readonly kind: string;
+  /** The order's number. */
+  readonly number: number;
+  readonly order?: Order;
+  readonly returned?: OfOrder<OrderReturn>;
+  readonly refund?: OfOrder<Api["OrderRefund"]>;
+  readonly fulfillment?: OfOrder<Partial<Api["Fulfillment"]>>;
+}
 
 /** The changes of the feed that follow an order, besides its returns and its cancellation. */
 export type OrderEvent =

@@ -17,7 +17,12 @@ export interface Restoration {
    * on request. The highest index among a market's restorations counts. Versions before 0.5 did not write this field.
    */
   readonly accepted?: Readonly<Record<string, number>>;
+  /** The histories whose changes of orders the restore has carried over, or undone on request. */
+  readonly carriedThrough?: Branches;
 }
+
+/** Ranges of positions. Each key is 0 or a restoration's `resumedAfter`, and its value is the range's last position. */
+export type Branches = Readonly<Record<string, number>>;
 
 /** Whether this position was lost: it was assigned after a backup that the market was restored from. */
 export function isLostPosition(restorations: readonly Restoration[], position: number): boolean {

@@ -56,12 +56,23 @@ test("a restore to the moment before a wrong import has the old prices, and toda
   assert.match((await earlier.run("key", "list")).stdout, /revoked.*leaked/);
   assert.match((await earlier.run("export", "items")).stdout, new RegExp(`FishCo,.*\\b${price}`));
   const orders = (await earlier.run("export", "orders")).stdout;
-  assert.match(orders, /filled.*bob/);
+  assert.match(orders, /cancelled.*bob/);
   assert.doesNotMatch(orders, /ann|cheap/);
   const dropped = readFileSync(join(earlier.data, "dropped-orders.csv"), "utf8");
   assert.match(dropped, /^order_number.*\r\n2,.*'=cheap.*\r\n3,.*\r\n$/);
   assert.doesNotMatch(dropped, /ann/);
   assert.match(readFileSync(join(earlier.data, "dropped-returns.csv"), "utf8"), /\n1,.*cancelled/);
+  const undone = await bazaar(
+    "restore",
+    archive,
+    "--until",
+    moment,
+    "--undo",
+    "1",
+    "--data",
+    market.file("undone"),
+  );
+  assert.match(undone.stdout, /because of --undo: 1, such as order 1\./, undone.stderr);
   assert.equal(await earlier.differences("--deep"), "");
 
   await t.test("the numbers of dropped orders name no other order", async () => {

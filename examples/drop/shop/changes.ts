@@ -52,6 +52,11 @@ async function handle(market: BazaarClient, change: Change): Promise<void> {
     case "order-refunded":
       await reconcile(market, change.refund.number, "has a refund");
       break;
+    case "change-carried":
+      // The shop may have missed the original. Stripe knows whether it was paid.
+      if (change.original.fulfillment === undefined)
+        await reconcile(market, change.original.number, "was restored");
+      break;
     case "order-changed":
       if (Object.keys(change.changed.metadata).some((key) => key.startsWith("pi_")))
         await reconcile(market, change.changed.number, "has a further payment");

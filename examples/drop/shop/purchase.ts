@@ -25,11 +25,19 @@ async function readOrder(market: BazaarClient, number: number): Promise<Order> {
   return found.order;
 }
 
-/** The credit of an exchange counts as refunded in the old order, and as paid in the new one. */
-async function keptMinor(market: BazaarClient, order: Order): Promise<number> {
+/**
+ * The credit of an exchange counts as refunded in the old order, and as paid in the new one. Returns `undefined` if a
+ * restore has dropped the new one.
+ */
+async function keptMinor(market: BazaarClient, order: Order): Promise<number | undefined> {
   let kept = order.grandTotalMinor - order.refundedMinor;
-  for (const { exchangedFor } of order.returns)
-    if (exchangedFor !== undefined) kept += await keptMinor(market, await readOrder(market, exchangedFor));
+  for (const { exchangedFor } of order.returns) {
+    if (exchangedFor === undefined) continue;
+    const found = await market.orderByNumber(exchangedFor);
+    const ofExchange = found.kind === "missing" ? undefined : await keptMinor(market, found.order);
+    if (ofExchange === undefined) return undefined;
+    kept += ofExchange;
+  }
   return kept;
 }
 
@@ -55,7 +63,8 @@ export async function purchaseOf(market: BazaarClient, number: number): Promise<
   try {
     const payments = await paymentsOf(first);
     const paidMinor = payments.reduce((sum, { leftMinor }) => sum + leftMinor, 0);
-    return { first, payments, excessMinor: paidMinor - (await keptMinor(market, first)) };
+    const kept = await keptMinor(market, first);
+    return kept === undefined ? undefined : { first, payments, excessMinor: paidMinor - kept };
   } catch (error) {
     if (!isFinal(error)) throw error;
     return undefined;

@@ -36,7 +36,7 @@ export interface FeatureApi<Part = never, Started = unknown> extends Partial<Vie
   start?(context: RouteContext): Started & Background;
   readonly routes: readonly Route<Part>[];
   /** For each of its kinds of change: the fields that the feed shows besides the common ones. */
-  readonly changes?: { readonly [Kind in JournalChange["kind"]]?: Entries };
+  readonly changes?: { readonly [Kind in JournalChange["kind"] | "change-carried"]?: Entries };
   /** Its metrics by their names, besides the counters of its routes. */
   readonly metrics?: Readonly<Record<string, Family>>;
   /** Requests that the service sends, as in the section `webhooks` of OpenAPI. */

@@ -1,4 +1,4 @@
-import { choice, integer, text, toggle } from "../../lib/command-line/flags.ts";
+import { choice, integer, text, texts, toggle } from "../../lib/command-line/flags.ts";
 import { data, json } from "../../lib/command-line/subcommand.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { optionalEngineFlag } from "./log-flag.ts";
@@ -72,6 +72,10 @@ export const dataSubcommands = {
       until: text(
         "TIME",
         "restore an archive to this moment, such as 2027-03-01T09:00 in local time, instead of its newest",
+      ),
+      undo: texts(
+        "WHAT",
+        "do not carry these later changes over: cancellations, returns, refunds, fulfillments, those of the order with this number, or those of the archived market with this id; may be repeated",
       ),
       orders: choice(
         replicaCounts,

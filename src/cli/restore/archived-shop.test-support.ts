@@ -34,12 +34,12 @@ export class ArchivedShop {
   lastSegment = "";
   readonly #t: TestContext;
   readonly #root: string;
-  readonly #origin: Origin;
-  readonly #objects: MarketObjects;
+  readonly origin: Origin;
+  readonly objects: MarketObjects;
 
   private constructor(t: TestContext, root: string, origin: Origin, state: Replayed) {
-    [this.#t, this.#root, this.#origin, this.state] = [t, root, origin, state];
-    this.#objects = within(openArchive(root, {}), `${origin.cluster}/`);
+    [this.#t, this.#root, this.origin, this.state] = [t, root, origin, state];
+    this.objects = within(openArchive(root, {}), `${origin.cluster}/`);
   }
 
   /** Mocks `Date`, which advances by a second with each log entry. */
@@ -72,14 +72,14 @@ export class ArchivedShop {
     const replies = await appendEntry(this.state, { at, commands });
     const entry = { ...this.state.last, payload: encodeBatch(at, commands.map(encodeCommand)) };
     const { key } = segmentOf(entry.index, entry, at);
-    await this.#objects.put(key, await encodeSegment({ entries: [entry], stateHash: undefined }));
-    this.lastSegment = join(this.#root, this.#origin.cluster, key);
+    await this.objects.put(key, await encodeSegment({ entries: [entry], stateHash: undefined }));
+    this.lastSegment = join(this.#root, this.origin.cluster, key);
     return replies;
   }
 
   async takeCopy(): Promise<void> {
-    const output = new CopyOutput(this.#objects);
-    const writer = new BackupWriter(output, this.#origin);
+    const output = new CopyOutput(this.objects);
+    const writer = new BackupWriter(output, this.origin);
     const snapshot = await this.state.store.openSnapshot();
     await writer.begin();
     for (const table of ["orders", "cancellations", "journal", "answers"] as const)
@@ -89,7 +89,7 @@ export class ArchivedShop {
   }
 
   /** The restored market writes into the same archive. */
-  async restore(untilMs?: number): Promise<ArchivedShop> {
+  async restore(untilMs?: number, ...undo: string[]): Promise<ArchivedShop> {
     const cluster = randomBytes(16).toString("hex");
     const data = join(this.#root, `data-${cluster}`);
     mkdirSync(data);
@@ -99,8 +99,8 @@ export class ArchivedShop {
     this.#t.after(() => progress.close());
     const until = untilMs === undefined ? undefined : new Date(untilMs).toISOString();
     const source = await openSource(
-      join(this.#root, this.#origin.cluster),
-      { data, until },
+      join(this.#root, this.origin.cluster),
+      { data, until, undo },
       { print: say, say, progress },
     );
     const store = openMemoryStore();
@@ -119,6 +119,6 @@ export class ArchivedShop {
 
   /** A file that the restore has written. */
   file(name: string): string {
-    return readFileSync(join(this.#root, `data-${this.#origin.cluster}`, name), "utf8");
+    return readFileSync(join(this.#root, `data-${this.origin.cluster}`, name), "utf8");
   }
 }

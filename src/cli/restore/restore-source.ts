@@ -22,6 +22,7 @@ import {
   replayToGoal,
   startingCopy,
 } from "../../storage/archive/restore/restore-archive.ts";
+import { readAccepted } from "../../storage/archive/shipping/accepted.ts";
 import { BackupDamaged } from "../../storage/backup/chunks.ts";
 import type { Origin } from "../../storage/backup/metadata.ts";
 import { checkBackup, fillStore } from "../../storage/backup/restore.ts";
@@ -30,9 +31,11 @@ import { restorationOf } from "../../storage/backup/restored-state.ts";
 import type { Store } from "../../storage/store/port.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { timeOf } from "../arguments/time-flag.ts";
+import { reportCarried } from "./carry-report.ts";
 import { DroppedFiles } from "./dropped-files.ts";
 import type { RestoreProgress } from "./restore-progress.ts";
 import { describeState, keptLine } from "./restore-text.ts";
+import { readUndo } from "./undo-flag.ts";
 
 /** Both `check` and `fill` print what the source has. All throw `CommandFailure` if it is damaged. */
 export interface RestoreSource {
@@ -50,7 +53,10 @@ export interface RestoreOutput {
   readonly progress: RestoreProgress;
 }
 
-type SourceFlags = Pick<FlagsOf<"restore">, "until" | "data"> & { readonly check?: boolean };
+type SourceFlags = Pick<FlagsOf<"restore">, "until" | "data"> & {
+  readonly check?: boolean;
+  readonly undo?: readonly string[];
+};
 
 export const fullDiskNotice =
   (directory: string) =>
@@ -60,9 +66,9 @@ export const fullDiskNotice =
 
 export function openSource(path: string, flags: SourceFlags, output: RestoreOutput): Promise<RestoreSource> {
   if (isUrl(path) || isDirectory(path)) return archiveSource(path, flags, output);
-  if (flags.until === undefined) return fileSource(path, output);
+  if (flags.until === undefined && !flags.undo?.length) return fileSource(path, output);
   throw usageFailure(
-    `--until needs an archive, and ${path} is none.`,
+    `${flags.until === undefined ? "--undo" : "--until"} needs an archive, and ${path} is none.`,
     "Name the place that `up --archive` was given.",
   );
 }
@@ -114,7 +120,7 @@ const copyAdvice =
 
 async function archiveSource(
   location: string,
-  { until, data, check }: SourceFlags,
+  { until, data, check, undo = [] }: SourceFlags,
   { print, say, progress }: RestoreOutput,
 ): Promise<RestoreSource> {
   const warn = (line: string): void => say(`Warning: ${line}`);
@@ -124,6 +130,7 @@ async function archiveSource(
   const restore: ArchiveRestore = {
     archive,
     untilMs,
+    undo: readUndo(undo),
     warn,
     scratch: join(directory, "newest.tmp"),
     onFull: fullDiskNotice(directory),
@@ -175,12 +182,18 @@ async function archiveSource(
       const onNewest: ArchiveRestore["onNewest"] = ({ market }) => {
         dropped = files.finish(restore.scratch, market.position);
       };
-      const related = await findRelatives(location, origin, warn);
+      const accepted = await readAccepted(archive.objects);
+      const related = await findRelatives(location, origin, accepted, warn);
       const relatives = related.map((each) => ({ ...each, ...progress.ofArchive(each) }));
-      const filled = await fillFromArchive({ ...restore, relatives, dropped: files, onNewest }, copy, store);
+      const filled = await fillFromArchive(
+        { ...restore, relatives, accepted, dropped: files, onNewest },
+        copy,
+        store,
+      );
       const { state, restoration, atMs } = filled;
       const counters = { ...state.counters, position: position(restoration.backupPosition) };
-      print(describeState(origin, { ...state, counters }, moment(atMs)) + keptLine(filled.kept) + dropped);
+      const later = keptLine(filled.kept) + dropped + (await reportCarried(directory, filled));
+      print(describeState(origin, { ...state, counters }, moment(atMs)) + later);
       return filled;
     },
   };

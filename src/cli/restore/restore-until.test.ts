@@ -215,22 +215,3 @@ test("a restore warns of the items that it reveals", async (t) => {
   await shop.run(hide("Rope"), add("Later"), hide("Later"));
   assert.match((await shop.restore(moment)).said, /visible again: 1, such as "Rope"/);
 });
-
-test("a restore warns of the refunds and parcels that it forgets", async (t) => {
-  const shop = await ArchivedShop.create(t, latestRules);
-  const refund = (number: number): Command => ({
-    kind: "refund",
-    id: id(),
-    order: orderNumber(number),
-    refundMinor: 1,
-  });
-  const ship = (number: number): Command => ({ kind: "fulfill", id: id(), order: orderNumber(number) });
-  await shop.run({ kind: "edit-item", id: id(), item: item("Rope"), terms: { requiresShipping: true } });
-  await shop.run(buy(), buy(), refund(0), ship(1));
-  await shop.takeCopy();
-  const moment = Date.now();
-  await shop.run(ship(0), refund(1));
-  const { said, state } = await shop.restore(moment);
-  assert.match(said, /refunded twice: 1, such as order 1\..*\n.*shipped twice: 1, such as order 0\./);
-  assert.deepEqual((await state.store.digest()).problems, []);
-});

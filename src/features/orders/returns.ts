@@ -31,7 +31,7 @@ import type { OrderState, ReturnRow } from "../../market/tables/rows.ts";
 import { lineIndex } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
-import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
+import { correctionsSince, integritySince, journalSince, stockSince } from "../../market/versions.ts";
 import { countLines } from "../customers/purchases.ts";
 import { reversibleOrder } from "./cancel-order.ts";
 import { orderRules } from "./order-request.ts";
@@ -223,12 +223,18 @@ function takeBack(
 const returnUnits = command({
   kind: "return-units",
   code: 18,
-  since({ location, refundMinor, states }) {
+  since({ location, refundMinor, states, exchangedFor }) {
+    if (exchangedFor !== undefined) return correctionsSince;
     if ((refundMinor ?? states) !== undefined) return integritySince;
     return location === undefined ? journalSince : stockSince;
   },
   from: "client",
-  body: { order: varint<OrderNumber>(), ...returnBody },
+  body: {
+    order: varint<OrderNumber>(),
+    ...returnBody,
+    /** Only a restore sets this, when it carries an exchange over without the new order. */
+    exchangedFor: optional(16, varint<OrderNumber>()),
+  },
   problem: returnProblem,
   loads: ({ order }) => ({ orders: [order] }),
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
@@ -241,7 +247,7 @@ const returnUnits = command({
     if ("reason" in before) return before;
     const plan = planReturn(transaction.market, before, request);
     if ("reason" in plan) return plan;
-    const state = applyReturn(transaction, plan);
+    const state = applyReturn(transaction, plan, request.exchangedFor);
     const { order, returns = [], events } = state;
     return events === undefined ? ({ kind: "returned", order, returns } as const) : stateReply(state);
   },

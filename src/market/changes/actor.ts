@@ -3,18 +3,23 @@
  * at the same position, and the feed shows it with each of these changes.
  */
 import type { ByteWriter } from "../../lib/bytes.ts";
-import { type Codec, type Described, flag, optional, record, varint } from "../../lib/codec.ts";
+import { type Codec, type Described, flag, optional, record, type ValueOf, varint } from "../../lib/codec.ts";
+import type { Position } from "../../lib/units.ts";
 import { commandPosition, orderFields, text } from "../values/field-codecs.ts";
-import { change } from "./change.ts";
+import { type ChangeRow, change } from "./change.ts";
 
 /** `id` is 0 for a credential that the market does not store. */
 const actingKey = record("a key", { id: varint(), name: text("a key's name") });
+
+/** Only a restore sets this: the command repeats what a related market first did at this position. */
+const carriedFrom = optional(8, varint<Position>());
 
 export const actor = record("an actor", {
   key: optional(1, actingKey),
   /** The customer who acted with a token that this key has signed. */
   buyer: optional(2, text("a buyer")),
   note: optional(4, text("a note")),
+  carriedFrom,
 });
 export type Actor = Described<typeof actor>;
 
@@ -60,8 +65,12 @@ export const acted = change({
         customer: orderFields.customer,
       }),
     ),
+    carriedFrom,
   },
   personal: "note",
   movements: () => [],
   show: () => ({ number: 0 }),
 });
+
+export const carriedFromOf = ({ changes }: ChangeRow): Position | undefined =>
+  changes.find((each): each is ValueOf<typeof acted> => each.kind === acted.name)?.carriedFrom;

@@ -160,14 +160,15 @@ function hasRows({ market: { position }, orders, journal }: Transaction): boolea
  */
 function recordActor(
   transaction: Transaction,
-  { key, buyer, note: reference }: Actor,
+  { key, buyer, note: reference, carriedFrom }: Actor,
   command: AnyCommand & { readonly customer?: string },
   order: OrderNumber | undefined,
 ): void {
-  if (key !== undefined && buyer === undefined && reference === undefined && repeatActor(transaction, key))
+  if (key !== undefined && (buyer ?? reference ?? carriedFrom) === undefined && repeatActor(transaction, key))
     return;
   const change: Mutable<Omit<ValueOf<typeof acted>, "kind">> = { isBuyer: buyer !== undefined };
   if (key !== undefined) change.key = key;
+  if (carriedFrom !== undefined) change.carriedFrom = carriedFrom;
   if (reference !== undefined) {
     const named = transaction.market.rules.erasesNotesOfCommands ? command.customer : undefined;
     const customer = order === undefined ? named : orderState(transaction, order)?.order.customer;
@@ -189,7 +190,10 @@ function repeatActor({ market, at, journal }: Transaction, key: NonNullable<Acto
   if (entries.length !== 1 || entries[0]?.kind !== acted.name) return false;
   const last = entries[0] as ValueOf<typeof acted>;
   const isSame =
-    last.key?.id === key.id && last.key.name === key.name && !last.isBuyer && last.note === undefined;
+    last.key?.id === key.id &&
+    last.key.name === key.name &&
+    !last.isBuyer &&
+    (last.note ?? last.carriedFrom) === undefined;
   if (isSame) journal.push({ position: market.position, at, entries });
   return isSame;
 }

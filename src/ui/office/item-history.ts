@@ -17,7 +17,11 @@ export interface FeedChange {
   readonly refund?: { readonly refundMinor: number };
   readonly counted?: boolean;
   readonly transfer?: Api["Transfer"];
+  /** What a `change-carried` repeats. */
+  readonly original?: Pick<FeedChange, "kind" | "order" | "returned" | "fulfillment" | "refund">;
 }
+
+export const asOriginal = (change: FeedChange): FeedChange => ({ ...change, ...change.original });
 
 const shownMax = 50;
 /** The first window has so many positions. One that needs more pages than `pages` is too wide. */

@@ -3,7 +3,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { Section } from "../shared/parts.tsx";
 import { when } from "./days.ts";
-import { type FeedChange, latestChanges, movedUnits } from "./item-history.ts";
+import { asOriginal, type FeedChange, latestChanges, movedUnits } from "./item-history.ts";
 import { type Api, useCurrent, useOffice } from "./office.ts";
 import { Await, actorText, ExportButton, Link, List } from "./pieces.tsx";
 
@@ -29,7 +29,7 @@ function editName({ counted, stock }: FeedChange): string {
 }
 
 function reasonOf(change: FeedChange): ComponentChildren {
-  const { kind, order, hold, returned, fulfillment, transfer, note } = change;
+  const { kind, order, hold, returned, fulfillment, transfer, note } = asOriginal(change);
   const number = (order ?? returned ?? fulfillment)?.number;
   const name = kind === "item-changed" ? editName(change) : (reasons[kind] ?? kind);
   const moved = transfer && `Moved from ${transfer.from} to ${transfer.to}`;

@@ -6,7 +6,7 @@ import { saveFile } from "../shared/save-file.ts";
 import { when } from "./days.ts";
 import { noteOf, restockOf, type Values } from "./form-values.ts";
 import { DialogButton, Field, NoteField, WriteOffField } from "./forms.tsx";
-import type { FeedChange } from "./item-history.ts";
+import { asOriginal, type FeedChange } from "./item-history.ts";
 import { adjustmentNames } from "./new-order.tsx";
 import { type Api, useOffice, useRead } from "./office.ts";
 import { fulfillmentBadge, netPayment, returnedOf, statusOf } from "./order-list.tsx";
@@ -198,8 +198,16 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
   const { money, trace } = useOffice();
   const loaded = useRead<Order>(`orders/${id}`, refreshMs);
   const refundOf = (order: Order, change: FeedChange): JSX.Element | false => {
-    const minor = refundMinor(order, change);
-    return minor !== undefined && order.type === "buy" && <small>{money(minor)} to refund</small>;
+    const minor = refundMinor(order, asOriginal(change));
+    const state = change.original === undefined ? "to refund" : "recorded before the restore";
+    return (
+      minor !== undefined &&
+      order.type === "buy" && (
+        <small>
+          {money(minor)} {state}
+        </small>
+      )
+    );
   };
   const history = useRead<readonly FeedChange[]>(`orders/${id}/history`, refreshMs);
   return (
@@ -268,7 +276,10 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                     rows={rows}
                     empty="Nothing is recorded."
                     columns={[
-                      ["Activity", (change) => [eventText(order, change), refundOf(order, change)]],
+                      [
+                        "Activity",
+                        (change) => [eventText(order, asOriginal(change)), refundOf(order, change)],
+                      ],
                       ["Date", ({ at }) => when(at)],
                       ["By", ({ by }) => actorText(by)],
                       rows.some(({ note }) => note) && ["Note", ({ note }) => note],

@@ -1,9 +1,11 @@
 /** Renders a page of the feed of changes as a reply's body. */
 
+import { isCarried } from "../../../app/carried-changes.ts";
 import type { JournalChange } from "../../../app/schema.ts";
 import { readChangeRow, schema } from "../../../app/schema.ts";
 import { ByteReader } from "../../../lib/bytes.ts";
 import type { Position } from "../../../lib/units.ts";
+import { carriedFromOf } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { personalRow } from "../../../market/changes/erased-rows.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
@@ -18,6 +20,8 @@ export interface ChangePage {
 
 export interface RenderedChange {
   readonly id: string;
+  /** The kind that the feed shows. */
+  readonly kind: string;
   readonly row: ChangeRow<JournalChange>;
   readonly change: JournalChange;
   readonly json: string;
@@ -83,7 +87,15 @@ function renderChange(
   const stock = schema.movements(change).map(renderMovement);
   const attribution = attributionOf(row, change);
   const time = new Date(at).toISOString();
-  const id = `${position}-${change.kind}-${number}`;
-  const json = `{"id":"${id}","position":${position},"at":"${time}","kind":"${change.kind}","stock":[${stock.join(",")}]${details === undefined ? "" : `,${details}`}${attribution === undefined ? "" : `,${JSON.stringify(attribution).slice(1, -1)}`}}`;
-  return { id, row, change, json };
+  // Shops pay out each refund that the feed shows, so a restore's copy of one must look different.
+  const origin = isCarried(change) ? carriedFromOf(row) : undefined;
+  const kind = origin === undefined ? change.kind : "change-carried";
+  const own = details === undefined ? "" : `,${details}`;
+  const fields =
+    origin === undefined
+      ? own
+      : `,"original":{"position":${origin},"kind":"${change.kind}","number":${number}${own}}`;
+  const id = `${position}-${kind}-${number}`;
+  const json = `{"id":"${id}","position":${position},"at":"${time}","kind":"${kind}","stock":[${stock.join(",")}]${fields}${attribution === undefined ? "" : `,${JSON.stringify(attribution).slice(1, -1)}`}}`;
+  return { id, kind, row, change, json };
 }

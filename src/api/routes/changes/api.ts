@@ -4,8 +4,16 @@ import { operators } from "../../http/exchange/caller.ts";
 import { period, withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { route } from "../../http/route.ts";
-import { anyChange, array, data, reply, string } from "../../http/schemas/replies.ts";
-import { orderInPath } from "../orders/schemas.ts";
+import { describe } from "../../http/schemas/reader.ts";
+import { anyChange, array, data, integer, reply, string } from "../../http/schemas/replies.ts";
+import {
+  eventSchemas,
+  fulfillment,
+  orderInPath,
+  orderReply,
+  returnedTo,
+  returnedUnits,
+} from "../orders/schemas.ts";
 import { ChangeReads, changeFilters } from "./change-reads.ts";
 import { exportMovements } from "./export-movements.ts";
 import { readOrderHistory } from "./order-history.ts";
@@ -32,7 +40,29 @@ const history = route("GET /orders/:number/history", {
   handle: readOrderHistory,
 });
 
+const original = reply(
+  {
+    position: describe("The position at which an earlier market made the change.", integer),
+    kind: string,
+    number: describe("The order's number.", integer),
+  },
+  {
+    order: orderReply,
+    returned: reply({ number: integer, ...returnedUnits }, returnedTo),
+    ...eventSchemas["order-refunded"],
+    fulfillment: reply({ number: integer, id: integer }, { lines: fulfillment.lines, tracking: string }),
+  },
+);
+
 export const api = featureApi({
   start: (context) => new ChangeReads(context, context.lease, context.pages),
   routes: [withExport(list, period, exportMovements), history],
+  changes: {
+    "change-carried": {
+      original: describe(
+        "A change of an order that a restore has carried over. Do not pay or ship it again.",
+        original,
+      ),
+    },
+  },
 });

@@ -105,7 +105,7 @@ const orderReturn = named("OrderReturn", reply({ at: timestamp, ...returnedUnits
 
 export const metadataReply = described({ type: "object", additionalProperties: string });
 
-const fulfillment = { id: integer, lines: array(reply(lineUnits)) };
+export const fulfillment = { id: integer, lines: array(reply(lineUnits)) };
 
 const orderDetails = {
   adjustments: array(

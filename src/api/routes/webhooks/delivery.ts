@@ -199,8 +199,8 @@ const namesCustomer = ({ row, change }: RenderedChange): boolean =>
     (each) => (each === change || each.kind === "acted") && personalRow(schema, each)?.customer !== undefined,
   );
 
-function messageOf({ id, row, change, json }: RenderedChange): Message {
-  const type = change.kind.replace(/-(?=[^-]*$)/, ".");
+function messageOf({ id, kind, row, json }: RenderedChange): Message {
+  const type = kind.replace(/-(?=[^-]*$)/, ".");
   const timestamp = new Date(row.at).toISOString();
   return { id, body: `{"type":"${type}","timestamp":"${timestamp}","data":${json}}` };
 }

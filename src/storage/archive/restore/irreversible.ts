@@ -1,4 +1,6 @@
 /** Says which changes have effects outside the market, so that a market without them may sell, ship or pay twice. */
+
+import { carriedKinds } from "../../../app/carried-changes.ts";
 import { type JournalChange, schema } from "../../../app/schema.ts";
 import type { AnyChange, ChangeRow } from "../../../market/changes/change.ts";
 
@@ -6,15 +8,8 @@ import type { AnyChange, ChangeRow } from "../../../market/changes/change.ts";
 export const restorer = { key: { id: 0, name: "restore" } };
 
 const irreversibleKinds = new Set<string>([
-  ...([
-    "order-placed",
-    "hold-made",
-    "order-cancelled",
-    "units-returned",
-    "order-fulfilled",
-    "fulfillment-cancelled",
-    "order-refunded",
-  ] satisfies JournalChange["kind"][]),
+  ...(["order-placed", "hold-made"] satisfies JournalChange["kind"][]),
+  ...carriedKinds,
   ...schema.features.flatMap(({ rewind }) => rewind?.final?.map(({ change }) => change.name) ?? []),
 ]);
 

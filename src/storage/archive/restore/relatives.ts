@@ -8,22 +8,30 @@ import { BackupDamaged, readChunks } from "../../backup/chunks.ts";
 import { type Origin, readOrigin } from "../../backup/metadata.ts";
 import { restoredAtMs } from "../../backup/restored-state.ts";
 import { copyFile, listCopies } from "../maintenance/full-copy.ts";
-import { takeInventory } from "../maintenance/inventory.ts";
+import { endOf, takeInventory } from "../maintenance/inventory.ts";
 import { isUrl, openArchive, patiently } from "../objects/location.ts";
 import { ArchiveFailure, type MarketObjects } from "../objects/objects.ts";
 import { type MarketFolder, marketFolders } from "./market-summary.ts";
 import type { ArchivedMarket } from "./replay.ts";
 
 export interface Relative extends ArchivedMarket {
+  readonly id: string;
   readonly location: string;
+  readonly restorations: readonly Restoration[];
+  /** The operator has gone on without what it did up to this time, and may have recorded that by hand. */
+  readonly dismissedUntilMs: number;
   /** Both markets have the same history up to this position. */
   readonly sharedThrough: number;
 }
 
-/** `location`: what `restore` was given. Only the folder of a market can have others beside it. */
+/**
+ * `location`: what `restore` was given. Only the folder of a market can have others beside it.
+ * `accepted`: see shipping/accepted.ts.
+ */
 export async function findRelatives(
   location: string,
   own: Origin,
+  accepted: Readonly<Record<string, number>>,
   warn: (message: string) => void,
 ): Promise<readonly Relative[]> {
   const path = isUrl(location) ? location.replace(/\/+$/, "") : resolve(location);
@@ -43,20 +51,35 @@ export async function findRelatives(
   );
   const relatives: Relative[] = [];
   for (const folder of folders.filter(({ id }) => id !== own.cluster))
-    relatives.push(...(await ifRelated(folder, own).catch(unreadable(folder.location))));
+    relatives.push(
+      ...(await ifRelated(folder, own, accepted[folder.id] ?? 0).catch(unreadable(folder.location))),
+    );
   return relatives;
 }
 
-async function ifRelated({ location, objects }: MarketFolder, own: Origin): Promise<readonly Relative[]> {
-  const other = await originOf(objects);
+async function ifRelated(
+  folder: MarketFolder,
+  own: Origin,
+  acceptedIndex: number,
+): Promise<readonly Relative[]> {
+  const other = await originOf(folder.objects);
   const shared = other && sharedThrough(own, other);
-  if (shared === undefined) return [];
-  const inventory = await takeInventory(objects);
-  const restoration = own.restorations.at(-1);
-  const sinceMs = restoration === undefined ? 0 : restoredAtMs(restoration);
-  // The restore that created this market has already seen a relative that had ended by then.
-  if ([...inventory.copies, ...inventory.segments].every(({ atMs }) => atMs < sinceMs)) return [];
-  return [{ location, objects, inventory, sharedThrough: shared }];
+  if (other === undefined || shared === undefined) return [];
+  const inventory = await takeInventory(folder.objects);
+  const ends = [...inventory.copies, ...inventory.segments.map(({ last, atMs }) => ({ index: last, atMs }))];
+  // A restore before version 0.5 did not record what it had read, so only its time tells.
+  const unrecorded = own.restorations.findLast(({ accepted }) => accepted === undefined);
+  const sinceMs = unrecorded === undefined ? 0 : restoredAtMs(unrecorded);
+  const wasRead =
+    ends.every(({ atMs }) => atMs < sinceMs) ||
+    own.restorations.some(({ accepted }) => (accepted?.[folder.id] ?? 0) >= endOf(inventory));
+  if (wasRead) return [];
+  const dismissedUntilMs = ends
+    .filter(({ index }) => index <= acceptedIndex)
+    .reduce((latest, { atMs }) => Math.max(latest, atMs), sinceMs);
+  return [
+    { ...folder, inventory, restorations: other.restorations, dismissedUntilMs, sharedThrough: shared },
+  ];
 }
 
 type Ancestry = Pick<Origin, "market" | "secret" | "restorations">;

@@ -3,31 +3,30 @@
 import { restoreMarket } from "../../../app/schema.ts";
 import { CommandFailure, exitCodes } from "../../../lib/command-line/command-failure.ts";
 import { isoTime } from "../../../lib/iso-time.ts";
-import { position } from "../../../lib/units.ts";
-import type { AnyCommand } from "../../../market/core/command.ts";
 import { counters, marketState } from "../../../market/state/market.ts";
 import { newOrderNumber } from "../../../market/state/order-numbers.ts";
 import type { Filled } from "../../backup/restored-replicas.ts";
-import { restorationOf, restoredState } from "../../backup/restored-state.ts";
+import { restorationOf, restoredAtMs, restoredState } from "../../backup/restored-state.ts";
 import type { Store } from "../../store/port.ts";
 import { endOf } from "../maintenance/inventory.ts";
-import { type NewestState, noUsableCopy, type Scratch, withNewest } from "./newest-state.ts";
+import { branchesOf, covers, highestOfEach } from "./branches.ts";
+import { type Carried, carry } from "./carry.ts";
+import { type HistoryReading, type KeptHistory, keptOfLater, keptOfRelative } from "./kept-history.ts";
+import { noUsableCopy } from "./newest-state.ts";
 import type { Relative } from "./relatives.ts";
 import { type ArchivedMarket, type Replayed, replay, type SoundCopy, soundCopy } from "./replay.ts";
-import { type DroppedSink, finalCommands, protect, protectingCommands, revealedItems } from "./rewind.ts";
-import { skippingCommands, type UsedNumbers, usedNumbers } from "./used-numbers.ts";
+import { protect } from "./rewind.ts";
+import { skippingCommands } from "./used-numbers.ts";
 
 export const newest = Number.POSITIVE_INFINITY;
 
-export interface ArchiveRestore extends Scratch {
+export interface ArchiveRestore extends HistoryReading {
   readonly archive: ArchivedMarket;
   /** Unix milliseconds, or `newest`. */
   readonly untilMs: number;
-  warn(message: string): void;
   readonly relatives?: readonly Relative[];
-  readonly dropped?: DroppedSink;
-  /** With a moment: called while `scratch` has the closed database of the newest state. */
-  onNewest?(moment: Replayed): void;
+  /** What the archived market's operator has accepted (shipping/accepted.ts). */
+  readonly accepted?: Readonly<Record<string, number>>;
 }
 
 const cannot = (message: string, ...advice: string[]): CommandFailure =>
@@ -63,104 +62,77 @@ export async function replayToGoal(
   );
 }
 
-/** Fills an empty store with the initial state of the restored market. `kept`: the kinds of the commands that protect it. */
+export interface FilledFromArchive extends Filled {
+  readonly atMs: number;
+  /** The kinds of the commands that protect the market. */
+  readonly kept: readonly string[];
+  readonly carried: Carried;
+  /** Whether the source and its relatives could be read to their ends. */
+  readonly isComplete: boolean;
+}
+
+/** Fills an empty store with the initial state of the restored market. */
 export async function fillFromArchive(
   restore: ArchiveRestore,
   copy: SoundCopy,
   store: Store,
-): Promise<Filled & { readonly atMs: number; readonly kept: readonly string[] }> {
+): Promise<FilledFromArchive> {
   const moment = await replayToGoal(restore, copy, store);
-  const commands = await firstCommands(restore, moment);
+  const { histories, accepted, isComplete } = await readHistories(restore, copy, moment);
+  const commands = [
+    ...skippingCommands(
+      moment.market,
+      histories.map(({ used }) => used),
+      restore.warn,
+    ),
+    ...histories.flatMap((history) => history.commands),
+  ];
+  const known = branchesOf(copy.backup.origin.restorations, moment.market.position);
+  const dismissed = new Set(histories.flatMap((history) => history.dismissed ?? []));
+  const later = histories
+    .flatMap(({ changes }) => changes)
+    .filter(({ origin }) => !covers(known, origin) && !dismissed.has(origin));
   const restoration = restorationOf(counters(moment.market));
   const state = restoredState(marketState(moment.market), restoration);
   await store.flush();
   await (await store.beginCopy()).install(moment.last.index, moment.last.term, state);
   const restored = { ...moment, market: restoreMarket(state) };
   await protect(restored, commands);
-  const kept = commands.map(({ kind }) => kind);
-  const accepted = { [copy.backup.origin.cluster]: endOf(restore.archive.inventory) };
-  const nextOrder = newOrderNumber(restored.market);
+  const { counts, uncarried } = await carry(restored, later, restore.undo ?? new Set());
+  const carriedThrough = highestOfEach(histories.map(({ branches }) => branches));
   return {
     state: marketState(restored.market),
     base: restored.last,
-    restoration: { ...restoration, nextOrder, accepted },
+    restoration: { ...restoration, nextOrder: newOrderNumber(restored.market), accepted, carriedThrough },
     atMs: moment.atMs,
-    kept,
+    kept: commands.map(({ kind }) => kind),
+    carried: {
+      counts,
+      uncarried: [...uncarried, ...histories.flatMap(({ beyondDamage = [] }) => beyondDamage)],
+    },
+    isComplete,
   };
 }
 
-/** What the restored market keeps of a history that it does not continue. */
-interface Kept {
-  readonly used: UsedNumbers;
-  readonly commands: readonly AnyCommand[];
-}
-
-async function firstCommands(restore: ArchiveRestore, moment: Replayed): Promise<readonly AnyCommand[]> {
-  const kept = restore.untilMs === newest ? [] : [await keptOfLater(restore, moment)];
-  for (const relative of restore.relatives ?? []) {
-    try {
-      kept.push(await keptOfRelative(restore, moment, relative));
-    } catch (error) {
-      // Another market's damage must not prevent this restore.
-      restore.warn(
-        `${relative.location} is related to this market, but cannot be read (${(error as Error).message}). Its order numbers may be used again, and its refunds are unknown.`,
-      );
-    }
+/** Reads the histories that the restored market does not continue. `accepted`: see `Restoration`. */
+async function readHistories(restore: ArchiveRestore, copy: SoundCopy, moment: Replayed) {
+  const { archive, untilMs, relatives = [] } = restore;
+  const { cluster, restorations } = copy.backup.origin;
+  const accepted = { ...restore.accepted, [cluster]: endOf(archive.inventory) };
+  const read: (KeptHistory | undefined)[] =
+    untilMs === newest ? [] : [await keptOfLater(restore, moment, { ...archive, restorations })];
+  const isWhole = (history?: KeptHistory): boolean =>
+    history !== undefined && history.beyondDamage === undefined;
+  for (const relative of relatives) {
+    const history = await keptOfRelative(restore, moment, relative);
+    read.push(history);
+    // A market that began after the moment has only sales that the operator has chosen to drop.
+    if (isWhole(history) && relative.restorations.some((each) => restoredAtMs(each) > untilMs))
+      accepted[relative.id] = endOf(relative.inventory);
   }
-  const skipping = skippingCommands(
-    moment.market,
-    kept.map(({ used }) => used),
-    restore.warn,
-  );
-  return [...skipping, ...kept.flatMap(({ commands }) => commands)];
-}
-
-function keptOfNewest(
-  restore: ArchiveRestore,
-  commandsOf: (end: NewestState) => Promise<readonly AnyCommand[]>,
-  after?: () => void,
-): Promise<Kept> {
-  const keep = async (end: NewestState): Promise<Kept> => ({
-    used: await usedNumbers(restore.archive, end),
-    commands: await commandsOf(end),
-  });
-  return withNewest(restore.archive, restore, keep, after);
-}
-
-function keptOfRelative(restore: ArchiveRestore, moment: Replayed, relative: Relative): Promise<Kept> {
-  const { location, sharedThrough } = relative;
-  const shared = position(Math.min(sharedThrough, moment.market.position));
-  return keptOfNewest({ ...restore, archive: relative }, (end) => {
-    const readable = end.problem === undefined ? "" : ` up to ${isoTime(end.atMs)}, where it is damaged,`;
-    restore.warn(
-      `${location} descends from the same market. Its numbers are skipped and its refused payments${readable} are kept, but its orders and erasures are neither restored nor listed.`,
-    );
-    return finalCommands(moment, end, shared);
-  });
-}
-
-function keptOfLater(restore: ArchiveRestore, moment: Replayed): Promise<Kept> {
-  const { archive, warn, dropped, onNewest } = restore;
-  return keptOfNewest(
-    restore,
-    async (end) => {
-      if (end.problem !== undefined) {
-        warn(
-          `The archive cannot be read beyond ${isoTime(end.atMs)}: ${end.problem}. Later orders are not listed, and their units are on sale again. Later refunds and changes of access and keys are lost. Check all of these.`,
-        );
-      }
-      const { commands, isComplete } = await protectingCommands(archive, moment, end, dropped);
-      if (!isComplete)
-        warn(
-          "The archive has a gap after that moment. Erase again the customers who were erased during the gap.",
-        );
-      const revealed = revealedItems(moment.market, end.market);
-      if (revealed.length > 0)
-        warn(
-          `Items that were hidden after that moment are visible again: ${revealed.length}, such as ${JSON.stringify(revealed[0])}. Hide them again before the public can reach the market.`,
-        );
-      return commands;
-    },
-    () => onNewest?.(moment),
-  );
+  return {
+    histories: read.filter((history) => history !== undefined),
+    accepted,
+    isComplete: read.every(isWhole),
+  };
 }

@@ -112,14 +112,19 @@ async function keepFinal(moment: Replayed, changes: readonly AnyChange[]): Promi
 const changesOf = (rows: Uint8Array): readonly AnyChange[] =>
   [...decodeRange(rows, readChangeRow)].flatMap(({ changes }) => changes);
 
+/** Does nothing if the market has this version or a later one. */
+export async function adoptRules(restored: Replayed, version: number): Promise<void> {
+  if (version > restored.market.rules.version)
+    await appendEntry(restored, { at: restored.atMs, commands: [{ kind: "adopt-rules", version }] });
+}
+
 /** Makes them the first commands of the restored market. */
 export async function protect(restored: Replayed, commands: readonly AnyCommand[]): Promise<void> {
   if (commands.length === 0) return;
   const version = commands.reduce((most, command) => Math.max(most, requiredRules(command)), accessSince);
   // The moment's own time, so that no sale date passes by this.
   const at = restored.atMs;
-  if (version > restored.market.rules.version)
-    await appendEntry(restored, { at, commands: [{ kind: "adopt-rules", version }] });
+  await adoptRules(restored, version);
   for (const command of commands) {
     const [reply] = await appendEntry(restored, { at, commands: [{ ...command, by: restorer } as Command] });
     assert(reply?.kind !== "refused", () => `the restored market refuses ${command.kind}`);

@@ -1,0 +1,194 @@
+/**
+ * Turns recorded changes of an order back into commands, so that a restore can carry them over: it cannot call back a
+ * parcel or money. Amounts and units are copied, never computed anew.
+ *
+ * The restored order can differ from the original, if two markets have changed it or the operator has undone a change.
+ * The command then does as much as still fits, so that less remains to ship or to refund.
+ */
+
+import type { amendments } from "../features/orders/amendments.ts";
+import type { orders } from "../features/orders/feature.ts";
+import type { fulfillments } from "../features/orders/fulfillments.ts";
+import type { returns } from "../features/orders/returns.ts";
+import { unitsWrittenOff } from "../features/orders/write-off.ts";
+import type { ValueOf } from "../lib/codec.ts";
+import type { OrderNumber, Position } from "../lib/units.ts";
+import type { AnyChange, PersonalRow } from "../market/changes/change.ts";
+import { refundable, refundOfReturn } from "../market/changes/order-amounts.ts";
+import type { orderCancelled, unitsReturned } from "../market/changes/order-changes.ts";
+import { countUnits, orderUnits } from "../market/changes/order-units.ts";
+import type { Market } from "../market/state/market.ts";
+import { hasOrder } from "../market/state/order-numbers.ts";
+import type { OneOf } from "../market/state/reply.ts";
+import { findLocation } from "../market/stock/locations.ts";
+import { eventsOfKind, type RecordedEvent } from "../market/tables/order-events.ts";
+import type { OrderState } from "../market/tables/rows.ts";
+
+/** What `restore --undo` can name. */
+export const changeGroups = ["cancellations", "returns", "refunds", "fulfillments"] as const;
+export type ChangeGroup = (typeof changeGroups)[number];
+
+/** An edit of metadata moves neither goods nor money, so a restore drops it. */
+export type CarriedChange =
+  | Exclude<RecordedEvent, { readonly kind: "order-changed" }>
+  | ValueOf<typeof unitsReturned | typeof orderCancelled>;
+
+type WithoutId<Command> = Command extends unknown ? Omit<Command, "id"> : never;
+type OrderCommand = WithoutId<
+  OneOf<(typeof orders | typeof returns | typeof amendments | typeof fulfillments)["commands"]>
+>;
+
+interface CarryContext {
+  /** The restored market, and the order as it is there now. */
+  readonly market: Market;
+  readonly state: OrderState;
+  /** All changes of the original command. */
+  readonly changes: readonly AnyChange[];
+  /** The position of the change's `target` in the restored market, if that has it. */
+  readonly target: Position | undefined;
+}
+
+interface Copy {
+  /** Absent if nothing of the change fits. */
+  readonly command?: OrderCommand | undefined;
+  /** Whether the command has the whole effect of the original. */
+  readonly isExact: boolean;
+}
+
+interface Carrier<Change> {
+  readonly group: ChangeGroup;
+  /** The position of the earlier change that this one refers to. `source`: the order in the market that has both. */
+  target?(change: Change, source: OrderState): Position | undefined;
+  /** The location that the command needs. */
+  location?(change: Change): string | undefined;
+  copy(change: Change, context: CarryContext): Copy;
+}
+
+/** Returns the texts, unless the restored market has erased their customer. */
+export const unlessErased = <Texts extends PersonalRow>(texts: Texts | undefined, { order }: OrderState) =>
+  texts?.customer === order.customer ? texts : undefined;
+
+const hasUnits = ({ quantity }: { readonly quantity: number }): boolean => quantity > 0;
+
+function copyFulfillment(change: RecordedEvent<"order-fulfilled">, { state }: CarryContext): Copy {
+  const units = orderUnits(state);
+  const fitting = change.lines.map(({ line, quantity }) => ({
+    line,
+    quantity: Math.min(quantity, countUnits(units[line]?.unfulfilled ?? [])),
+  }));
+  const lines = fitting.filter(hasUnits);
+  if (lines.length === 0) return { isExact: false };
+  const tracking = unlessErased(change.texts, state)?.tracking;
+  return {
+    command: { kind: "fulfill", order: change.order, lines, ...(tracking !== undefined && { tracking }) },
+    isExact: fitting.every(({ quantity }, i) => quantity === change.lines[i]?.quantity),
+  };
+}
+
+function copyUndoing(
+  { order }: RecordedEvent<"fulfillment-cancelled">,
+  { state, target }: CarryContext,
+): Copy {
+  const shipped = eventsOfKind(state, "order-fulfilled").find(({ position }) => position === target);
+  return {
+    command: shipped && { kind: "cancel-fulfillment", order, fulfillment: shipped.id },
+    isExact: true,
+  };
+}
+
+function copyRefund(change: RecordedEvent<"order-refunded">, { state }: CarryContext): Copy {
+  const refundMinor = Math.min(change.refundMinor, refundable(state));
+  const isExact = refundMinor === change.refundMinor;
+  if (refundMinor === 0 && !isExact) return { isExact };
+  const reference = unlessErased(change.texts, state)?.reference;
+  const { order } = change;
+  return {
+    command: { kind: "refund", order, refundMinor, ...(reference !== undefined && { reference }) },
+    isExact,
+  };
+}
+
+interface ReturnedUnits {
+  readonly line: number;
+  readonly quantity: number;
+  readonly state: "fulfilled" | "unfulfilled";
+}
+
+/** A return without units is a refund. */
+function returnOrRefund(
+  units: readonly ReturnedUnits[],
+  fields: { readonly order: OrderNumber; readonly refundMinor: number; readonly restock: boolean },
+): OrderCommand | undefined {
+  const { order, refundMinor } = fields;
+  const returned = units.filter(hasUnits);
+  if (returned.length === 0) return refundMinor === 0 ? undefined : { kind: "refund", order, refundMinor };
+  const lines = returned.map(({ line, quantity }) => ({ line, quantity }));
+  return { kind: "return-units", ...fields, lines, states: returned.map(({ state }) => state) };
+}
+
+function copyReturn(change: ValueOf<typeof unitsReturned>, { market, state }: CarryContext): Copy {
+  const all = orderUnits(state);
+  const units = change.lines.map(({ line, quantity, fulfilled }): ReturnedUnits => {
+    // If their fulfilment was undone, the returned units count as unshipped.
+    const isShipped = fulfilled && (all[line]?.fulfilled.length !== 0 || all[line]?.hasShippedReturns);
+    const meant = isShipped ? "fulfilled" : "unfulfilled";
+    return { line, quantity: Math.min(quantity, countUnits(all[line]?.[meant] ?? [])), state: meant };
+  });
+  const { order, exchangedFor } = change;
+  const paidMinor = refundOfReturn(state.order, change);
+  const refundMinor = Math.min(paidMinor, refundable(state));
+  const location = change.lines[0]?.location;
+  // Units that were set aside must not go on sale because their location is missing.
+  const hasLocation = location === undefined || findLocation(market, location) !== undefined;
+  // Two markets that ran at once may have given the replacement's number to different orders.
+  const keepsExchange = exchangedFor === undefined || !hasOrder(market, exchangedFor);
+  const command = returnOrRefund(units, {
+    ...{ order, refundMinor, restock: change.restocked && hasLocation },
+    ...(location !== undefined && hasLocation && { location }),
+    ...(exchangedFor !== undefined && keepsExchange && { exchangedFor }),
+  });
+  const hasAllUnits = units.every(({ quantity }, i) => quantity === change.lines[i]?.quantity);
+  return { command, isExact: hasAllUnits && refundMinor === paidMinor && hasLocation && keepsExchange };
+}
+
+function copyCancellation(change: ValueOf<typeof orderCancelled>, { state, changes }: CarryContext): Copy {
+  const order = change.order.number;
+  const writeOff = changes.some(({ kind }) => kind === unitsWrittenOff.name);
+  const refundMinor = refundable(state);
+  const all = orderUnits(state);
+  if (all.every(({ fulfilled }) => fulfilled.length === 0))
+    return {
+      command: { kind: "cancel", order, ...(writeOff && { writeOff }) },
+      isExact: refundMinor === refundable(change),
+    };
+  // Another market has shipped units. Only the others come back, but the buyer has got all the money.
+  const unshipped = all.map(
+    ({ unfulfilled }, line): ReturnedUnits => ({
+      line,
+      quantity: countUnits(unfulfilled),
+      state: "unfulfilled",
+    }),
+  );
+  return { command: returnOrRefund(unshipped, { order, refundMinor, restock: !writeOff }), isExact: false };
+}
+
+const carriers: { readonly [Change in CarriedChange as Change["kind"]]: Carrier<Change> } = {
+  "order-fulfilled": { group: "fulfillments", copy: copyFulfillment },
+  "fulfillment-cancelled": {
+    group: "fulfillments",
+    target: ({ id }, source) => eventsOfKind(source, "order-fulfilled")[id - 1]?.position,
+    copy: copyUndoing,
+  },
+  "order-refunded": { group: "refunds", copy: copyRefund },
+  "units-returned": { group: "returns", location: ({ lines }) => lines[0]?.location, copy: copyReturn },
+  "order-cancelled": { group: "cancellations", copy: copyCancellation },
+};
+
+export const carriedKinds: readonly string[] = Object.keys(carriers);
+
+export const isCarried = (change: AnyChange): change is CarriedChange => change.kind in carriers;
+
+export const carrierOf = ({ kind }: CarriedChange): Carrier<CarriedChange> => carriers[kind];
+
+export const orderNumberOf = ({ order }: CarriedChange): OrderNumber =>
+  typeof order === "number" ? order : order.number;

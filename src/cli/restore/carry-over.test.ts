@@ -1,0 +1,237 @@
+import assert from "node:assert/strict";
+import { truncateSync } from "node:fs";
+import { type TestContext, test } from "node:test";
+import { renderChangePage } from "../../api/http/pages/render-change-page.ts";
+import { findItem, named, order, tick, underKey } from "../../app/fixture.test-support.ts";
+import { type Command, latestRules } from "../../app/schema.ts";
+import { parseChanges } from "../../client/parse-changes.ts";
+import { present } from "../../lib/assert.ts";
+import { longTest } from "../../lib/depth.test-support.ts";
+import { orderNumber, position } from "../../lib/units.ts";
+import { refundedTotal } from "../../market/changes/order-amounts.ts";
+import { fulfillmentOf } from "../../market/changes/order-units.ts";
+import { createRenderer } from "../../market/changes/renderer.ts";
+import { isFromRestore, isIrreversible } from "../../storage/archive/restore/irreversible.ts";
+import { changesAfter } from "../../storage/archive/restore/newest-state.ts";
+import { writeAccepted } from "../../storage/archive/shipping/accepted.ts";
+import { ArchivedShop } from "./archived-shop.test-support.ts";
+
+let keys = 0;
+const command = (kind: Command["kind"], fields: object) =>
+  ({ kind, id: underKey(keys++), ...fields }) as Command;
+const lamp = { kind: "name", name: "Lamp" } as const;
+const one = { lines: [{ line: 0, quantity: 1 }] };
+const buy = (): Command => ({ ...order(underKey(keys++), "buy", named("Lamp", 2)), customer: "ann" });
+const ship = (order: number, fields = {}) => command("fulfill", { order, ...fields });
+const cancel = (order: number) => command("cancel", { order });
+const giveBack = (order: number, fields = {}) =>
+  command("return-units", { order, ...one, restock: true, ...fields });
+const refund = (order: number, refundMinor: number, fields = {}) =>
+  command("refund", { order, refundMinor, ...fields });
+const standingWarning = "archive-notes/warnings/not-carried.json";
+
+/** Orders 0 to 2 have two lamps each, for 1,000. Four lamps are left. */
+async function withOrders(t: TestContext): Promise<readonly [ArchivedShop, moment: number]> {
+  const shop = await ArchivedShop.create(t, latestRules);
+  await shop.run(
+    command("edit-item", { item: lamp, terms: { requiresShipping: true } }),
+    buy(),
+    buy(),
+    buy(),
+  );
+  return [shop, Date.now()];
+}
+
+const stateOf = async ({ state }: ArchivedShop, number: number) =>
+  present((await state.store.ordersNumbered([orderNumber(number)]))[0], "the order");
+
+/** The status and the refunded amount of orders 0 to 2, and the free lamps. */
+async function summary(shop: ArchivedShop): Promise<string> {
+  assert.deepEqual((await shop.state.store.digest()).problems, []);
+  const states = await Promise.all([0, 1, 2].map((number) => stateOf(shop, number)));
+  const texts = states.map(
+    (state) => `${state.cancellation ? "cancelled" : fulfillmentOf(state)} ${refundedTotal(state)}`,
+  );
+  return `${texts.join(", ")}; ${findItem(shop.state.market, lamp)?.quantity} free`;
+}
+
+const notCarried = (shop: ArchivedShop): readonly string[] =>
+  shop
+    .file("not-carried.jsonl")
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line))
+    .map(({ order, kind, reason }) => `${order} ${kind} ${reason}`);
+
+async function feed({ state }: ArchivedShop, after = 0) {
+  const page = await state.store.changes({
+    after: position(after),
+    through: state.market.position,
+    limit: 99,
+  });
+  return parseChanges(JSON.parse(renderChangePage(createRenderer("USD", 2), page)).data);
+}
+
+test("after a rewind, no order is shipped or refunded twice, and the feed asks for no second payout", async (t) => {
+  const [shop, moment] = await withOrders(t);
+  const shared = shop.state.market.position;
+  await shop.run(ship(0, { tracking: "DHL 1" }), cancel(1), refund(2, 400), buy(), ship(3));
+  const restored = await shop.restore(moment);
+  assert.equal(await summary(restored), "fulfilled 0, cancelled 1000, unfulfilled 400; 6 free");
+  assert.match(restored.said, /were shipped: 1, such as order 3.*refunds: 1\).*--undo cancellations/s);
+  assert.throws(() => restored.file(standingWarning), /ENOENT/);
+  const replies = await restored.run(ship(0), ship(1), refund(2, 1_000));
+  assert.deepEqual(
+    replies.map((reply) => reply.kind === "refused" && reply.refusal.reason),
+    ["nothing-to-fulfill", "already-cancelled", "refund-too-large"],
+  );
+  assert.deepEqual(
+    (await feed(restored, shared)).map(
+      (each) => each.kind === "change-carried" && { ...each.original, at: each.at, stock: each.stock },
+    ),
+    (await feed(shop, shared)).slice(0, 3).map(({ id: _, ...original }, number) => ({ ...original, number })),
+  );
+  await restored.run(tick, ship(2));
+  const isNewSale: boolean[] = [];
+  for await (const row of changesAfter(restored.state, shared))
+    isNewSale.push(row.changes.some(isIrreversible) && !isFromRestore(row));
+  assert.deepEqual(isNewSale, [false, false, false, true]);
+});
+
+longTest(
+  "undone changes stay undone in later restores, although another attempt has copies of them",
+  async (t) => {
+    const [shop, moment] = await withOrders(t);
+    await shop.run(cancel(0), refund(1, 100), refund(2, 400));
+    const attempt = await shop.restore(moment);
+    const restored = await shop.restore(moment, "cancellations,1");
+    assert.deepEqual(notCarried(restored), ["0 order-cancelled undone", "1 order-refunded undone"]);
+    assert.match(restored.said, /again because of --undo: 2, such as order 0/);
+    assert.throws(() => restored.file(standingWarning), /ENOENT/);
+    await attempt.run(tick);
+    await shop.run(refund(2, 50));
+    assert.equal(
+      await summary(await restored.restore()),
+      "unfulfilled 0, unfulfilled 0, unfulfilled 450; 4 free",
+    );
+    await assert.rejects(shop.restore(moment, "cancelations"), /cannot undo "cancelations"/);
+  },
+);
+
+longTest(
+  "each change of related markets is carried once, and an undoing finds its renumbered fulfillment",
+  async (t) => {
+    const [shop, moment] = await withOrders(t);
+    await shop.run(refund(1, 100));
+    const first = await shop.restore(moment);
+    await first.run(ship(0, { ...one, tracking: "mistaken" }), refund(1, 100));
+    await shop.run(ship(0, { ...one, tracking: "real" }));
+    const second = await shop.restore();
+    await first.run(command("cancel-fulfillment", { order: 0, fulfillment: 1 }));
+    for (const restored of [await second.restore(), await shop.restore(moment)]) {
+      assert.equal(await summary(restored), "partial 0, unfulfilled 200, unfulfilled 0; 4 free");
+      assert.match(
+        JSON.stringify(await stateOf(restored, 0)),
+        /real.*mistaken.*fulfillment-cancelled.*"id":2/,
+      );
+    }
+  },
+);
+
+longTest("of conflicting changes as much is recorded as fits, and a warning stands", async (t) => {
+  const [shop, moment] = await withOrders(t);
+  const other = await shop.restore();
+  await shop.run(cancel(0), refund(1, 400), ship(2, one));
+  await other.run(ship(0, one), refund(1, 1_000), ship(2));
+  const restored = await shop.restore(moment);
+  assert.equal(await summary(restored), "fulfilled 1000, unfulfilled 1000, fulfilled 0; 5 free");
+  assert.deepEqual(notCarried(restored), [
+    "1 order-refunded conflict",
+    "2 order-fulfilled conflict",
+    "0 order-cancelled conflict",
+  ]);
+  assert.match(restored.file(standingWarning), /conflicting changes.*: 3/);
+});
+
+longTest("a relative's change never reaches another order of the same number", async (t) => {
+  const [shop] = await withOrders(t);
+  const other = await shop.restore();
+  await shop.run(buy());
+  await other.run(buy(), cancel(3));
+  assert.equal((await stateOf(await shop.restore(), 3)).cancellation, undefined);
+});
+
+longTest(
+  "a trial's changes are left out on request, and as far as the operator has gone on without them",
+  async (t) => {
+    const [shop] = await withOrders(t);
+    const trial = await shop.restore();
+    const { cluster } = trial.origin;
+    await trial.run(cancel(0));
+    const { index } = trial.state.last;
+    await writeAccepted(shop.objects, cluster, index);
+    await trial.run(refund(1, 7));
+    assert.equal(
+      await summary(await shop.restore(undefined, cluster)),
+      "unfulfilled 0, unfulfilled 0, unfulfilled 0; 4 free",
+    );
+    const restored = await shop.restore();
+    assert.equal(await summary(restored), "unfulfilled 0, unfulfilled 7, unfulfilled 0; 4 free");
+    assert.match(restored.said, new RegExp(`--undo ${cluster}`));
+    assert.deepEqual(restored.origin.restorations[0]?.accepted, {
+      [cluster]: index,
+      [shop.origin.cluster]: shop.state.last.index,
+    });
+    assert.equal(
+      await summary(await shop.restore(undefined, cluster)),
+      "unfulfilled 0, unfulfilled 0, unfulfilled 0; 4 free",
+      "the copies in another market are left out too",
+    );
+  },
+);
+
+longTest("returns keep their location, amount and exchange, also without their fulfillment", async (t) => {
+  const [shop, moment] = await withOrders(t);
+  await shop.run(
+    command("add-location", { name: "Repair", sells: false }),
+    giveBack(0, { location: "repair", refundMinor: 123 }),
+    command("exchange", {
+      order: 1,
+      returned: { ...one, restock: false },
+      shape: "single",
+      lines: [named("Rope", 1)],
+    }),
+    ship(2),
+    giveBack(2),
+  );
+  const restored = await shop.restore(moment, "fulfillments");
+  assert.equal(await summary(restored), "unfulfilled 123, unfulfilled 500, unfulfilled 500; 5 free");
+  assert.equal((await stateOf(restored, 0)).returns?.[0]?.lines[0]?.location, "Repair");
+  assert.equal((await stateOf(restored, 1)).returns?.[0]?.exchangedFor, 3);
+  assert.deepEqual(notCarried(restored), ["2 order-fulfilled undone"]);
+});
+
+longTest("no carried change brings back the texts of an erased customer", async (t) => {
+  const [shop] = await withOrders(t);
+  const other = await shop.restore();
+  await other.run(
+    ship(0, { tracking: "secret" }),
+    refund(0, 1, { reference: "secret", by: { note: "secret" } }),
+  );
+  const texts = async () => JSON.stringify(await feed(await shop.restore())).match(/secret/g)?.length;
+  assert.equal(await texts(), 3);
+  await shop.run({ kind: "forget-customer", customer: "ann", orders: [orderNumber(0)], changes: [] });
+  assert.equal(await texts(), undefined);
+});
+
+longTest("changes before damage are carried over, and a warning stands for those beyond it", async (t) => {
+  const [shop, moment] = await withOrders(t);
+  await shop.run(ship(0));
+  await shop.run(ship(1));
+  truncateSync(shop.lastSegment, 20);
+  await shop.run(refund(2, 400), buy(), ship(3));
+  const restored = await shop.restore(moment);
+  assert.equal(await summary(restored), "fulfilled 0, unfulfilled 0, unfulfilled 0; 4 free");
+  assert.deepEqual(notCarried(restored), ["2 refund beyond-damage"]);
+  assert.match(restored.file(standingWarning), /could not be read.*such as order 2/);
+});

@@ -1,0 +1,35 @@
+/** A file in which a restore lists records for the operator. Only its owner can read it, because records name customers. */
+import { appendFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+
+const chunkCharacters = 1024 * 1024;
+
+export class RecordFile {
+  readonly #path: string;
+  header = "";
+  count = 0;
+  #text = "";
+
+  /** Removes what an interrupted restore has left. */
+  constructor(directory: string, name: string) {
+    this.#path = join(directory, name);
+    rmSync(this.#path, { force: true });
+  }
+
+  add(record: string): void {
+    this.count++;
+    this.#text += record;
+    if (this.#text.length >= chunkCharacters) this.#write();
+  }
+
+  /** Returns a line that names the file. */
+  finish(contents: string): string {
+    this.#write();
+    return `${contents}: ${this.#path}\n`;
+  }
+
+  #write(): void {
+    appendFileSync(this.#path, this.header + this.#text, { mode: 0o600, flush: true });
+    [this.header, this.#text] = ["", ""];
+  }
+}

@@ -1,0 +1,68 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { generators, someCommand } from "../../../../lab/features/commands.test-support.ts";
+import { carriedKinds, isCarried } from "../../../app/carried-changes.ts";
+import { at, goods, named, order, underKey } from "../../../app/fixture.test-support.ts";
+import { type Command, emptyMarket, latestRules, schema } from "../../../app/schema.ts";
+import { isImporting } from "../../../features/imports/tables.ts";
+import { byDepth } from "../../../lib/depth.test-support.ts";
+import { logIndex, orderNumber, term } from "../../../lib/units.ts";
+import { openMemoryStore } from "../../store/memory-store.ts";
+import { carry } from "./carry.ts";
+import { laterChanges } from "./later-changes.ts";
+import { appendEntry, type Replayed } from "./replay.ts";
+
+const orderChange = fc.oneof(
+  ...schema.commands
+    .filter(({ changes }) => changes.some(({ name }) => carriedKinds.includes(name)))
+    .flatMap(({ name }) => generators[name]?.arbitrary ?? []),
+);
+const commands = (maxLength: number) =>
+  fc.array(fc.oneof(someCommand, orderChange), { maxLength, size: "max" });
+
+/** Runs the commands after three orders that must be shipped. Each request gets a key of its own. */
+async function marketAfter(drawn: readonly Command[]): Promise<Replayed> {
+  const id = underKey(0);
+  const purchase = order(id, "buy", named("Rope", 4), named("Lamp", 2));
+  const all: readonly Command[] = [
+    { kind: "found", rules: latestRules, definition: goods },
+    { kind: "edit-item", id, item: { kind: "name", name: "Rope" }, terms: { requiresShipping: true } },
+    ...[purchase, purchase, purchase, ...drawn],
+  ];
+  const last = { index: logIndex(0), term: term(1) };
+  const replayed = { market: emptyMarket(), store: openMemoryStore(), last, atMs: at };
+  for (const [i, command] of all.entries())
+    await appendEntry(replayed, {
+      at: at + i,
+      commands: ["id" in command ? { ...command, id: underKey(i) } : command],
+    });
+  return replayed;
+}
+
+/** What has happened to the first three orders, without positions and edits of metadata. */
+async function histories({ store }: Replayed): Promise<unknown> {
+  const states = await store.ordersNumbered([0, 1, 2].map(orderNumber));
+  const shown = states.map((state) => ({ ...state, events: state?.events?.filter(isCarried) ?? [] }));
+  return JSON.parse(JSON.stringify(shown, (key, value) => (key === "position" ? undefined : value)));
+}
+
+test("after any rewind, surviving orders are as they were in the newest state", async () => {
+  const seen = new Set<string>();
+  const property = fc.asyncProperty(commands(10), commands(40), async (before, after) => {
+    const [moment, newest] = [await marketAfter(before), await marketAfter([...before, ...after])];
+    const changes = await laterChanges(moment, newest, moment.market.position);
+    // An unfinished import forbids new locations, which is reported as a conflict.
+    fc.pre(!isImporting(moment.market) || changes.every(({ location }) => location === undefined));
+    const { uncarried } = await carry(moment, changes, new Set());
+    assert.deepEqual(
+      uncarried.filter(({ order }) => order < 3),
+      [],
+    );
+    assert.deepEqual(await histories(moment), await histories(newest));
+    assert.deepEqual((await moment.store.digest()).problems, []);
+    for (const { change } of changes) seen.add(change.kind);
+  });
+  await fc.assert(property, { numRuns: byDepth(40, 100, 3_000) });
+  assert.deepEqual(seen, new Set(carriedKinds));
+});

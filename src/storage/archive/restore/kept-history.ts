@@ -1,0 +1,118 @@
+/** Reads what a restored market keeps of the histories that it does not continue: its source's later one, and its relatives'. */
+import { isoTime } from "../../../lib/iso-time.ts";
+import { position } from "../../../lib/units.ts";
+import type { AnyCommand } from "../../../market/core/command.ts";
+import type { Branches, Restoration } from "../../../protocol/restoration.ts";
+import { branchesOf } from "./branches.ts";
+import {
+  changesBeyondDamage,
+  type LaterChange,
+  laterChanges,
+  type UncarriedChange,
+} from "./later-changes.ts";
+import { type NewestState, type Scratch, withNewest } from "./newest-state.ts";
+import type { Relative } from "./relatives.ts";
+import type { ArchivedMarket, Replayed } from "./replay.ts";
+import { type DroppedSink, finalCommands, protectingCommands, revealedItems } from "./rewind.ts";
+import { type UsedNumbers, usedNumbers } from "./used-numbers.ts";
+
+export interface HistoryReading extends Scratch {
+  warn(message: string): void;
+  /** The groups of changes, the order numbers and the ids of relatives whose changes are not carried over. */
+  readonly undo?: ReadonlySet<string>;
+  readonly dropped?: DroppedSink;
+  /** With a moment: called while `scratch` has the closed database of the newest state. */
+  onNewest?(moment: Replayed): void;
+}
+
+export interface KeptHistory {
+  readonly used: UsedNumbers;
+  /** The commands that protect the market and its customers. */
+  readonly commands: readonly AnyCommand[];
+  readonly changes: readonly LaterChange[];
+  /** The origins of changes that the operator does not want, not even as another market's copies. */
+  readonly dismissed?: readonly number[];
+  /** How far the history was read. */
+  readonly branches: Branches;
+  /** Present if it could not be read to its end. */
+  readonly beyondDamage?: readonly UncarriedChange[];
+}
+
+type History = ArchivedMarket & { readonly restorations: readonly Restoration[] };
+
+async function readHistory(
+  history: History,
+  moment: Replayed,
+  end: NewestState,
+  shared = moment.market.position,
+): Promise<Omit<KeptHistory, "commands">> {
+  return {
+    used: await usedNumbers(history, end),
+    changes: await laterChanges(moment, end, shared),
+    branches: branchesOf(history.restorations, end.market.position),
+    ...(end.problem !== undefined && {
+      beyondDamage: await changesBeyondDamage(moment, history, end),
+    }),
+  };
+}
+
+/** Returns `undefined` if the relative cannot be read, which must not prevent the restore. */
+export function keptOfRelative(
+  reading: HistoryReading,
+  moment: Replayed,
+  relative: Relative,
+): Promise<KeptHistory | undefined> {
+  const { id, location, sharedThrough, dismissedUntilMs } = relative;
+  const shared = position(Math.min(sharedThrough, moment.market.position));
+  return withNewest(relative, reading, async (end) => {
+    const read = await readHistory(relative, moment, end, shared);
+    const begunAfter = relative.restorations.at(-1)?.resumedAfter ?? 0;
+    const own = read.changes.filter(({ origin }) => origin > begunAfter);
+    const dismissed = own
+      .filter(({ row }) => reading.undo?.has(id) || row.at <= dismissedUntilMs)
+      .map(({ origin }) => origin);
+    const readable = end.problem === undefined ? "" : ` up to ${isoTime(end.atMs)}, where it is damaged,`;
+    const carried =
+      own.length > dismissed.length
+        ? ` What it shipped, refunded or cancelled of this market's orders counts too. If it was only a trial, restore again with --undo ${id}.`
+        : "";
+    reading.warn(
+      `${location} descends from the same market. Its numbers are skipped and its refused payments${readable} are kept, but its orders and erasures are neither restored nor listed.${carried}`,
+    );
+    return { ...read, dismissed, commands: await finalCommands(moment, end, shared) };
+  }).catch((error: Error) => {
+    reading.warn(
+      `${location} is related to this market, but cannot be read (${error.message}). Its order numbers may be used again, and its shipments and refunds are unknown.`,
+    );
+    return undefined;
+  });
+}
+
+export function keptOfLater(
+  reading: HistoryReading,
+  moment: Replayed,
+  source: History,
+): Promise<KeptHistory> {
+  const { warn, dropped, onNewest } = reading;
+  const keep = async (end: NewestState): Promise<KeptHistory> => {
+    if (end.problem !== undefined) {
+      warn(
+        `The archive cannot be read beyond ${isoTime(end.atMs)}: ${end.problem}. Later orders are not listed, and their units are on sale again. Later shipments, refunds and changes of access and keys are lost. Check all of these.`,
+      );
+    }
+    // This comes first, because `protectingCommands` appends erasures to `end`.
+    const read = await readHistory(source, moment, end);
+    const { commands, isComplete } = await protectingCommands(source, moment, end, dropped);
+    if (!isComplete)
+      warn(
+        "The archive has a gap after that moment. Erase again the customers who were erased during the gap.",
+      );
+    const revealed = revealedItems(moment.market, end.market);
+    if (revealed.length > 0)
+      warn(
+        `Items that were hidden after that moment are visible again: ${revealed.length}, such as ${JSON.stringify(revealed[0])}. Hide them again before the public can reach the market.`,
+      );
+    return { ...read, commands };
+  };
+  return withNewest(source, reading, keep, () => onNewest?.(moment));
+}

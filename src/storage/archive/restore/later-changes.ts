@@ -1,0 +1,100 @@
+/**
+ * Finds the changes that a restore must carry over: those that an archived market has made to orders which survive.
+ *
+ * A change is identified by its *origin*, the position at which it first happened. Each restore begins a branch of the
+ * history with positions of its own, so origins are unique among related markets, and a cause precedes its effect.
+ */
+
+import {
+  type CarriedChange,
+  carriedKinds,
+  carrierOf,
+  isCarried,
+  orderNumberOf,
+} from "../../../app/carried-changes.ts";
+import { type JournalChange, schema } from "../../../app/schema.ts";
+import { type OrderNumber, type Position, position } from "../../../lib/units.ts";
+import { carriedFromOf } from "../../../market/changes/actor.ts";
+import type { ChangeRow } from "../../../market/changes/change.ts";
+import { hasOrder } from "../../../market/state/order-numbers.ts";
+import { findLocation, type Location } from "../../../market/stock/locations.ts";
+import { laterEntries } from "./later-entries.ts";
+import { changesAfter } from "./newest-state.ts";
+import type { ArchivedMarket, Replayed } from "./replay.ts";
+
+export interface LaterChange {
+  readonly origin: Position;
+  readonly row: ChangeRow<JournalChange>;
+  readonly change: CarriedChange;
+  /** The origin of the earlier change that it refers to. */
+  readonly target: Position | undefined;
+  readonly location: Location | undefined;
+}
+
+/** A change of a surviving order that the restored market lacks, wholly or in part. */
+export interface UncarriedChange {
+  readonly order: OrderNumber;
+  readonly atMs: number;
+  /** The change's kind; beyond damage, the command's. */
+  readonly kind: string;
+  readonly reason: "undone" | "conflict" | "beyond-damage";
+}
+
+const originOf = (row: ChangeRow): Position => carriedFromOf(row) ?? row.position;
+
+/** The origin of each change of an order, by its position. */
+export async function originsOfOrder(
+  market: Replayed,
+  order: OrderNumber,
+): Promise<ReadonlyMap<Position, Position>> {
+  const origins = new Map<Position, Position>();
+  for await (const row of changesAfter(market, position(0), { order }))
+    origins.set(row.position, originOf(row));
+  return origins;
+}
+
+/** `shared`: the position up to which `source` and `moment` have the same history. */
+export async function laterChanges(
+  moment: Replayed,
+  source: Replayed,
+  shared: Position,
+): Promise<readonly LaterChange[]> {
+  const found: LaterChange[] = [];
+  for await (const row of changesAfter(source, shared)) {
+    const change = row.changes.find(isCarried);
+    if (change === undefined) continue;
+    const order = orderNumberOf(change);
+    if (!hasOrder(moment.market, order)) continue;
+    const [[own], [state]] = await Promise.all([
+      moment.store.ordersNumbered([order]),
+      source.store.ordersNumbered([order]),
+    ]);
+    // Two markets that ran at once may have given this number to different orders.
+    if (!own || own.order.position !== state?.order.position || own.order.at !== state.order.at) continue;
+    const carrier = carrierOf(change);
+    const [referred, name] = [carrier.target?.(change, state), carrier.location?.(change)];
+    const target = referred === undefined ? undefined : (await originsOfOrder(source, order)).get(referred);
+    const location = name === undefined ? undefined : findLocation(source.market, name);
+    found.push({ origin: originOf(row), row, change, target, location });
+  }
+  return found;
+}
+
+/** The requests beyond `end` that may have changed surviving orders. Their outcomes are unknown. */
+export async function changesBeyondDamage(
+  moment: Replayed,
+  archive: ArchivedMarket,
+  end: Replayed,
+): Promise<readonly UncarriedChange[]> {
+  const found: UncarriedChange[] = [];
+  for await (const entry of laterEntries(archive, end.last.index)) {
+    if ("missing" in entry) continue;
+    for (const command of entry.commands) {
+      const { changes, loads } = schema.kindOf(command);
+      const order = changes.some(({ name }) => carriedKinds.includes(name)) && loads(command).orders?.[0];
+      if (typeof order === "number" && hasOrder(moment.market, order))
+        found.push({ order, atMs: entry.at, kind: command.kind, reason: "beyond-damage" });
+    }
+  }
+  return found;
+}
