@@ -39,7 +39,8 @@ export class FetchTransport implements Transport {
         headers: what.headers,
         body: what.body ?? null,
         signal: request.signal,
-        cache: "no-store",
+        // With an older compatibility date, workerd throws if this option is present.
+        ...("cache" in Request.prototype && { cache: "no-store" }),
         // A redirected POST would become a GET, whose reply would pass for that of the change.
         redirect: "manual",
       });

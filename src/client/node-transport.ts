@@ -17,7 +17,7 @@ const connectionAgeMsMax = 5_000;
  */
 export const hasNodeModules =
   typeof globalThis.process?.getBuiltinModule === "function" &&
-  Boolean(process.versions.llhttp) &&
+  Boolean(process.versions?.llhttp) &&
   !("bun" in process.versions || "deno" in process.versions);
 
 export class NodeTransport implements Transport {
