@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { forGenerators } from "../src/api/openapi/for-generators.ts";
 import { longTest } from "../src/lib/depth.test-support.ts";
 import {
   clientParsers,
@@ -43,8 +44,8 @@ export async function others(): Promise<unknown[]> {
     await client.POST("/orders/{number}/return", { params: { path: { number: "0" } }, body: { lines: [{ line: 0, quantity: 1 }] } }),
     await client.PATCH("/stocks/{name}", { params: { path: { name: "FishCo" } }, body: { maxPerOrder: null } }),
     (await client.GET("/stocks", { params: { query: { sort: "stock", limit: 3 } } })).data,
-    // @ts-expect-error: an order to sell has no upper limit of the price
-    await client.POST("/orders", { body: { name: "FishCo", quantity: 1, type: "sell", maxPriceMinor: 1 } }),
+    // @ts-expect-error: an order of one item needs a quantity
+    await client.POST("/orders", { body: { name: "FishCo", type: "sell" } }),
   ];
 }
 
@@ -81,7 +82,7 @@ longTest(
     const directory = mkdtempSync(join(tmpdir(), "bazaar-api-types-"));
     t.after(() => rmSync(directory, { recursive: true }));
     symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
-    writeFileSync(join(directory, "api.ts"), await typesOf(description));
+    writeFileSync(join(directory, "api.ts"), await typesOf(forGenerators(description)));
     writeFileSync(join(directory, "program.mts"), program);
     const flags = [
       "--strict",

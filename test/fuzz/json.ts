@@ -95,8 +95,9 @@ function objects(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown
 
 /** Values that usually satisfy `schema`. `texts`: the most frequent strings. */
 export function fromSchema(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown> {
-  if (Array.isArray(schema.oneOf)) {
-    return fc.oneof(...(schema.oneOf as Schema[]).map((one) => fromSchema(one, texts)));
+  const alternatives = schema.oneOf ?? (schema.allOf as Schema[] | undefined)?.[0]?.anyOf;
+  if (Array.isArray(alternatives)) {
+    return fc.oneof(...(alternatives as Schema[]).map((one) => fromSchema(one, texts)));
   }
   if (Array.isArray(schema.type))
     return fc.oneof(...schema.type.map((type) => fromSchema({ ...schema, type }, texts)));

@@ -44,7 +44,7 @@ function typed(value: string, { type }: Schema): unknown {
 describe("the API's description", () => {
   // Other formats are for readers here.
   const ignored = Object.fromEntries(
-    ["uri", "uri-reference", "email", "media-range", "regex"].map((name) => [name, true]),
+    ["uri", "uri-reference", "email", "media-range", "regex", "int32", "int64"].map((name) => [name, true]),
   );
   const ajv = new Ajv2020({ strict: false, formats: { ...ignored, "date-time": isTime } });
   const world = shareWorld({ catalogs: 1, allowsPrivateWebhooks: true });
@@ -65,6 +65,40 @@ describe("the API's description", () => {
     assert.ok(validate(api), ajv.errorsText(validate.errors));
     for (const [name, schema] of Object.entries(api.components.schemas)) {
       assert.ok(ajv.validateSchema(schema), `${name}: ${ajv.errorsText()}`);
+    }
+  });
+
+  test("has only schemas from which generators make usable classes", () => {
+    const problems: string[] = [];
+    const visit = (node: unknown, path: string): void => {
+      if (typeof node === "boolean" && /\/(properties\/\w+|items|not|\w+Of\/\d+)$/.test(path))
+        problems.push(`${path} is a boolean`);
+      if (typeof node !== "object" || node === null) return;
+      const { type, format, maximum, oneOf, allOf, properties = {} } = node as Schema;
+      const isWideEnough = format === "int64" || (format === "int32" && Number(maximum) < 2 ** 31);
+      if ([type].flat().includes("integer") && !isWideEnough) problems.push(`${path} may overflow`);
+      if (oneOf && !/\/(allOf\/0|not)$/.test(path)) problems.push(`${path} would be its first alternative`);
+      if (allOf && Object.keys(properties as Schema).length === 0) problems.push(`${path} would be empty`);
+      for (const [key, inner] of Object.entries(node)) visit(inner, `${path}/${key}`);
+    };
+    visit(api, "");
+    assert.deepEqual(problems, []);
+    assert.partialDeepStrictEqual(api.components.schemas.NewOrder?.properties, {
+      sku: { type: "string" },
+      lines: { items: { properties: { maxPriceMinor: { format: "int64" } }, required: ["quantity"] } },
+    });
+  });
+
+  test("says which fields of a request go together", () => {
+    const cases = [
+      ["NewOrder", { ...fish, type: "sell", minPriceMinor: 1 }, { ...fish, minPriceMinor: 1 }],
+      ["NewOrder", { lines: [fish, { id: 2, quantity: 1 }] }, { ...fish, lines: [fish] }],
+      ["NewWaitingListEntry", fish, { ...fish, sku: "7" }],
+      ["HoldRelease", { customer: "ada" }, {}],
+    ] as const;
+    for (const [name, valid, invalid] of cases) {
+      const validate = schemaAt("components", "schemas", name);
+      assert.deepEqual([validate(valid), validate(invalid)], [true, false], name);
     }
   });
 

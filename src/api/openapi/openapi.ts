@@ -23,6 +23,7 @@ import {
   timestamp,
   words,
 } from "../http/schemas/replies.ts";
+import { forGenerators } from "./for-generators.ts";
 import { jsonSchema, type NamedSchemas } from "./json-schema.ts";
 import { byTopic } from "./topics.ts";
 
@@ -232,6 +233,12 @@ function describeDialects(dialect: Dialect | undefined): string {
   return `${all} This market does: outside \`/api\` it answers as that system did to ${claimed.join(", ")}.`;
 }
 
+/** The text of `GET /openapi.json`. */
+export function openApiJson(apis: readonly FeatureApi[], market: DescribedMarket): string {
+  return JSON.stringify(forGenerators(describeApi(apis, market)));
+}
+
+/** The description in its shortest form, from which the reference pages and the client's types are made. */
 export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: DescribedMarket): Fields {
   const kinds = errorKinds(apis);
   const paths: Record<string, Fields> = {};

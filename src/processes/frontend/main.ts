@@ -180,8 +180,8 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
     isStopping: () => stopping,
     isDraining: () => draining,
     description: () => {
-      description ??= import("../../api/openapi/openapi.ts").then(({ describeApi }) =>
-        JSON.stringify(describeApi(apis, { resource, dialect })),
+      description ??= import("../../api/openapi/openapi.ts").then(({ openApiJson }) =>
+        openApiJson(apis, { resource, dialect }),
       );
       return description;
     },

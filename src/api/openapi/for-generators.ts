@@ -1,0 +1,85 @@
+/**
+ * Restates the schemas of an OpenAPI document for code generators of statically typed languages, such as NSwag. Requests and
+ * replies are valid exactly as before.
+ *
+ * - An integer gets a `format`. Generators otherwise assume 32 bits, which positions and amounts exceed.
+ * - The schema `false`, which NSwag cannot parse, becomes `{ not: {} }`.
+ * - A union of objects also lists the fields of all its alternatives, from which a language without unions makes one class.
+ *   The alternatives exclude each other, and move to `allOf[0].anyOf`. NSwag uses only the first alternative of a `oneOf`, and
+ *   openapi-typescript would take fields beside an `anyOf` for one more alternative.
+ */
+import { present } from "../../lib/assert.ts";
+import { type Fields, isFields } from "../http/schemas/reader.ts";
+import type { NamedSchemas } from "./json-schema.ts";
+
+const int32Max = 2 ** 31 - 1;
+
+const mapValues = (fields: Fields, convert: (value: unknown, key: string) => unknown): Fields =>
+  Object.fromEntries(Object.entries(fields).map(([key, value]) => [key, convert(value, key)]));
+
+export function forGenerators(document: Fields): Fields {
+  const { schemas } = document.components as { readonly schemas: NamedSchemas };
+  const visit = (node: unknown, key?: string): unknown => {
+    if (key === "examples") return node;
+    if (Array.isArray(node)) return node.map((each) => visit(each));
+    if (!isFields(node)) return node;
+    if (key === "properties")
+      return mapValues(node, (field) => (field === false ? { not: {} } : visit(field)));
+    const { oneOf, ...own } = node;
+    // A `oneOf` below `not` is a condition, and has no class.
+    if (!Array.isArray(oneOf) || key === "not") return withFormat(mapValues(node, visit));
+    // Beside an object's own fields, it only says which of them go together.
+    if ("properties" in own) return { ...mapValues(own, visit), allOf: [{ oneOf }] };
+    return mapValues({ ...merge(oneOf, schemas), ...own, allOf: [{ anyOf: oneOf }] }, visit);
+  };
+  return visit(document) as Fields;
+}
+
+function withFormat(schema: Fields): Fields {
+  if (![schema.type].flat().includes("integer")) return schema;
+  const isSmall = Number(schema.minimum) >= -int32Max && Number(schema.maximum) <= int32Max;
+  return { ...schema, format: isSmall ? "int32" : "int64" };
+}
+
+/** Follows references, and flattens unions. */
+function alternativesOf(schema: Fields, named: NamedSchemas): readonly Fields[] {
+  const { $ref, oneOf } = schema;
+  if (typeof $ref === "string") return alternativesOf(present(named[$ref.replace(/.*\//, "")], $ref), named);
+  return Array.isArray(oneOf) ? oneOf.flatMap((each) => alternativesOf(each, named)) : [schema];
+}
+
+/** One schema that accepts at least what each of these accepts. */
+function merge(schemas: readonly Fields[], named: NamedSchemas): Fields {
+  const forms = schemas.flatMap((schema) => alternativesOf(schema, named));
+  const type = forms[0]?.type;
+  if (forms.some((form) => form.type !== type)) return {};
+  if (type === "array")
+    return {
+      type,
+      items: mergeField(
+        forms.map(({ items }) => items as Fields),
+        named,
+      ),
+    };
+  if (!forms.every(({ properties }) => isFields(properties))) return { type };
+  const entries = forms.flatMap(({ properties }) => Object.entries(properties as NamedSchemas));
+  const fields = Map.groupBy(entries, ([name]) => name);
+  const properties = Array.from(fields, ([name, variants]) => [
+    name,
+    mergeField(
+      variants.map(([, schema]) => schema),
+      named,
+    ),
+  ]);
+  const required = [...fields.keys()].filter((name) =>
+    forms.every((form) => [form.required].flat().includes(name)),
+  );
+  return { type, properties: Object.fromEntries(properties), required };
+}
+
+/** A field keeps its schema if all alternatives agree on it. An `enum` is dropped, because later versions may add alternatives. */
+function mergeField(variants: readonly Fields[], named: NamedSchemas): Fields {
+  const shapes = variants.map(({ description: _, enum: __, ...shape }) => shape);
+  const isShared = new Set(shapes.map((shape) => JSON.stringify(shape))).size === 1;
+  return isShared ? present(shapes[0], "a variant") : merge(variants, named);
+}
