@@ -12,8 +12,9 @@ function isNewEnough(version) {
   const [major = 0, minor = 0] = version.split(".").map(Number);
   return major > needed.major || (major === needed.major && minor >= needed.minor);
 }
-/** A checkout runs the TypeScript sources; an installed package runs the compiled JavaScript. */
-const isCheckout = existsSync(new URL("../src/cli/main.ts", import.meta.url));
+/** A checkout runs the TypeScript sources; an installed package runs the compiled JavaScript, even if Yarn 1 has kept the sources. */
+const isCheckout =
+  !import.meta.url.includes("/node_modules/") && existsSync(new URL("../src/cli/main.ts", import.meta.url));
 
 if (!isNewEnough(process.versions.node)) {
   const { findProjectNode, runWith } = await import("./project-node.mjs");
@@ -31,7 +32,7 @@ if (!isNewEnough(process.versions.node)) {
 const compiled = new URL("../dist/src/cli/main.js", import.meta.url);
 if (!isCheckout && !existsSync(compiled)) {
   process.stderr.write(
-    "bazaar was installed without being built. From a git URL, npm builds it with a script, but scripts are disabled (ignore-scripts).\n" +
+    "bazaar was installed without being built. From a git URL, the package manager builds it with a script, but scripts are disabled (ignore-scripts).\n" +
       "Remove it with `npm uninstall bazaar`, then install it with `--ignore-scripts=false`, or from a tarball made by `npm pack`.\n",
   );
   process.exit(2);

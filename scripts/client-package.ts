@@ -1,27 +1,69 @@
-/** `client-package.ts DIRECTORY`: makes the package `bazaar-client` in DIRECTORY/client, from the build in DIRECTORY. */
-import { cpSync, writeFileSync } from "node:fs";
+/**
+ * `client-package.ts DIRECTORY`: completes the build in DIRECTORY for projects that import it. It adds CommonJS versions of the
+ * client and of `bazaar/testing`, which Jest needs by default, and makes the package `bazaar-client` in DIRECTORY/client.
+ */
+import { cpSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { type BuildOptions, build } from "esbuild";
 import manifest from "../package.json" with { type: "json" };
+import { root } from "./check.ts";
 
 const [built = "dist"] = process.argv.slice(2);
+const commonjs = join(built, "commonjs");
 const folder = join(built, "client");
 
-for (const path of ["src/client", "src/lib/random.d.ts"])
-  cpSync(join(built, path), join(folder, path), { recursive: true });
-for (const name of ["LICENSE", "NOTICE"]) cpSync(new URL(`../${name}`, import.meta.url), join(folder, name));
+async function bundleAsCommonjs(path: string, options: BuildOptions = {}): Promise<void> {
+  await build({
+    absWorkingDir: root,
+    entryPoints: [`${path}.ts`],
+    outfile: join(commonjs, `${path}.js`),
+    bundle: true,
+    format: "cjs",
+    platform: "node",
+    target: "node20",
+    ...options,
+  });
+}
 
-const types = "./src/client/index.d.ts";
+for (const path of globSync("src/**/*.d.ts", { cwd: built })) {
+  const file = join(built, path);
+  // With this marker, TypeScript would not accept a client of one package where that of the other is expected.
+  writeFileSync(file, readFileSync(file, "utf8").replace(/^ *#private;\r?\n/gm, ""));
+  cpSync(file, join(commonjs, path));
+}
+writeFileSync(join(commonjs, "package.json"), '{ "type": "commonjs" }\n');
+await bundleAsCommonjs("src/client/index");
+// The market's program is found relative to the ES module.
+await bundleAsCommonjs("src/test-market/index", {
+  define: { "import.meta.url": "esModuleUrl" },
+  banner: {
+    js: '"use strict"; const esModuleUrl = require("node:url").pathToFileURL(__dirname + "/../../../src/test-market/index.js").href;',
+  },
+});
+
+for (const path of globSync(["{,commonjs/}src/{client,lib/random.d.ts}", "commonjs/package.json"], {
+  cwd: built,
+}))
+  cpSync(join(built, path), join(folder, path), { recursive: true });
+for (const name of ["LICENSE", "NOTICE"]) cpSync(join(root, name), join(folder, name));
+// The guide's links to other pages of the manual would lead nowhere.
+const guide = readFileSync(join(root, "docs/client.md"), "utf8");
+writeFileSync(join(folder, "README.md"), guide.replace(/\[([^[\]]+)\]\([\w./-]+\.md(#[\w-]+)?\)/g, "$1"));
+
+const conditions = Object.entries(manifest.exports["."]).map(([name, path]) => [
+  name,
+  path.replace("/dist", ""),
+]);
 const clientManifest = {
   name: "bazaar-client",
   version: manifest.version,
-  description: "The typed client of Bazaar's HTTP API, for Node and browsers.",
+  description: "The typed client of Bazaar's HTTP API, for Node, browsers and Cloudflare Workers.",
   license: manifest.license,
   private: true,
   type: "module",
   sideEffects: false,
   engines: { node: ">=20" },
-  types,
-  exports: { ".": { types, default: "./src/client/index.js" }, "./package.json": "./package.json" },
-  dependencies: { jose: manifest.dependencies.jose },
+  types: "./src/client/index.d.ts",
+  exports: { ".": Object.fromEntries(conditions), "./package.json": "./package.json" },
 };
 writeFileSync(join(folder, "package.json"), `${JSON.stringify(clientManifest, undefined, 2)}\n`);

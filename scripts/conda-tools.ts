@@ -10,6 +10,7 @@ import { findProgram } from "./debian-tools.ts";
 
 const packages = {
   "docker-compose": "docker-compose=5.5.1",
+  dotnet: "dotnet=10.0.100",
   helm: "kubernetes-helm=4.2.0",
   weed: "seaweedfs=4.18",
 } as const;
@@ -21,7 +22,7 @@ export function provideCondaProgram(command: CondaProgram): string | undefined {
   const found = findProgram(command);
   if (found !== undefined) return found;
   const prefix = join(root, "node_modules/.cache/conda-forge", packages[command].replace("=", "-"));
-  const path = join(prefix, "bin", command);
+  const path = join(prefix, command === "dotnet" ? "lib/dotnet" : "bin", command);
   if (!existsSync(path) && process.getuid?.() === 0) {
     const words = ["create", "--yes", "--prefix", prefix, "--channel", "conda-forge", packages[command]];
     spawnSync("micromamba", words, { stdio: "ignore" });

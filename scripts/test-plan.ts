@@ -61,6 +61,7 @@ export const groups: readonly Group[] = [
   group("containers", /^test\/containers\//, 900_000),
   // readers.test.ts erases a customer too, and unit tests show that lists give way to orders.
   group("variants", /^test\/processes\/(forget-customer|orders-first)\./, 600_000),
+  group("toolchains", /^test\/toolchains\//, 900_000),
   group("faults", faultTests, 600_000),
   group("processes", /./, 600_000),
 ];
@@ -95,7 +96,7 @@ export const slowStages: readonly Stage[] = [
 
 /** Only for `npm run prove`. Some need programs that CI does not install, so all their tests may be skipped. */
 export const proveStages: readonly Stage[] = [
-  { groups: ["variants", "archives", "containers"], concurrency: 1 },
+  { groups: ["variants", "archives", "containers", "toolchains"], concurrency: 1 },
 ];
 
 const proofs = (...names: readonly string[]): readonly string[] =>

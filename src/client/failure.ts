@@ -24,7 +24,22 @@ export type ClientFailureCode =
   /** `close` was called. */
   | "closed";
 
+const brand = Symbol.for("bazaar.ClientFailure");
+
 export class ClientFailure extends Error {
+  static {
+    // A program may load several copies of this class: from both packages, and with both `import` and `require`.
+    // `instanceof` accepts the failures of all of them. A subclass keeps the usual check.
+    Object.defineProperty(ClientFailure.prototype, brand, { value: true });
+    Object.defineProperty(ClientFailure, Symbol.hasInstance, {
+      value(this: unknown, other: unknown): boolean {
+        return this === ClientFailure
+          ? brand in Object(other)
+          : Function.prototype[Symbol.hasInstance].call(this, other);
+      },
+    });
+  }
+
   override readonly name = "ClientFailure";
   readonly code: ClientFailureCode;
   /** Whether this call certainly had no effect: each attempt got no connection, or Bazaar itself rejected it. Always true of reads. */

@@ -34,12 +34,29 @@ export async function signBuyerToken({
       `customer must be a text of 1 to ${customerCharactersMax} characters in Unicode's form NFC.`,
     );
   if (!Number.isInteger(expiresIn) || expiresIn < 1 || expiresIn > secondsMax)
-    throw new TypeError(`expiresIn must be a whole number of seconds from 1 to ${secondsMax}.`);
-  // Loaded only now, so that a page without a bundler needs no import map.
-  const { SignJWT } = await import("jose");
-  return await new SignJWT()
-    .setProtectedHeader({ alg: "HS256", kid: keyId })
-    .setSubject(customer)
-    .setExpirationTime(`${expiresIn}s`)
-    .sign(new TextEncoder().encode(secret));
+    throw new TypeError(`expiresIn must be an integer number of seconds from 1 to ${secondsMax}.`);
+  return await signJwt(secret, keyId, { sub: customer, exp: Math.floor(Date.now() / 1_000) + expiresIn });
+}
+
+/** A JWT with HS256, in the compact form of RFC 7515, section 7.1. */
+async function signJwt(secret: string, keyId: string, claims: object): Promise<string> {
+  // Tests under jsdom have neither of these globals, but they have Node's modules.
+  const { subtle } = globalThis.process?.getBuiltinModule?.("node:crypto") ?? crypto;
+  const { TextEncoder } = globalThis.process?.getBuiltinModule?.("node:util") ?? globalThis;
+  const utf8 = new TextEncoder();
+  const content = [{ alg: "HS256", kid: keyId }, claims]
+    .map((part) => base64url(utf8.encode(JSON.stringify(part))))
+    .join(".");
+  const key = await subtle.importKey("raw", utf8.encode(secret), { name: "HMAC", hash: "SHA-256" }, false, [
+    "sign",
+  ]);
+  const signature = await subtle.sign("HMAC", key, utf8.encode(content));
+  return `${content}.${base64url(new Uint8Array(signature))}`;
+}
+
+function base64url(bytes: Uint8Array): string {
+  return btoa(String.fromCharCode(...bytes))
+    .replaceAll("+", "-")
+    .replaceAll("/", "_")
+    .replaceAll("=", "");
 }

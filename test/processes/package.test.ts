@@ -79,7 +79,8 @@ test("the client installs alone as its guide says, is small, and needs neither N
   await shop.run(`set -e; cd shop; echo {} > package.json; ${commands} ${quickly}`, installWithinMs);
 
   const cwd = join(project, "node_modules");
-  assert.deepEqual(globSync("*", { cwd }).sort(), ["bazaar-client", "jose"]);
+  assert.deepEqual(globSync("*", { cwd }).sort(), ["bazaar-client"]);
+  assert.match(readFileSync(join(cwd, "bazaar-client/README.md"), "utf8"), /new BazaarClient/);
   const bytes = globSync("**", { cwd }).reduce((sum, path) => sum + statSync(join(cwd, path)).size, 0);
   t.diagnostic(`${bytes} bytes installed`);
   assert(bytes < 1_000_000);
@@ -159,7 +160,7 @@ test("npx starts a market, every example of the client's guide does there what i
   assert.deepEqual(terminal.pidsSeen.filter(isAlive), []);
 });
 
-test("the manual's test of a checkout passes, and bazaar/testing has types", async () => {
+test("the manual's test of a checkout passes, and the client of bazaar/testing has the type of bazaar-client", async () => {
   const guide = readFileSync(join(root, "docs/test-your-shop.md"), "utf8");
   const [, example = ""] = /^```js\n(.*?)^```/ms.exec(guide) ?? [];
   writeFileSync(join(terminal.directory, "checkout.test.mjs"), example);
@@ -168,9 +169,29 @@ test("the manual's test of a checkout passes, and bazaar/testing has types", asy
     /^ok 1 - a payment/m,
   );
   const typed = `import { startMarket } from "bazaar/testing";
-    await using market = await startMarket({ items: [{ name: "Mug", priceMinor: 1200, quantity: 5 }] });`;
-  writeFileSync(join(terminal.directory, "typed.mts"), typed);
-  await terminal.run(`'${tsc}' --ignoreConfig --strict --target es2022 --module nodenext --noEmit typed.mts`);
+    import type { BazaarClient } from "bazaar-client";
+    export async function use(shop: (client: BazaarClient) => Promise<void>) {
+      await using market = await startMarket({ items: [{ name: "Mug", priceMinor: 1200, quantity: 5 }] });
+      await shop(market.client);
+    }`;
+  for (const name of ["typed.mts", "typed.cts"]) writeFileSync(join(terminal.directory, name), typed);
+  await terminal.run(`'${tsc}' --ignoreConfig --strict --target es2022 --module node16 --noEmit typed.?ts`);
+});
+
+// test/toolchains runs the real Jest.
+test("both packages load as CommonJS, share their failures, and sign without the globals that jsdom lacks", async () => {
+  const program = `delete globalThis.crypto;
+    delete globalThis.TextEncoder;
+    const { ClientFailure, signBuyerToken } = require("bazaar-client");
+    const failure = new (require("bazaar").ClientFailure)("closed", "", {});
+    console.log(failure instanceof ClientFailure, failure instanceof class extends ClientFailure {}, new Error() instanceof ClientFailure);
+    console.log(typeof require("bazaar/testing").startMarket);
+    signBuyerToken({ secret: "bzk_1_secret", customer: "ada" }).then(console.log);`;
+  writeFileSync(join(terminal.directory, "required.cjs"), program);
+  assert.match(
+    await terminal.run("node --no-experimental-require-module required.cjs"),
+    /^true false false\nfunction\n[\w-]+\.[\w-]+\.[\w-]+\n$/,
+  );
 });
 
 test("a simulated history goes the same way in the package as in a checkout", async () => {
@@ -211,6 +232,14 @@ test("an older Node hands over to the project's own, or tells what is needed, wh
 });
 
 if (isFullDepth) {
+  test("the build needs no program on the path", async () => {
+    await terminal.run(
+      `PATH=/nowhere '${process.execPath}' '${root}scripts/build.ts' "$PWD/other build"`,
+      installWithinMs,
+    );
+    assert(statSync(join(terminal.directory, "other build/client/package.json")).isFile());
+  });
+
   test("a rehearsal runs from the package", async () => {
     const words =
       "--market books --buyers 20 --hold-seconds 2 --orders 1 --frontends 1 --catalogs 0 --no-kill";

@@ -1,0 +1,47 @@
+/**
+ * build.ts [DIRECTORY]: compiles the sources to JavaScript for an installed package, because Node does not run TypeScript under
+ * node_modules. It needs no shell or other program of the system, so that the client can be built on Windows.
+ */
+import { spawnSync } from "node:child_process";
+import { copyFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { join, relative, resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { root } from "./check.ts";
+
+const tsc = "node_modules/typescript/bin/tsc";
+
+/** Runs a script with this Node. If it fails, it has printed why, and the build ends. */
+function run(...words: readonly string[]): void {
+  const { status, error } = spawnSync(process.execPath, words, { cwd: root, stdio: "inherit" });
+  if (error !== undefined) throw error;
+  if (status !== 0) process.exit(status ?? 1);
+}
+
+function filesIn(folder: string): ReadonlyMap<string, Buffer> {
+  const paths = readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name));
+  return new Map(paths.map((path) => [relative(folder, path), readFileSync(path)]));
+}
+
+// The processes of a checkout may be running from the directory, so the new one replaces it when it is complete.
+const directory = resolve(root, process.argv[2] ?? "dist");
+const built = `${directory}.${process.pid}.tmp`;
+const replaced = `${directory}.${process.pid}.old.tmp`;
+process.on("exit", () => {
+  for (const path of [built, replaced]) rmSync(path, { recursive: true, force: true });
+});
+for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
+
+run(tsc, "-p", "tsconfig.dist.json", "--outDir", built);
+run(tsc, "-p", "tsconfig.client.json", "--noCheck", "--outDir", built);
+run("scripts/client-package.ts", built);
+for (const path of ["src/ui/manual/reference.html", "src/ui/manual/manual.css"])
+  copyFileSync(join(root, path), join(built, path));
+run("scripts/pages.ts", built);
+run("scripts/bundle.ts", join(built, "bundles/market"));
+
+// A process that starts between the two moves finds no files, so an equal directory stays.
+if (existsSync(directory) && !isDeepStrictEqual(filesIn(built), filesIn(directory)))
+  renameSync(directory, replaced);
+if (!existsSync(directory)) renameSync(built, directory);

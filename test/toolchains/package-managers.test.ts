@@ -1,0 +1,31 @@
+/** Yarn 1 and pnpm install the client from its tarball, and the server from the git URL of the last commit. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { root } from "../processes/terminal.test-support.ts";
+import { clientPackage, installWithinMs, projectWith, writeFiles } from "./project.ts";
+
+const shop = `
+import { startMarket } from "bazaar/testing";
+import { BazaarClient } from "bazaar-client";
+
+await using market = await startMarket({ items: [{ name: "Mug", priceMinor: 1200, quantity: 5 }] });
+const client = new BazaarClient({ url: market.url });
+console.log((await client.order({ name: "Mug", quantity: 1 })).kind);
+client.close();
+`;
+
+for (const [manager, version] of Object.entries({ yarn: "1.22.22", pnpm: "12.31.0" }))
+  test(`${manager} installs packages that start a market and order there`, async (t) => {
+    // Yarn would install a missing node-gyp globally. It finds that of npm only beside the system's Node.
+    const tools = await projectWith(t, `${manager}@${version}`, "node-gyp@13.2.0", clientPackage);
+    await tools.run(`git clone --quiet --bare --depth 1 'file://${root}' bazaar.git`);
+    const project = await projectWith(t);
+    const commit = (await tools.run("git -C bazaar.git rev-parse HEAD")).trim();
+    const url = `git+file://${tools.directory}/bazaar.git#${commit}`;
+    const allowBuilds = { [`bazaar@${url}`]: true, "better-sqlite3": false };
+    writeFiles(project, { "shop.mjs": shop, "pnpm-workspace.yaml": JSON.stringify({ allowBuilds }) });
+    const settings = `cd '${tools.directory}'; export PATH="$PWD/node_modules/.bin:$PATH" XDG_CACHE_HOME="$PWD" XDG_DATA_HOME="$PWD" \
+      YARN_REGISTRY=$(npm config get registry) YARN_DISABLE_SELF_UPDATE_CHECK=true; cd -`;
+    await project.run(`${settings}; ${manager} add '${url}' '${tools.directory}'/*.tgz`, installWithinMs);
+    assert.equal(await project.run("node shop.mjs"), "placed\n");
+  });

@@ -1,0 +1,36 @@
+/** A shop's project in a temporary folder. The tools of these tests are large, so they are installed there and not in the checkout. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import { cleanUp } from "../processes/market.test-support.ts";
+import { root, Terminal } from "../processes/terminal.test-support.ts";
+
+export const installWithinMs = 400_000;
+
+/** Bazaar's packages, as last built. */
+export const serverPackage = root;
+export const clientPackage = join(root, "dist/client");
+
+/** `packages`: names with versions, or folders, which are installed as tarballs. */
+export async function projectWith(t: TestContext, ...packages: readonly string[]): Promise<Terminal> {
+  const project = new Terminal("empty");
+  cleanUp(t, () => project.close());
+  writeFiles(project, { "package.json": '{ "private": true }' });
+  const words: string[] = [];
+  for (const name of packages)
+    words.push(
+      name.startsWith("/")
+        ? `./${(await project.run(`npm pack --silent --ignore-scripts '${name}'`)).trim()}`
+        : name,
+    );
+  if (words.length > 0)
+    await project.run(
+      `npm install --prefer-offline --no-audit --ignore-scripts ${words.join(" ")}`,
+      installWithinMs,
+    );
+  return project;
+}
+
+export function writeFiles({ directory }: Terminal, files: Readonly<Record<string, string>>): void {
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text);
+}
