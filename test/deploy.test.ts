@@ -11,6 +11,14 @@ test("the systemd unit may write the manual's archive, and starts without its vo
   assert.ok(archive.startsWith(`${writable}/`), `${archive} is not below ${writable}`);
 });
 
+test("systemd leaves a process that ran out of memory to the supervisor, and restarts the supervisor", () => {
+  for (const path of ["deploy/bazaar.service", "docs/operations.md"]) {
+    const [service = ""] = /^\[Service\]\n(.+\n)+/m.exec(read(path)) ?? [];
+    assert.match(service, /^OOMPolicy=continue$/m, path);
+    assert.match(service, /^Restart=on-failure$/m, path);
+  }
+});
+
 test("the upgrade steps provide for the versions that lack `drain`", () => {
   const release = read("CHANGELOG.md")
     .split("\n## ")
