@@ -74,6 +74,10 @@ test("the example shop turns every payment into one order or one refund", async 
       name,
       id,
       post,
+      async followLink(order: number): Promise<string> {
+        const reply = await fetch(`${url}/difference?order=${order}`, { headers, redirect: "manual" });
+        return `${reply.status} ${await reply.text()}`;
+      },
       async openDifference(order: number): Promise<Session> {
         const { url: page } = await fetch(`${url}/difference?order=${order}`, { headers });
         return present(standIn.sessions.get(page.split("/").at(-1) ?? ""), page);
@@ -128,6 +132,7 @@ test("the example shop turns every payment into one order or one refund", async 
     await caughtUp();
     return refunds.map(({ amount }) => amount);
   };
+  const expired = (session: Session) => eventually("the expiry", () => session.state === "expired", withinMs);
   const refundInDashboard = ({ payment }: Session, amount: number) =>
     fetch(`${standIn.url}/v1/refunds`, {
       method: "POST",
@@ -195,15 +200,29 @@ test("the example shop turns every payment into one order or one refund", async 
     await assertEnds(buyer, session, "refunded", []);
   });
 
-  await t.test("a payment page expires with its hold", async () => {
-    const [buyer, other] = [await newBuyer(), await newBuyer()];
-    const sessions = [await buyer.checkOut(), await other.checkOut()];
-    await operator.releaseHold(buyer.id);
+  await t.test("a payment page expires with its hold, which takes one request", async (part) => {
+    const [buyer, other, browsing] = [await newBuyer(), await newBuyer(), await newBuyer()];
+    const [session, kept] = [await buyer.checkOut(), await other.checkOut()];
     await caughtUp();
+    const requests = part.mock.method(standIn, "isThrottled").mock;
+    await operator.releaseHold(browsing.id);
+    await operator.releaseHold(buyer.id);
+    await expired(session);
     assert.deepEqual(
-      sessions.map(({ state }) => state),
-      ["expired", "open"],
+      [kept.state, requests.calls.flatMap((call) => call.arguments)],
+      ["open", [`POST /v1/checkout/sessions/${session.id}/expire`]],
     );
+  });
+
+  await t.test("a 429 for a payment page holds up no refund", async () => {
+    const [{ session, number }, buyer] = [await buy(), await newBuyer()];
+    const page = await buyer.checkOut();
+    standIn.isThrottled = (request) => request.includes("/checkout/sessions");
+    await operator.releaseHold(buyer.id);
+    await operator.cancelOrder(number);
+    assert.deepEqual([await refunded(session), page.state], [[15_390], "open"]);
+    standIn.isThrottled = () => false;
+    await expired(page);
   });
 
   await t.test(
@@ -260,13 +279,40 @@ test("the example shop turns every payment into one order or one refund", async 
     const { buyer, session, number } = await buy();
     const dearer = await exchange(number, 16_900);
     await shop.says(new RegExp(`please pay \\$20 at \\S+order=${dearer}$`, "m"));
-    const tabs = [await buyer.openDifference(dearer), await buyer.openDifference(dearer)];
-    for (const tab of tabs) await pay(tab);
+    const tabs = [await buyer.openDifference(dearer), await buyer.openDifference(dearer)] as const;
+    await payLate(tabs[0], () => pay(tabs[1]));
     await caughtUp();
     assert.equal(balanceOf([session, ...tabs]), 17_390);
     await operator.returnUnits(dearer, { lines });
     await caughtUp();
     assert.equal(balanceOf([session, ...tabs]), 490);
+  });
+
+  await t.test("a difference below Stripe's minimum is not asked for, until another adds to it", async () => {
+    const { buyer, number } = await buy();
+    const dearer = await exchange(number, 14_930);
+    await shop.says(new RegExp(`thank you for order ${dearer}$`, "m"));
+    assert.match(await buyer.followLink(dearer), /^409 The difference is too small/);
+    await shop.says(new RegExp(`please pay \\$0.60 at \\S+order=${await exchange(dearer, 14_960)}$`, "m"));
+  });
+
+  await t.test("a difference that is being debited can be paid again only if the debit fails", async () => {
+    const { buyer, session, number } = await buy();
+    const dearer = await exchange(number, 16_900);
+    const [debit, otherTab] = [await buyer.openDifference(dearer), await buyer.openDifference(dearer)];
+    await pay(debit, "debit");
+    assert.match(await buyer.followLink(dearer), /^409 Your payment is on its way/);
+    await expired(otherTab);
+    await act(debit, "failed");
+    await shop.says(/your payment has failed; please pay \$20 /);
+
+    // The second debit arrives after the goods were returned.
+    const second = await buyer.openDifference(dearer);
+    await pay(second, "debit");
+    await operator.returnUnits(dearer, { lines });
+    assert.deepEqual(await refunded(session), [14_900]);
+    await act(second, "succeeded");
+    assert.deepEqual(await refunded(second), [2_000]);
   });
 
   await t.test("metadata that names the payment of another order refunds nothing", async () => {
@@ -340,17 +386,21 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "a payment and a cancellation while the shop is down are handled when it is back",
+    "a payment, a cancellation and the end of a hold while the shop is down are handled when it is back",
     async () => {
       const [early, late] = [await newBuyer(), await newBuyer()];
       const [cancelled, paid] = [await early.checkOut(), await late.checkOut()];
+      const leaving = await newBuyer();
+      const abandoned = await leaving.checkOut();
       await pay(cancelled);
       await shop.stop("SIGKILL");
       assert.doesNotMatch(shop.output.stderr, /by hand/);
       await operator.cancelOrder(present((await early.orders())[0], "the order").number);
+      await operator.releaseHold(leaving.id);
       const paying = pay(paid);
       shop = await startShop();
       await paying;
+      await expired(abandoned);
       await shop.says(new RegExp(`^refunded ${cancelled.payment}`, "m"));
       await assertEnds(late, paid, "paid", [paid]);
       const back = await fetch(`${url}/return?session=${cancelled.id}`, { redirect: "manual" });
@@ -363,8 +413,16 @@ test("the example shop turns every payment into one order or one refund", async 
       rmSync(market.file("position.txt"), { force: true });
       const last = await operator.order({ name: "FishCo", quantity: 1, customer: "last" });
       assert.equal(last.kind, "placed");
+      let lookups = 0;
+      standIn.isThrottled = (request) => request.includes("/payment_intents/") && ++lookups === 2;
       shop = await startShop();
       await shop.says(/^mail to last/m);
+      assert.match(shop.output.stderr, /will be tried again/);
+      assert.equal(
+        shop.output.stdout.match(/thank you for order 0$/gm)?.length,
+        1,
+        "a 429 repeats no earlier change",
+      );
       assert.doesNotMatch(shop.output.stdout + shop.output.stderr, /refund/);
     },
   );

@@ -121,6 +121,7 @@ export function intentObject(
     id,
     object: "payment_intent",
     status: intentStatus[state],
+    amount: totalOf(session),
     amount_received: receivedOf(session),
     metadata,
   };
@@ -135,6 +136,7 @@ export function sessionObject(session: Session, expands = false): object {
     id,
     object: "checkout.session",
     status: isComplete(session) ? "complete" : state,
+    expires_at: session.expiresAtMs / 1_000,
     payment_status: totalOf(session) === 0 ? "no_payment_required" : paid,
     payment_intent: expands ? intent : (intent?.id ?? null),
     amount_subtotal: subtotal,

@@ -29,6 +29,8 @@ interface Reply {
 
 const repeatAfterMs = 1_000;
 const answerWithinMs = 10_000;
+/** Stripe's least charge in dollars and in euros. */
+const minimumMinor = 50;
 
 /** The percentages that promotion codes take off the goods. */
 const promotions = new Map([
@@ -58,6 +60,8 @@ export class StripeStandIn {
   delay: Promise<unknown> = Promise.resolve();
   /** The first replies to refunds, by idempotency key. Stripe may forget them after a day. */
   readonly replies = new Map<unknown, Reply>();
+  /** Sees the method and path of each request, and says whether it gets a 429. */
+  isThrottled: (request: string) => boolean = () => false;
   readonly #callbackUrl: string;
   readonly #server: Server;
 
@@ -94,6 +98,8 @@ export class StripeStandIn {
 
     if (pathname.startsWith("/v1/") && request.headers.authorization !== `Bearer ${this.secretKey}`)
       return refusal(401, "secret_key_required", "This is not the stand-in's key.");
+    if (this.isThrottled(`${request.method} ${pathname}`))
+      return refusal(429, "rate_limit", "Too many requests.");
     switch (route) {
       case "GET /":
         return html(paymentsPage(all));
@@ -141,6 +147,8 @@ export class StripeStandIn {
 
   #open(form: URLSearchParams): Reply {
     const session = sessionOf(form, newId("cs_test", 29), newId("pi"));
+    if (totalOf(session) > 0 && totalOf(session) < minimumMinor)
+      return refusal(400, "amount_too_small", `The total is below ${minimumMinor} minor units.`);
     this.sessions.set(session.id, session);
     return json({ ...sessionObject(session), url: `${this.url}/pay/${session.id}` });
   }

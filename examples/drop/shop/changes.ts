@@ -5,9 +5,10 @@
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type BazaarClient, type Change, ClientFailure } from "bazaar";
-import { expireSessions } from "./checkout.ts";
+import { startDifference } from "./checkout.ts";
 import { money } from "./currency.ts";
-import { purchaseOf, refundExcess } from "./purchase.ts";
+import { expireSessions } from "./open-sessions.ts";
+import { differenceNotes, type Purchase, purchaseOf, refundExcess } from "./purchase.ts";
 import { settings } from "./settings.ts";
 
 const repeatAfterMs = 2_000;
@@ -16,13 +17,33 @@ const repeatAfterMs = 2_000;
 const mail = (customer: string | undefined, text: string): void =>
   console.log(`mail to ${customer}: ${text}`);
 
-/** Refunds what is due to the buyer, and returns what is due from them. */
-async function reconcile(market: BazaarClient, number: number, event: string): Promise<number> {
+/** Refunds what is due to the buyer. */
+async function reconcile(market: BazaarClient, number: number, event: string): Promise<Purchase | undefined> {
   const purchase = await purchaseOf(market, number);
   if (purchase === undefined)
     console.error(`settle order ${number} by hand: it ${event}, and its payment is unknown`);
   else await refundExcess(purchase, `order ${number} ${event}`);
-  return Math.max(0, -(purchase?.excessMinor ?? 0));
+  return purchase;
+}
+
+/** The text that asks the buyer for what is due. `undefined`: nothing is due, or too little to charge. */
+async function paymentRequest({ first, dueMinor }: Purchase, number: number): Promise<string | undefined> {
+  if (dueMinor === 0) return undefined;
+  // Only Stripe knows its minimum. This page would expire before the mail is read, so the link opens another.
+  const isChargeable = await startDifference(first, dueMinor).then(
+    (page) => page !== undefined,
+    () => true,
+  );
+  const amount = money(dueMinor, first.currency);
+  if (isChargeable) return `please pay ${amount} at ${settings.shopUrl}/difference?order=${number}`;
+  console.log(`not collected: ${amount} for order ${number} is below Stripe's minimum`);
+  return undefined;
+}
+
+async function handleFurtherPayment(market: BazaarClient, number: number, hasFailed: boolean): Promise<void> {
+  const purchase = await reconcile(market, number, "has a further payment");
+  const request = hasFailed && purchase && (await paymentRequest(purchase, number));
+  if (request) mail(purchase.first.customer, `your payment has failed; ${request}`);
 }
 
 async function handle(market: BazaarClient, change: Change): Promise<void> {
@@ -32,14 +53,17 @@ async function handle(market: BazaarClient, change: Change): Promise<void> {
       mail(customer, `${lines[0]?.name} is reserved for you until ${expiresAt} at ${settings.shopUrl}`);
       break;
     }
+    case "hold-ended":
+      expireSessions(change.hold.id);
+      break;
     case "order-placed": {
-      const { number, customer, currency, exchange } = change.order;
-      const due = exchange?.differenceMinor ? await reconcile(market, number, "is an exchange") : 0;
-      const link = `${settings.shopUrl}/difference?order=${number}`;
-      mail(
-        customer,
-        due > 0 ? `please pay ${money(due, currency)} at ${link}` : `thank you for order ${number}`,
-      );
+      const { number, customer, hold, exchange } = change.order;
+      if (hold !== undefined) expireSessions(hold);
+      const purchase = exchange?.differenceMinor
+        ? await reconcile(market, number, "is an exchange")
+        : undefined;
+      const request = purchase && (await paymentRequest(purchase, number));
+      mail(customer, request ?? `thank you for order ${number}`);
       break;
     }
     case "order-cancelled":
@@ -57,30 +81,32 @@ async function handle(market: BazaarClient, change: Change): Promise<void> {
       if (change.original.fulfillment === undefined)
         await reconcile(market, change.original.number, "was restored");
       break;
-    case "order-changed":
-      if (Object.keys(change.changed.metadata).some((key) => key.startsWith("pi_")))
-        await reconcile(market, change.changed.number, "has a further payment");
+    case "order-changed": {
+      const { number, metadata } = change.changed;
+      if (Object.keys(metadata).some((key) => key.startsWith("pi_")))
+        await handleFurtherPayment(market, number, Object.values(metadata).includes(differenceNotes.failed));
       break;
+    }
     default:
   }
-}
-
-function endedHold(change: Change): string | undefined {
-  if (change.kind === "hold-ended") return change.hold.id;
-  return change.kind === "order-placed" ? change.order.hold : undefined;
 }
 
 export async function followChanges(market: BazaarClient): Promise<never> {
   const file = settings.positionFile;
   let after = await readFile(file, "utf8").catch(() => "0");
+  // A page that began again after each 429 might never get through Stripe's rate limit.
+  const handled = new Set<string>();
   for (;;) {
     try {
       const { changes, next } = await market.changes({ after, wait: 30 });
-      await expireSessions(changes.flatMap((change) => endedHold(change) ?? []));
-      for (const change of changes) await handle(market, change);
+      for (const change of changes) {
+        if (!handled.has(change.id)) await handle(market, change);
+        handled.add(change.id);
+      }
       await writeFile(`${file}.new`, next, { flush: true });
       await rename(`${file}.new`, file);
       after = next;
+      handled.clear();
     } catch (error) {
       if (error instanceof ClientFailure && error.next !== undefined) {
         console.error(

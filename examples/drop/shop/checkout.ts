@@ -1,7 +1,8 @@
-/** Opens and expires the pages of Stripe Checkout. Each session names the hold or the order for which it collects. */
+/** Opens the pages of Stripe Checkout. Each session names the hold or the order for which it collects. */
 import type { Hold, Order } from "bazaar";
 import type Stripe from "stripe";
 import { stripeCurrency } from "./currency.ts";
+import { rememberSession } from "./open-sessions.ts";
 import { settings } from "./settings.ts";
 import { isFinal, stripe } from "./stripe.ts";
 
@@ -11,21 +12,28 @@ const sessionSeconds = 31 * 60;
 const shippingMinor = 490;
 const freeShippingFromMinor = 20_000;
 
-async function open(details: Stripe.Checkout.SessionCreateParams): Promise<string> {
-  const session = await stripe.checkout.sessions.create({
-    mode: "payment",
-    // The amounts must be in the market's currency.
-    adaptive_pricing: { enabled: false },
-    expires_at: Math.floor(Date.now() / 1_000) + sessionSeconds,
-    success_url: `${settings.shopUrl}/return?session={CHECKOUT_SESSION_ID}`,
-    cancel_url: settings.shopUrl,
-    ...details,
-  });
-  return session.url ?? settings.shopUrl;
+/** `undefined`: the amount is below Stripe's minimum, which depends on the account's currency and on exchange rates. */
+async function open(details: Stripe.Checkout.SessionCreateParams): Promise<string | undefined> {
+  try {
+    const session = await stripe.checkout.sessions.create({
+      mode: "payment",
+      // The amounts must be in the market's currency.
+      adaptive_pricing: { enabled: false },
+      expires_at: Math.floor(Date.now() / 1_000) + sessionSeconds,
+      success_url: `${settings.shopUrl}/return?session={CHECKOUT_SESSION_ID}`,
+      cancel_url: settings.shopUrl,
+      ...details,
+    });
+    rememberSession(session);
+    return session.url ?? settings.shopUrl;
+  } catch (error) {
+    if (isFinal(error) && error.code === "amount_too_small") return undefined;
+    throw error;
+  }
 }
 
-/** Returns the address of the page on which the buyer pays for this hold. */
-export async function startCheckout(hold: Hold): Promise<string> {
+/** Returns the address of the page on which the buyer pays for this hold, unless it costs too little. */
+export async function startCheckout(hold: Hold): Promise<string | undefined> {
   const currency = stripeCurrency(hold.currency);
   const amount = hold.totalMinor < freeShippingFromMinor ? shippingMinor : 0;
   return await open({
@@ -49,7 +57,7 @@ export async function startCheckout(hold: Hold): Promise<string> {
 }
 
 /** The same for what an exchange costs. `first` is the order with which the purchase began. */
-export async function startDifference(first: Order, amount: number): Promise<string> {
+export async function startDifference(first: Order, amount: number): Promise<string | undefined> {
   const name = `Exchange for order ${first.number}`;
   // After a restore, a number may belong to another order. A reference does not.
   const metadata = { differenceOf: first.reference ?? "" };
@@ -63,18 +71,4 @@ export async function startDifference(first: Order, amount: number): Promise<str
     metadata,
     payment_intent_data: { metadata },
   });
-}
-
-/** Closes the pages of holds that have ended. A payment that was faster is settled as a late one. */
-export async function expireSessions(holds: readonly string[]): Promise<void> {
-  if (holds.length === 0) return;
-  const sessions = await stripe.checkout.sessions
-    .list({ status: "open", limit: 100 })
-    .autoPagingToArray({ limit: 10_000 });
-  for (const { id, metadata } of sessions) {
-    if (!holds.includes(metadata?.hold ?? "")) continue;
-    await stripe.checkout.sessions.expire(id).catch((error: unknown) => {
-      if (!isFinal(error)) throw error;
-    });
-  }
 }

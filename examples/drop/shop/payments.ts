@@ -4,6 +4,8 @@
  */
 import type { Adjustment, BazaarClient, Order, Payment } from "bazaar";
 import type Stripe from "stripe";
+import { expireSessions, forgetSession } from "./open-sessions.ts";
+import { differenceNotes, stateOf } from "./purchase.ts";
 import { outcomeOf, type RefundOutcome, refund, refundsOf, report, sumOf } from "./refunds.ts";
 import { settings } from "./settings.ts";
 import { stripe } from "./stripe.ts";
@@ -49,7 +51,8 @@ export async function settle(market: BazaarClient, sessionId: string): Promise<O
   const payment = session.payment_intent as Stripe.PaymentIntent | null;
   const { hold, differenceOf } = session.metadata ?? {};
   if (session.status !== "complete") return "unpaid";
-  if (differenceOf !== undefined && payment?.status === "succeeded")
+  forgetSession(session);
+  if (differenceOf !== undefined && payment !== null)
     return await recordDifference(market, differenceOf, payment);
   // The session may belong to another program that uses the same Stripe account.
   if (hold === undefined) return "unpaid";
@@ -58,7 +61,7 @@ export async function settle(market: BazaarClient, sessionId: string): Promise<O
   if (session.payment_status === "paid" || session.payment_status === "no_payment_required")
     return await orderOrRefund(market, hold, paymentOf(session, payment?.id ?? session.id));
   if (payment === null) return "unpaid";
-  if (payment.status === "requires_payment_method" || payment.status === "canceled") {
+  if (stateOf(payment) === "failed") {
     await market.releaseHold(hold);
     return "failed";
   }
@@ -123,16 +126,20 @@ async function orderOrRefund(market: BazaarClient, hold: string, paid: Required<
   return grandTotalMinor === 0 ? "gone" : await refund(reference, grandTotalMinor, 0, settled.cause);
 }
 
-/** Notes the payment of an exchange in the first order. If it was not due, changes.ts then refunds it. */
+/** Notes the state of an exchange's payment in the first order. If it was not due, changes.ts then refunds it. */
 async function recordDifference(
   market: BazaarClient,
   reference: string,
-  { id }: Stripe.PaymentIntent,
+  payment: Stripe.PaymentIntent,
 ): Promise<Outcome> {
+  const { id } = payment;
+  const state = stateOf(payment);
+  const outcome = state === "paid" ? "ordered" : state;
+  const metadata = { [id]: differenceNotes[state] };
   const first = await orderOf(market, reference);
-  if (first?.metadata?.[id] !== undefined) return "ordered";
-  const noted =
-    first && (await market.changeOrder(first.number, { metadata: { [id]: "paid for an exchange" } }));
-  if (noted?.kind === "changed") return "ordered";
+  if (first?.metadata?.[id] === metadata[id]) return outcome;
+  if (state !== "failed") expireSessions(reference);
+  const noted = first && (await market.changeOrder(first.number, { metadata }, `${state}-${id}`));
+  if (noted?.kind === "changed") return outcome;
   throw new Error(`settle ${id} by hand: ${noted?.message ?? `no order has the reference ${reference}`}`);
 }

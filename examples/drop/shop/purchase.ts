@@ -3,20 +3,37 @@
  * Stripe what it has. Refunding the excess pays each refund once, however often a change is handled.
  */
 import type { BazaarClient, Order } from "bazaar";
+import type Stripe from "stripe";
 import { refund, refundsOf, sumOf } from "./refunds.ts";
 import { isFinal, stripe } from "./stripe.ts";
+
+/** What the first order's metadata says about a payment for an exchange. */
+export const differenceNotes = {
+  pending: "pending for an exchange",
+  paid: "paid for an exchange",
+  failed: "failed for an exchange",
+} as const;
+
+/** The state of a completed session's payment. A bank debit is pending for days. */
+export function stateOf({ status }: Stripe.PaymentIntent): keyof typeof differenceNotes {
+  if (status === "succeeded") return "paid";
+  return status === "requires_payment_method" || status === "canceled" ? "failed" : "pending";
+}
 
 interface Payment {
   readonly id: string;
   readonly leftMinor: number;
+  readonly pendingMinor: number;
   readonly refunds: number;
 }
 
 export interface Purchase {
   readonly first: Order;
   readonly payments: readonly Payment[];
-  /** Negative if the buyer has yet to pay for an exchange. */
+  /** Negative if the money for an exchange has not arrived. */
   readonly excessMinor: number;
+  /** What the buyer has yet to pay, beyond the payments that are pending. */
+  readonly dueMinor: number;
 }
 
 async function readOrder(market: BazaarClient, number: number): Promise<Order> {
@@ -50,7 +67,12 @@ async function paymentsOf({ reference = "", metadata = {} }: Order): Promise<Pay
     // Buyers can write the metadata of their holds, so the payment itself must say that it belongs here.
     if (id !== reference && intent.metadata.differenceOf !== reference) continue;
     const refunds = await refundsOf(id);
-    payments.push({ id, leftMinor: intent.amount_received - sumOf(refunds), refunds: refunds.length });
+    payments.push({
+      id,
+      leftMinor: intent.amount_received - sumOf(refunds),
+      pendingMinor: stateOf(intent) === "pending" ? intent.amount : 0,
+      refunds: refunds.length,
+    });
   }
   return payments;
 }
@@ -64,7 +86,10 @@ export async function purchaseOf(market: BazaarClient, number: number): Promise<
     const payments = await paymentsOf(first);
     const paidMinor = payments.reduce((sum, { leftMinor }) => sum + leftMinor, 0);
     const kept = await keptMinor(market, first);
-    return kept === undefined ? undefined : { first, payments, excessMinor: paidMinor - kept };
+    if (kept === undefined) return undefined;
+    const pendingMinor = payments.reduce((sum, payment) => sum + payment.pendingMinor, 0);
+    const dueMinor = Math.max(0, kept - paidMinor - pendingMinor);
+    return { first, payments, excessMinor: paidMinor - kept, dueMinor };
   } catch (error) {
     if (!isFinal(error)) throw error;
     return undefined;

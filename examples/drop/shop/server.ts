@@ -11,6 +11,7 @@ import { BazaarClient, type Order, signBuyerToken } from "bazaar";
 import { build } from "esbuild";
 import { followChanges } from "./changes.ts";
 import { startCheckout, startDifference } from "./checkout.ts";
+import { loadSessions } from "./open-sessions.ts";
 import { receiveCallback, settle } from "./payments.ts";
 import { purchaseOf } from "./purchase.ts";
 import { settings } from "./settings.ts";
@@ -48,6 +49,16 @@ async function ownOrder(number: string | null, customer: string | undefined): Pr
   return found.kind === "found" && found.order.customer === customer ? found.order : undefined;
 }
 
+async function payDifference({ number }: Order): Promise<Reply> {
+  const purchase = await purchaseOf(market, number);
+  if (purchase === undefined || purchase.excessMinor >= 0) return [409, "There is nothing to pay."];
+  if (purchase.dueMinor === 0) return [409, "Your payment is on its way. We will write to you if it fails."];
+  const location = await startDifference(purchase.first, purchase.dueMinor);
+  return location === undefined
+    ? [409, "The difference is too small to charge, so there is nothing to pay."]
+    : [303, "", { location }];
+}
+
 async function answer(request: IncomingMessage): Promise<Reply> {
   const { pathname, searchParams } = new URL(request.url ?? "", settings.shopUrl);
   const route = `${request.method} ${pathname}`;
@@ -73,14 +84,13 @@ async function answer(request: IncomingMessage): Promise<Reply> {
       if (found?.kind !== "found" || customer === undefined || found.hold.customer !== customer)
         return [404, "This is not your basket."];
       if (found.hold.status !== "active") return [409, `This basket is ${found.hold.status}.`];
-      return [200, await startCheckout(found.hold)];
+      const page = await startCheckout(found.hold);
+      return page === undefined ? [409, "This basket costs less than we can charge."] : [200, page];
     }
     case "GET /difference": {
       const order = await ownOrder(searchParams.get("order"), customer);
       if (order === undefined) return [404, "This is not your order."];
-      const purchase = await purchaseOf(market, order.number);
-      if (purchase === undefined || purchase.excessMinor >= 0) return [409, "There is nothing to pay."];
-      return [303, "", { location: await startDifference(purchase.first, -purchase.excessMinor) }];
+      return await payDifference(order);
     }
     case "POST /cancel": {
       const order = await ownOrder(searchParams.get("order"), customer);
@@ -123,4 +133,5 @@ createServer((request, response) => {
     );
 }).listen(settings.port, "127.0.0.1", () => console.log(`ready: ${settings.shopUrl}`));
 
+loadSessions();
 await followChanges(market);

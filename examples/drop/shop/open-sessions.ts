@@ -1,0 +1,58 @@
+/**
+ * Expires payment pages that are no longer needed. Stripe cannot find a session by its metadata, so this process remembers
+ * those that are open. Nothing waits for this work: a payment on a page that stayed open is settled as a late one.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import type Stripe from "stripe";
+import { isFinal, stripe } from "./stripe.ts";
+
+type Session = Stripe.Checkout.Session;
+
+const retryPausesMs = [1_000, 4_000, 15_000, 60_000];
+
+/** The ids of open sessions, keyed by what they collect for: a hold's id, or the reference of an exchanged order. */
+const sessions = new Map<string, Set<string>>();
+/** Requests are sent one at a time, which leaves most of Stripe's rate limit to payments and refunds. */
+let queue = Promise.resolve();
+
+const purposeOf = ({ metadata }: Session): string => metadata?.hold ?? metadata?.differenceOf ?? "";
+
+export function rememberSession(session: Session): void {
+  const purpose = purposeOf(session);
+  if (purpose === "") return;
+  sessions.set(purpose, (sessions.get(purpose) ?? new Set<string>()).add(session.id));
+  setTimeout(() => forgetSession(session), session.expires_at * 1_000 - Date.now()).unref();
+}
+
+export function forgetSession(session: Session): void {
+  const ids = sessions.get(purposeOf(session));
+  if (ids?.delete(session.id) && ids.size === 0) sessions.delete(purposeOf(session));
+}
+
+/** Finds the sessions that were opened before this process started. */
+export function loadSessions(): void {
+  enqueue(async () => {
+    for await (const session of stripe.checkout.sessions.list({ status: "open", limit: 100 }))
+      rememberSession(session);
+  });
+}
+
+/** `purpose` is a hold's id, or the reference of an exchanged order. */
+export function expireSessions(purpose: string): void {
+  enqueue(async () => {
+    for (const id of [...(sessions.get(purpose) ?? [])]) {
+      await stripe.checkout.sessions.expire(id).then(forgetSession, (error: unknown) => {
+        // Stripe refuses if the session is no longer open.
+        if (!isFinal(error)) throw error;
+      });
+    }
+  });
+}
+
+function enqueue(task: () => Promise<void>): void {
+  queue = queue.then(task);
+  for (const ms of retryPausesMs) queue = queue.catch(() => sleep(ms).then(task));
+  queue = queue.catch((error: unknown) =>
+    console.error(`payment pages stay open until they time out: ${error}`),
+  );
+}
