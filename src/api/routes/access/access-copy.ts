@@ -25,9 +25,8 @@ import type { ReplicaClient } from "../../http/services/replica-client.ts";
 const keysValidMs = 1_000;
 /** Clocks run at rates that differ by a tenth at most. */
 export const keysOutdatedMs = keysValidMs * leaseTimes.driftMargin;
-const renewEveryMs = 400;
-/** Keys are renewed ahead of time for this long after one was used. */
-const inUseMs = 10_000;
+/** Keys are read ahead of time if one is used when the copy is this old. A single request thus costs a single read. */
+const renewAfterMs = 400;
 const retryMs = 50;
 /** A request waits for this long, which outlasts a change of leader. */
 const waitMs = 2_000;
@@ -131,7 +130,7 @@ export class AccessCopy {
   }
 
   tick(nowMs: number): void {
-    const isInUse = nowMs < this.#usedMs + inUseMs && nowMs >= this.#readMs + renewEveryMs;
+    const isInUse = nowMs < this.#usedMs + keysValidMs && this.#usedMs >= this.#readMs + renewAfterMs;
     const isOutdated = this.#host.replicas.gate.changed > this.access.changed;
     this.#notify(nowMs);
     if (isInUse || isOutdated || this.#waiting.length > 0) this.#read(nowMs);

@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { latestRules } from "../../../app/schema.ts";
+import { FakeMarket } from "../../../processes/frontend/testing/fake-replica.test-support.ts";
+import { stocks } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { openGate } from "../../../protocol/service.ts";
+import { AccessCopy } from "./access-copy.ts";
+
+/** Uses a key at this interval for a minute. Counts the reads from the leader, and the requests that waited for one. */
+function useKey(everyMs: number): { reads: number; waits: number } {
+  const market = new FakeMarket(stocks);
+  const counts = { reads: 0, waits: 0 };
+  let nowMs = 0;
+  const copy = new AccessCopy({
+    now: () => nowMs,
+    replicas: {
+      gate: openGate,
+      rules: { version: latestRules, earlierKeys: false },
+      reached: [1],
+      leaderlessMs: 0,
+      ask(query, _freshness, _recipient, _deadlineMs, onAnswer) {
+        counts.reads++;
+        onAnswer({ kind: "rows", correlationId: 0, position: market.position, ...market.rows(query) }, false);
+      },
+    },
+  });
+  const isKnown = (): boolean => copy.knowsKey(1, 0);
+  for (; nowMs < 60_000; nowMs += 50) {
+    if (nowMs % everyMs === 0 && !isKnown()) copy.when(isKnown, () => counts.waits++);
+    copy.tick(nowMs);
+  }
+  return counts;
+}
+
+test("each scrape with a key costs one read from the leader", () => {
+  assert.deepEqual(useKey(15_000), { reads: 4, waits: 4 });
+  assert.deepEqual(useKey(2_000), { reads: 30, waits: 30 });
+});
+
+test("of frequent requests with a key, only the first waits for the leader", () => {
+  for (const everyMs of [50, 350, 900]) assert.equal(useKey(everyMs).waits, 1, `every ${everyMs} ms`);
+});
