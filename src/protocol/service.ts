@@ -159,6 +159,8 @@ const leadership = record("a message", {
   gate: added(gateNotice),
   /** Set if lines can have several parts, so that their number says little about their work. Sent only with `gate`. */
   hasParts: added(boolean),
+  /** Set if `hasWork` is, and nothing has changed for some seconds. Sent only with `hasParts`. */
+  isIdle: added(boolean),
 });
 export type LeadershipNotice = Described<typeof leadership>;
 

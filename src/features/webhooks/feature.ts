@@ -144,6 +144,8 @@ const report = command({
   decide(transaction, { frontend, reports }) {
     for (const each of reports) recordReport(transaction, frontend, each);
   },
+  isRoutine: ({ reports }) =>
+    reports.every(({ accepted, error, releases }) => !accepted && error === undefined && !releases),
   describe({ frontend, reports }) {
     const texts = reports.map(
       ({ webhook, delivered, error }) =>

@@ -85,6 +85,8 @@ interface Description<Kind, From, Body, Later, C> {
    * entry.
    */
   workIn?(market: Market, command: C): number;
+  /** Whether a market without requests logs this command too. It then stays idle, and archives the command with its ticks. */
+  isRoutine?(command: C): boolean;
   /** For a command without a body: how many of them the leader proposes after a tick. */
   due?(market: Market): number;
   /** The body of one command that the leader proposes with a tick, in the same log entry, if any. */
@@ -103,6 +105,7 @@ export interface CommandKind<
   readonly body: Member<C>;
   decide(transaction: Transaction, command: C): AnyDecision | undefined;
   workIn?(market: Market, command: C): number;
+  isRoutine?(command: C): boolean;
   due?(market: Market): number;
   propose?(market: Market): Readonly<Record<string, unknown>> | undefined;
 }

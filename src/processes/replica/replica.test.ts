@@ -32,6 +32,7 @@ interface Start {
   readonly behind?: LogIndex;
   readonly copying?: boolean;
   readonly copyState?: ReplicaOptions["copyState"];
+  readonly shipper?: ReplicaOptions["shipper"];
 }
 
 const session: Command = { kind: "open-session" };
@@ -47,7 +48,7 @@ function groupOf(t: TestContext, definition: MarketDefinition = goods) {
     clockMs += ms;
   };
   const logs = new MemoryLogGroup();
-  const start = (id: ReplicaId, { behind, copying = false, copyState }: Start = {}) => {
+  const start = (id: ReplicaId, { behind, copying = false, copyState, shipper }: Start = {}) => {
     const log = new SteeredLog(logs.join(id), behind);
     const store = openMemoryStore();
     const { promise: failed, reject } = Promise.withResolvers<never>();
@@ -58,6 +59,7 @@ function groupOf(t: TestContext, definition: MarketDefinition = goods) {
       market: emptyMarket(),
       applied: logIndex(0),
       copying,
+      shipper,
       copyState: copyState ?? (() => assert.fail("nothing is to be copied")),
       rulesKnownElsewhere: () => assert.fail("a market that is bootstrapped anew has the latest rules"),
       bootstrapCommands: async (there) => bootstrapCommand(latestRules, definition, there),
@@ -118,6 +120,43 @@ test("a leader bootstraps the market and then accepts commands", async (t) => {
   await frontend.leading();
   const reply = await frontend.submit(session);
   assert.deepEqual(reply, { kind: "session-opened", position: 2, session: 2 });
+});
+
+test("a market stays idle while a claim on a webhook is only renewed, and announces its next change", async (t) => {
+  // A restock would be a change.
+  const { restock: _restock, ...definition } = goods;
+  const { logs, start } = groupOf(t, definition);
+  let isUrgent = false;
+  const add = (_: LogIndex, hasCommands: boolean): void => {
+    isUrgent ||= hasCommands;
+  };
+  const member = start(replicaId(1), { shipper: { add, compactable: (index) => index } });
+  logs.elect(member.id);
+  const { leading, submit, connection } = frontendOf(member);
+  await leading();
+  const added = await submit({ kind: "add-webhook", id: underKey(1), url: "https://shop.example/" });
+  assert.ok(typeof added !== "string");
+  const renewal = {
+    webhook: added.position,
+    delivered: added.position,
+    accepted: false,
+    isFinal: false,
+    releases: false,
+  };
+  const report = (news = {}): Command => ({
+    kind: "report-webhooks",
+    frontend: 1,
+    reports: [{ ...renewal, ...news }],
+  });
+  const isIdle = (): boolean => connection.sent(serviceFrames.leadership).at(-1)?.isIdle === true;
+  for (const change of [lamp(2), report({ accepted: true }), report({ error: "status 500" })]) {
+    for (let i = 0; i < 3; i++) await member.replica.skipTicks(1);
+    isUrgent = false;
+    await submit(report());
+    assert.deepEqual([isIdle(), isUrgent], [true, false]);
+    await submit(change);
+    assert.deepEqual([isIdle(), isUrgent], [false, true]);
+  }
 });
 
 test("lease holders drop an entry's items before its command is answered, and then receive the changed rows", async (t) => {

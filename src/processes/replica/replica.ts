@@ -103,10 +103,14 @@ interface Announcement {
   readonly stalled: boolean;
   readonly gate: GateNotice;
   readonly hasParts: boolean;
+  readonly isIdle: boolean;
 }
 
 /** A leader counts as stalled once it has proposed this many ticks without applying anything. */
 const stalledAfterTicks = 3;
+
+/** A market is idle after this many ticks between which nothing has changed. */
+const idleAfterTicks = 3;
 
 /** An idle leader records its position only once in this many ticks, because each record is a write to the disk. */
 const idleTicksPerRecord = 10;
@@ -350,7 +354,7 @@ export class Replica {
   #notice(): LeadershipNotice {
     const { term, leader } = this.#log.leadership;
     const { rules, earlierKeysUntil, ticks } = this.#market;
-    const { hasWork, stalled, gate, hasParts } = this.#announcement();
+    const { hasWork, stalled, gate, hasParts, isIdle } = this.#announcement();
     const earlierKeys = ticks <= earlierKeysUntil && earlierKeysUntil > 0;
     return {
       term,
@@ -362,6 +366,7 @@ export class Replica {
       ...(stalled && { stalled }),
       ...(gate.changed > 0 && { hasWork, stalled, gate }),
       ...(hasParts && { hasWork, stalled, gate, hasParts }),
+      ...(isIdle && { hasWork, stalled, gate, hasParts, isIdle }),
     };
   }
 
@@ -454,7 +459,9 @@ export class Replica {
   /** Under these rules no replica is left that is too old to quiesce. */
   get #isIdle(): boolean {
     return (
-      this.#idleTicks > 2 && this.#log.quiesce !== undefined && this.#market.rules.version >= integritySince
+      this.#idleTicks >= idleAfterTicks &&
+      this.#log.quiesce !== undefined &&
+      this.#market.rules.version >= integritySince
     );
   }
 
@@ -508,8 +515,9 @@ export class Replica {
   }
 
   #entryApplied(entry: AppliedEntry): void {
-    const { index, term, commands, replies, proposed, items } = entry;
-    this.#options.shipper?.add(index, commands.some(isNoTick));
+    const { index, term, commands, replies, proposed, items, journal } = entry;
+    const hasRequests = !commands.every(isRoutine);
+    this.#options.shipper?.add(index, hasRequests);
     if (this.#leaderTerm?.term === term) this.#leaderTerm.applied(index, this.#market.position, items);
     if (proposed !== undefined) {
       this.#tracer?.applied(entry);
@@ -524,7 +532,8 @@ export class Replica {
       if (first?.from === "leader") this.#proposeDue(first);
     }
     this.#unappliedTicks = 0;
-    this.#idleTicks = items.length > 0 || commands.some(isNoTick) ? 0 : this.#idleTicks + 1;
+    if (hasRequests || items.length > 0 || journal.length > 0) this.#idleTicks = 0;
+    else if (commands.some(isTick)) this.#idleTicks++;
     if (proposed !== undefined && this.#isIdle) this.#log.quiesce?.();
     this.feed.publish(index, items);
     this.#bootstrapper?.proceed();
@@ -548,6 +557,7 @@ export class Replica {
       stalled,
       gate,
       hasParts: hasParts(this.#market),
+      isIdle: hasWork && this.#idleTicks >= idleAfterTicks,
     };
   }
 
@@ -558,6 +568,7 @@ export class Replica {
       before.bootstrapped === now.bootstrapped &&
       before.rules === now.rules &&
       before.hasWork === now.hasWork &&
+      before.isIdle === now.isIdle &&
       before.hasParts === now.hasParts;
     if (isSame && before.stalled === now.stalled && before.gate.changed === now.gate.changed) return;
     this.#announced = now;
@@ -565,7 +576,9 @@ export class Replica {
   }
 }
 
-const isNoTick = ({ kind }: Command): boolean => kind !== "tick";
+const isTick = ({ kind }: Command): boolean => kind === "tick";
+const isRoutine = (command: Command): boolean =>
+  isTick(command) || schema.kindOf(command).isRoutine?.(command) === true;
 
 function decodeSubmitted(bytes: Uint8Array): Command {
   const command = decodeCommand(bytes);

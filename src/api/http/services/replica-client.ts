@@ -68,6 +68,8 @@ export interface ReplicaClient {
   readonly hasParts: boolean;
   /** Whether a feature has background work for front-ends, as the leader last reported. */
   readonly hasWork: boolean;
+  /** Whether that work need not look for changes: the leader has seen none for some seconds, and will report the next. */
+  readonly isWorkIdle: boolean;
   /** Whether all replicas in `reached` know this version of the protocol. */
   understand(protocol: number): boolean;
   /** Calls `then` once `rules` is known, or once a leader has been missing for so long that orders are refused. */

@@ -1,7 +1,7 @@
 /**
  * This front-end's part of the deliveries to webhooks. The market knows how far each webhook is and which front-end
  * delivers to it. Every second this class looks for webhooks that no front-end delivers to, claims them, and reports
- * what it has delivered, in one command for all of them.
+ * what it has delivered, in one command for all of them. In an idle market it does so only when its claims need renewal.
  */
 
 import { encodeCommand } from "../../../app/schema.ts";
@@ -27,7 +27,10 @@ import { sign, signingSecrets } from "./signature.ts";
 export interface DeliveriesHost {
   /** This front-end's number. */
   readonly frontend: number;
-  readonly replicas: Pick<ReplicaClient, "ask" | "askList" | "submit" | "admission" | "hasWork">;
+  readonly replicas: Pick<
+    ReplicaClient,
+    "ask" | "askList" | "submit" | "admission" | "hasWork" | "isWorkIdle"
+  >;
   readonly renderer: Renderer;
   readonly connections: ConnectionOptions;
   /** The secret that the command at this position made. */
@@ -56,6 +59,7 @@ export class Deliveries {
   readonly #running = new Map<Position, Running>();
   #nextRoundMs = 0;
   #nextRenewalMs = 0;
+  #wakeUp: PromiseWithResolvers<void> | undefined;
   #inRound = false;
   #stopped = false;
   /** The position of the last report. Webhooks are never read from an earlier state. */
@@ -68,7 +72,9 @@ export class Deliveries {
   }
 
   tick(nowMs: number): void {
+    if (!this.#host.replicas.isWorkIdle) this.#wakeDeliveries();
     if (this.#inRound || this.#stopped || nowMs < this.#nextRoundMs) return;
+    if (nowMs < this.#nextRenewalMs && this.#isIdle) return;
     if (!this.#host.replicas.hasWork && this.#running.size === 0) {
       this.#failed = 0;
       return;
@@ -78,6 +84,13 @@ export class Deliveries {
     void this.#round().finally(() => {
       this.#inRound = false;
     });
+  }
+
+  get #isIdle(): boolean {
+    return (
+      this.#host.replicas.isWorkIdle &&
+      ![...this.#running.values()].some(({ delivery, reported }) => delivery.hasNews(reported))
+    );
   }
 
   /** Ends all deliveries, and gives up the claims, so that other front-ends can continue at once. */
@@ -109,7 +122,30 @@ export class Deliveries {
     ];
   }
 
+  #wakeDeliveries(): void {
+    this.#wakeUp?.resolve();
+    this.#wakeUp = undefined;
+  }
+
+  /** In an idle market, a delivery that has caught up waits for the next change or the next round. */
+  #pageReader(): (after: Position) => Promise<ChangePage | undefined> {
+    let hasCaughtUp = false;
+    return async (after) => {
+      if (hasCaughtUp && this.#host.replicas.isWorkIdle) {
+        this.#wakeUp ??= Promise.withResolvers();
+        await this.#wakeUp.promise;
+        // A follower may not have applied the change yet that the leader has reported.
+        if (!this.#host.replicas.isWorkIdle) return await this.#readLatest(after);
+      }
+      const page = await this.#readPage(after, webhookLimits.page, after);
+      // The rows begin with their number.
+      hasCaughtUp = page?.rows[0] === 0;
+      return page;
+    };
+  }
+
   async #round(): Promise<void> {
+    this.#wakeDeliveries();
     const webhooks = await this.#readWebhooks();
     if (webhooks === undefined || this.#stopped) return;
     this.#failed = webhooks.filter(({ failure }) => failure?.isFinal).length;
@@ -155,14 +191,14 @@ export class Deliveries {
         return { running, attempts: { ...delivery.counts }, report: delivery.report(reported, false) };
       });
     const reports = [...claims, ...sent.map(({ report }) => report)];
-    if (reports.length === 0 || !(await this.#submit(reports))) return;
+    if (reports.length > 0 && !(await this.#submit(reports))) return;
     for (const { running, attempts, report } of sent) {
       running.reported = attempts;
       // Its loop has ended. A webhook that is resumed needs a new delivery.
       if (report.isFinal) this.#fail(running.delivery);
     }
     if (renews) this.#nextRenewalMs = nowMs + webhookLimits.renewMs;
-    if (claims.length > 0) this.#nextRoundMs = nowMs;
+    if (claims.length > 0) [this.#nextRoundMs, this.#nextRenewalMs] = [nowMs, nowMs];
   }
 
   /** The receiver wants no more changes, and the market knows. */
@@ -216,7 +252,7 @@ export class Deliveries {
     };
     const delivery = new Delivery(row, {
       ...{ renderer, post, random, now, wallClock },
-      readPage: (after) => this.#readPage(after, webhookLimits.page, after),
+      readPage: this.#pageReader(),
       readLatest: (after) => this.#readLatest(after),
       onFailing: (error) => emit({ kind: "webhook-failing", webhook, error }),
       onRecovered: () => emit({ kind: "webhook-recovered", webhook }),

@@ -219,6 +219,10 @@ export class Replicas implements ReplicaClient {
     return this.#hasWork;
   }
 
+  get isWorkIdle(): boolean {
+    return this.#links.peer(this.#leader?.link ?? 0)?.notice?.isIdle === true;
+  }
+
   whenRulesKnown(then: () => void): void {
     if (this.#rules !== undefined || this.leaderlessMs >= orderTimes.leaderlessMs) then();
     else this.#awaitingRules.push(then);
@@ -439,7 +443,8 @@ export class Replicas implements ReplicaClient {
   /** Links to other machines are watched all the time (silence.ts). */
   get #isIdle(): boolean {
     const isUnused = this.#host.now() - this.#usedMs > 2 * clockTimes.idleMs;
-    return isUnused && !this.#hasWork && this.#links.peers.every(({ address }) => address.key === undefined);
+    const isWorking = this.#hasWork && !this.isWorkIdle;
+    return isUnused && !isWorking && this.#links.peers.every(({ address }) => address.key === undefined);
   }
 
   /** The followers of a leader that hung while the market was idle would otherwise wait a second longer. */
