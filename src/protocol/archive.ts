@@ -41,6 +41,10 @@ export interface ArchiveWarning {
   readonly title: string;
   readonly meaning: string;
   readonly advice: string;
+  /** The archive's maintenance withdraws it when its cause is gone, and runs more often until then. */
+  readonly isProvisional?: boolean;
+  /** Acknowledging it accepts that this market lacks the sales of another, up to a log index. */
+  readonly accepts?: { readonly id: string; readonly index: number };
 }
 
 /** A replica's view of the archive. The survey's fields are absent until the first survey is complete. */

@@ -16,18 +16,18 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { autoRestore } from "../../src/cli/startup/auto-restore.ts";
-import { type EmptyStart, guardCreation } from "../../src/cli/startup/creation-guard.ts";
+import { guardStart, type Start } from "../../src/cli/startup/start-guard.ts";
 import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
+import { compareWhileRunning } from "../../src/storage/archive/comparison/record-findings.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
-import { reportEarlierMarkets } from "../../src/storage/archive/restore/earlier-markets.ts";
-import { notesIn, standingWarnings } from "../../src/storage/archive/shipping/local-notes.ts";
+import { acknowledgeWarnings, notesIn } from "../../src/storage/archive/shipping/local-notes.ts";
 import { backdateArchive, caughtUp } from "./archive.test-support.ts";
 import { cleanUp, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
 const buy = async ({ url }: Market) =>
   dataOf(await call(`${url}/orders`, { body: { name: "FishCo", quantity: 1 } })).number;
-const guard = (start: EmptyStart) => guardCreation(start, assert.fail);
-const restore = (start: EmptyStart) =>
+const guard = (start: Start) => guardStart(start, undefined, assert.fail);
+const restore = (start: Start) =>
   autoRestore(start, { log: { engine: "embedded" }, host: undefined, orders: "1" }, () => {});
 
 test("a market whose data is lost is not created again", async (t) => {
@@ -35,7 +35,7 @@ test("a market whose data is lost is not created again", async (t) => {
   const small = { orders: 1, catalogs: 0 };
   const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
   const id = market.cluster;
-  const emptyStart = (location = archive): EmptyStart => ({
+  const emptyStart = (location = archive): Start => ({
     data: temporaryDirectory(t),
     location,
     name: "stocks",
@@ -46,7 +46,7 @@ test("a market whose data is lost is not created again", async (t) => {
     cpSync(archive, copy, { recursive: true });
     return copy;
   };
-  assert.doesNotMatch(market.said, /cannot be read/);
+  assert.doesNotMatch(market.said, /was not checked/);
   await caughtUp(market);
 
   await t.test("a market that has sold nothing does not count, but one with a hold does", async () => {
@@ -111,13 +111,9 @@ test("a market whose data is lost is not created again", async (t) => {
     const start = emptyStart(temporaryDirectory(t));
     const notes = notesIn(start.data);
     const acknowledged = async (): Promise<number> => {
-      await reportEarlierMarkets(openArchive(start.location, {}), start.location, notes, {
-        market: "stocks",
-        cluster: "",
-      });
-      const warnings = await standingWarnings(notes);
-      for (const key of warnings.keys()) await notes.delete(key);
-      return warnings.size;
+      const origin = { market: "stocks", cluster: "0".repeat(32), secret: "", restorations: [] };
+      await compareWhileRunning(openArchive(start.location, {}), start.location, notes, origin);
+      return (await acknowledgeWarnings(notes)).length;
     };
     await guard(start);
     assert.equal(await acknowledged(), 0);
@@ -128,7 +124,7 @@ test("a market whose data is lost is not created again", async (t) => {
   await t.test("an unreadable archive gives a warning, and an alarm when it is back", async (t) => {
     const mount = market.file("mount");
     const second = await startMarket(t, { standalone: true, words: ["--archive", join(mount, "shop")] });
-    assert.match(second.said, /the archive \S+ cannot be read/);
+    await eventually("the warning", () => /was not checked for sales/.test(second.said));
     await buy(second);
     mkdirSync(mount);
     renameSync(copyOfArchive(), join(mount, "shop"));

@@ -107,7 +107,7 @@ export const marketSubcommands = {
       ),
       "ignore-archived": texts(
         "ID",
-        "create or restore a market as if the archive did not have the one with this id; may be repeated",
+        "start without the sales of this archived market, or with ID@INDEX without those up to that log entry; may be repeated",
       ),
       data,
     },

@@ -5,6 +5,9 @@ import { isoTime } from "../../lib/iso-time.ts";
 import { shellWord } from "../../lib/shell-word.ts";
 import { poll } from "../../lib/waiting.ts";
 import { refuseInterruptedRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { listEnd } from "../../storage/archive/comparison/compare-log.ts";
+import { ignoredThrough } from "../../storage/archive/comparison/ignored.ts";
+import { endOf } from "../../storage/archive/maintenance/inventory.ts";
 import { openArchive, patiently } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
 import { listSegments } from "../../storage/archive/objects/segment.ts";
@@ -24,7 +27,7 @@ import {
 import { type RestoreTarget, restoreInto } from "../restore/restore-market.ts";
 import { RestoreProgress } from "../restore/restore-progress.ts";
 import { openSource } from "../restore/restore-source.ts";
-import type { EmptyStart } from "./creation-guard.ts";
+import type { Start } from "./start-guard.ts";
 
 /** A market that runs writes to its archive more often than this, even at rest. */
 const silenceMs = 75_000;
@@ -33,7 +36,7 @@ const warningName = "auto-restore";
 
 /** Throws `CommandFailure` unless the data directory then has the restored market. */
 export async function autoRestore(
-  start: EmptyStart,
+  start: Start,
   target: Omit<RestoreTarget, "directory">,
   say: (text: string) => void,
 ): Promise<void> {
@@ -74,10 +77,13 @@ export async function autoRestore(
   }
 }
 
-async function lostMarket({ data, location, name, ignored }: EmptyStart): Promise<MarketSummary> {
+async function lostMarket({ data, location, name, ignored }: Start): Promise<MarketSummary> {
   const markets: MarketSummary[] = [];
   for (const folder of await marketFolders(openArchive(location, process.env, patiently), location)) {
-    const market = ignored.includes(folder.id) ? undefined : await summaryIfNamed(folder, name);
+    if (ignored.includes(folder.id)) continue;
+    const exempt = ignoredThrough(ignored, folder.id);
+    if (exempt > 0 && endOf(await listEnd(folder.objects, exempt)) <= exempt) continue;
+    const market = await summaryIfNamed(folder, name);
     if (market !== undefined) markets.push(market);
   }
   if (markets.length === 0) {

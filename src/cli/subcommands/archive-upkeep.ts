@@ -9,10 +9,10 @@ import {
 } from "../../lib/command-line/command-failure.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { askStatus } from "../../processes/supervisor/control/control-client.ts";
+import { compareWhileRunning } from "../../storage/archive/comparison/record-findings.ts";
 import { keepUp } from "../../storage/archive/maintenance/upkeep.ts";
 import { openArchive } from "../../storage/archive/objects/location.ts";
-import { within } from "../../storage/archive/objects/objects.ts";
-import { reportEarlierMarkets } from "../../storage/archive/restore/earlier-markets.ts";
+import { ArchiveFailure, within } from "../../storage/archive/objects/objects.ts";
 import { notesIn } from "../../storage/archive/shipping/local-notes.ts";
 import { sourcesOf } from "../../storage/backup/sources.ts";
 import { takeBackup } from "../../storage/backup/take-backup.ts";
@@ -44,7 +44,12 @@ export async function run({
   });
   const origin = readOrigin(data);
   try {
-    await reportEarlierMarkets(openArchive(archive, process.env), archive, notesIn(data), origin);
+    await compareWhileRunning(openArchive(archive, process.env), archive, notesIn(data), origin).catch(
+      (error: unknown) => {
+        // A full archive or disk needs the maintenance below. The next run compares again.
+        if (!(error instanceof ArchiveFailure)) throw error;
+      },
+    );
     await keepUp({
       objects: within(openArchive(archive, process.env), `${origin.cluster}/`),
       keepDays,

@@ -12,7 +12,11 @@ import { isoTime } from "../../lib/iso-time.ts";
 import { askStatus, NotRunning } from "../../processes/supervisor/control/control-client.ts";
 import type { ArchiveStatus } from "../../protocol/archive.ts";
 import { isCopyRequested, requestCopy } from "../../storage/archive/shipping/copy-request.ts";
-import { acknowledgeLosses, notesIn, standingWarnings } from "../../storage/archive/shipping/local-notes.ts";
+import {
+  acknowledgeLosses,
+  acknowledgeWarnings,
+  notesIn,
+} from "../../storage/archive/shipping/local-notes.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { readOrigin } from "../restore/backup-origin.ts";
 
@@ -68,15 +72,12 @@ async function archiveProblem(data: string): Promise<string | undefined> {
 async function acknowledge(data: string): Promise<void> {
   // Refuses a directory without a market.
   readOrigin(data);
-  const notes = notesIn(data);
-  const warnings = await standingWarnings(notes);
-  for (const [key, { title, meaning }] of warnings) {
-    await notes.delete(key);
+  const warnings = await acknowledgeWarnings(notesIn(data));
+  for (const { title, meaning } of warnings)
     process.stdout.write(`acknowledged: The archive ${title}. ${meaning}\n`);
-  }
   const losses = await acknowledgeReportedLosses(data);
   for (const loss of losses) process.stdout.write(`acknowledged: The archive has ${loss}.\n`);
-  if (warnings.size + losses.size === 0) process.stdout.write("This host has no warning to acknowledge.\n");
+  if (warnings.length + losses.size === 0) process.stdout.write("This host has no warning to acknowledge.\n");
 }
 
 /** Returns a description of each loss. */

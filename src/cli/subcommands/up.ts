@@ -16,6 +16,7 @@ import type { RunShape } from "../../processes/supervisor/children/layout.ts";
 import { openFilesMax } from "../../processes/supervisor/children/open-files.ts";
 import { hasToken } from "../../processes/supervisor/data-directory/access-token.ts";
 import type { HostIdentity } from "../../processes/supervisor/data-directory/cluster-file.ts";
+import type { OpenedCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { fileSystemProblem } from "../../processes/supervisor/data-directory/file-system.ts";
 import type { HostSetup } from "../../processes/supervisor/hosts/host-setup.ts";
 import { type RunningSystem, startSystem } from "../../processes/supervisor/system.ts";
@@ -254,21 +255,21 @@ async function hostSetup(
   });
 }
 
-/** Refuses or restores if the archive has the market that is about to be created. */
+/** Refuses if the archive has sales that the data lacks. Without a `cluster`, --auto-restore restores the market instead. */
 async function consultArchive(
   flags: FlagsOf<"up">,
-  name: string,
-  host: HostIdentity | undefined,
+  { name, host, cluster }: { name: string; host?: HostIdentity | undefined; cluster?: OpenedCluster },
   output: UpOutput,
 ): Promise<void> {
   const archive = archiveOf(flags);
   if (archive === undefined) return;
-  const start = { ...archive, name, ignored: flags["ignore-archived"] };
+  const log = flags.join ?? flags.log;
+  const start = { ...archive, name, ignored: flags["ignore-archived"], engineUrl: log.url };
   const warn = (message: string): void => output.say("warn", "warning", message);
-  if (!flags["auto-restore"])
-    return await (await import("../startup/creation-guard.ts")).guardCreation(start, warn);
+  if (cluster !== undefined || !flags["auto-restore"])
+    return await (await import("../startup/start-guard.ts")).guardStart(start, cluster, warn);
   const { autoRestore } = await import("../startup/auto-restore.ts");
-  await autoRestore(start, { log: flags.join ?? flags.log, host, orders: flags.orders }, warn);
+  await autoRestore(start, { log, host, orders: flags.orders }, warn);
 }
 
 export async function run(
@@ -320,7 +321,12 @@ export async function run(
       requireServes: (served) => dialect && requireServes(dialect, served),
       beforeCreation: async (name, identity) => {
         isReadingArchive = true;
-        await consultArchive(flags, name, identity, output);
+        await consultArchive(flags, { name, host: identity }, output);
+        isReadingArchive = false;
+      },
+      beforeStart: async (cluster) => {
+        isReadingArchive = true;
+        await consultArchive(flags, { name: cluster.file.market.name, cluster }, output);
         isReadingArchive = false;
       },
       restores: flags["auto-restore"],

@@ -37,6 +37,7 @@ import {
   holdsCluster,
   isBeingRestored,
   joinCluster,
+  type OpenedCluster,
   orderName,
   prepareDirectory,
   type RequestedCluster,
@@ -73,6 +74,8 @@ export interface SystemOptions extends LayoutOptions, SystemFormats {
   readonly requireServes: (market: MarketDefinition) => void;
   /** Called under the lock if this host is about to create the market `name`. It may throw, or restore a market instead. */
   readonly beforeCreation: (name: string, host: HostIdentity | undefined) => Promise<void>;
+  /** Called under the lock before this host starts or joins an existing market. No replica of it runs. It may throw. */
+  readonly beforeStart: (cluster: OpenedCluster) => Promise<void>;
   /** Whether `beforeCreation` deals with an interrupted restore. */
   readonly restores: boolean;
   /** Recorded for `config`. */
@@ -220,6 +223,8 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
       rmSync(join(directory, warmUpFolder), { recursive: true, force: true, maxRetries: 3 });
     }
     const secret = existing?.secret ?? joined?.secret ?? randomBytes(32).toString("hex");
+    const file = existing?.file ?? (joined?.shared && { ...joined.shared, replicas: [] });
+    if (file !== undefined) await options.beforeStart({ file, secret });
     const outside = host && hosts && (await hosts.outside(host, secret));
     const settings = { ...options, outside };
     const layout = await layOut(settings, ids);

@@ -11,6 +11,7 @@ import { MemoryStore } from "../../store/memory-store.ts";
 import { copyFile, type FullCopy } from "../maintenance/full-copy.ts";
 import { takeInventory } from "../maintenance/inventory.ts";
 import { ArchiveFailure, type MarketObjects, type Objects, within } from "../objects/objects.ts";
+import type { NewestState } from "./newest-state.ts";
 import { type ArchivedMarket, replay } from "./replay.ts";
 
 /** Orders after the full copy are counted by a replay in memory, which reads at most this. An idle day has 1,440 segments. */
@@ -69,12 +70,13 @@ export async function summarize(folder: MarketFolder, name: string | undefined):
   return { ...known, orders: 0, isExact: false };
 }
 
-async function countOrders(
+/** `undefined`: the archive is too large for that, or a read has failed. `store` then has what was replayed so far. */
+export async function replayInMemory(
   { objects, inventory }: ArchivedMarket,
   copy: FullCopy,
-  inCopy: number,
-): Promise<Pick<MarketSummary, "orders" | "isExact" | "hasHolds">> {
-  if (copy.bytes > replayed.bytesMax) return { orders: inCopy, isExact: false };
+  store = new MemoryStore(),
+): Promise<NewestState | undefined> {
+  if (copy.bytes > replayed.bytesMax) return undefined;
   let [bytes, reads] = [0, 0];
   const get = async (key: string): Promise<Uint8Array> => {
     const content = await objects.get(key);
@@ -83,12 +85,20 @@ async function countOrders(
       throw new ArchiveFailure("too much to replay");
     return content;
   };
-  const store = new MemoryStore();
   const limited = { objects: { ...objects, get }, inventory };
-  // Whatever ends the replay, even a command that throws, the orders so far are a lower bound.
-  const end = await checkBackup(copyFile(objects, copy))
+  return await checkBackup(copyFile(objects, copy))
     .then((backup) => replay(limited, { copy, backup }, Number.POSITIVE_INFINITY, store))
     .catch(() => undefined);
+}
+
+async function countOrders(
+  archive: ArchivedMarket,
+  copy: FullCopy,
+  inCopy: number,
+): Promise<Pick<MarketSummary, "orders" | "isExact" | "hasHolds">> {
+  const store = new MemoryStore();
+  // Whatever ends the replay, even a command that throws, the orders so far are a lower bound.
+  const end = await replayInMemory(archive, copy, store);
   return {
     orders: Math.max(inCopy, store.mutableRows.orders.length),
     isExact: end !== undefined && end.problem === undefined,

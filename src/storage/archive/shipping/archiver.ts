@@ -8,6 +8,7 @@ import {
 } from "../../../protocol/archive.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { isCopyRequested } from "./copy-request.ts";
+import { readFork } from "./fork-note.ts";
 import { acknowledgedLosses, readNote, standingWarnings, writeNote } from "./local-notes.ts";
 import { Shipper, type ShipperHost } from "./shipper.ts";
 import { type UpkeepRunner, UpkeepSchedule } from "./upkeep-schedule.ts";
@@ -56,6 +57,7 @@ export class Archiver {
     this.shipper = new Shipper({
       ...host,
       ...ports,
+      isForked: async () => (await readFork(ports.notes, location)) !== undefined,
       onGap: (warning) => {
         if (warning !== undefined) host.warn(warning);
         this.#upkeep.hurry();
@@ -104,6 +106,7 @@ export class Archiver {
       this.#warnings = await standingWarnings(notes);
       for (const [key, { title, meaning, advice }] of this.#warnings)
         if (!known.has(key)) this.#host.warn(`The archive ${title}. ${meaning} ${advice}`);
+      this.#upkeep.hasOpenCheck = [...this.#warnings.values()].some(({ isProvisional }) => isProvisional);
       this.#acknowledged = await acknowledgedLosses(notes);
       this.#upkeep.setCopyRequested(await isCopyRequested(notes));
       await this.#noteLag(this.shipper.problem === undefined ? lagMaxMs : 0);

@@ -5,6 +5,7 @@
 import type { ArchiveLosses, ArchiveWarning } from "../../../protocol/archive.ts";
 import { DirectoryObjects } from "../objects/directory-objects.ts";
 import { ArchiveFailure, keysOf, type MarketObjects, within } from "../objects/objects.ts";
+import { writeAccepted } from "./accepted.ts";
 
 const warningsFolder = "warnings/";
 const lossesKey = "acknowledged-losses.json";
@@ -41,7 +42,20 @@ export const acknowledgedLosses = (notes: MarketObjects): Promise<ArchiveLosses 
 export const raiseWarning = (notes: MarketObjects, name: string, warning: ArchiveWarning): Promise<void> =>
   writeNote(notes, `${warningsFolder}${name}.json`, warning);
 
-/** The warnings that nobody has acknowledged, by their keys. Deleting a key acknowledges its warning. */
+export const withdrawWarning = (notes: MarketObjects, name: string): Promise<void> =>
+  notes.delete(`${warningsFolder}${name}.json`);
+
+/** Ends all standing warnings, and returns them. */
+export async function acknowledgeWarnings(notes: MarketObjects): Promise<readonly ArchiveWarning[]> {
+  const warnings = await standingWarnings(notes);
+  for (const [key, { accepts }] of warnings) {
+    if (accepts !== undefined) await writeAccepted(notes, accepts.id, accepts.index);
+    await notes.delete(key);
+  }
+  return [...warnings.values()];
+}
+
+/** The warnings that nobody has acknowledged, by their keys. */
 export async function standingWarnings(notes: MarketObjects): Promise<ReadonlyMap<string, ArchiveWarning>> {
   const warnings = new Map<string, ArchiveWarning>();
   for (const key of await keysOf(notes, warningsFolder)) {

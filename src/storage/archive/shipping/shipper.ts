@@ -45,7 +45,7 @@ const recentEntries = 10_000;
 const heldEntriesMax = 500_000;
 
 const otherHistory =
-  "it has another history of this market, whose data directory was copied or put back. Give this one a new place with --archive";
+  "it has another history of this market, whose data directory was copied or put back. If it has sales that this data lacks, the next start names them. To go on with this data, give it a new place with --archive";
 
 export interface ShipperHost {
   readonly objects: Pick<MarketObjects, "put" | "get" | "list">;
@@ -56,6 +56,8 @@ export interface ShipperHost {
   applied(): { readonly index: LogIndex; readonly stateHash: string };
   /** The leader's `written`. Empty if the leader does not answer at once. */
   writtenByLeader(): Promise<readonly string[]>;
+  /** Whether the start has found that the log does not continue the archive (fork-note.ts). */
+  isForked?(): Promise<boolean>;
   /** Monotonic milliseconds. */
   now(): number;
   /** The archive needs a full copy. `warning` is unset if it is not known that anything was lost. */
@@ -182,6 +184,10 @@ export class Shipper {
 
   async #ship(isFlush: boolean): Promise<void> {
     const { log, now, applied } = this.#host;
+    if (!this.#isLocated && (await this.#host.isForked?.())) {
+      this.#hasOtherHistory = true;
+      return;
+    }
     const knowsEnd = this.#isVerified && this.lagMs < patience.followerMs;
     if (!isFlush && !log.leadership.leading) await this.#followLeader();
     else if (isFlush || !knowsEnd || now() >= this.#listedMs + listEvery.leaderMs) await this.#follow();

@@ -13,16 +13,21 @@ const pollMs = 200;
 /** How long a replica that stops waits for the archive. */
 const closeMs = 3_000;
 
+const noteIn = (data: string): string => join(data, "archive");
+
+/** The directory that this host has last used as its archive. */
+export const usedDirectory = async (data: string): Promise<string | undefined> =>
+  (await readFile(noteIn(data), "utf8").catch(() => "")) || undefined;
+
 /**
  * Creates the archive's directory only when this host first uses it. If it is missing later, its volume probably is, and
  * a new one would be on the wrong disk. Never rejects: the shipper reports why the directory cannot be written.
  */
 async function createOnce({ location, data }: ArchiveConfig): Promise<void> {
-  const note = join(data, "archive");
-  if (isUrl(location) || (await readFile(note, "utf8").catch(() => "")) === location) return;
+  if (isUrl(location) || (await usedDirectory(data)) === location) return;
   try {
     await mkdir(location, 0o700).catch(() => stat(location));
-    await writeFile(note, location);
+    await writeFile(noteIn(data), location);
   } catch {
     // The next start tries again.
   }

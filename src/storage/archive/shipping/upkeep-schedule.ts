@@ -34,6 +34,9 @@ export class UpkeepSchedule {
   #retryMs: number = times.retryMs[0];
   #failure: string | undefined;
   #isCopyRequested = false;
+  #recheckMs: number = times.retryMs[0];
+  /** Whether a part of the archive could not be compared with the data. The pauses then begin short, and double. */
+  hasOpenCheck = false;
   /** The latest that a run has reported. */
   survey: ArchiveSurvey | undefined;
 
@@ -66,8 +69,13 @@ export class UpkeepSchedule {
     this.#runningSinceMs = undefined;
     if (surveyor !== this.#surveyor) return;
     const isDone = this.#failure === undefined && this.survey?.isRestorable && !this.#isCopyRequested;
-    this.#dueMs = now() + (isDone ? this.#everyMs : this.#retryMs);
+    this.#dueMs = now() + (isDone ? this.#nextPauseMs() : this.#retryMs);
     this.#retryMs = isDone ? times.retryMs[0] : Math.min(2 * this.#retryMs, times.retryMs[1]);
+  }
+
+  #nextPauseMs(): number {
+    this.#recheckMs = this.hasOpenCheck ? Math.min(2 * this.#recheckMs, this.#everyMs) : times.retryMs[0];
+    return this.hasOpenCheck ? this.#recheckMs : this.#everyMs;
   }
 
   /** The archive has a new gap, which a run that is under way may not know. */

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { MockS3 } from "../../storage/archive/objects/mock-s3.test-support.ts";
-import { guardCreation } from "./creation-guard.ts";
+import { guardStart } from "./start-guard.ts";
 
 test("a second of 503 does not hide an earlier market", async (t) => {
   const s3 = await MockS3.start();
@@ -23,5 +23,5 @@ test("a second of 503 does not hide an earlier market", async (t) => {
     return performance.now() < firstMs + 1_300 ? { kind: "refused", status: 503 } : undefined;
   };
   const start = { data, location: "s3://shop", name: "stocks", ignored: [] };
-  await assert.rejects(guardCreation(start, assert.fail), /none was created/);
+  await assert.rejects(guardStart(start, undefined, assert.fail), /none was created/);
 });

@@ -1,0 +1,80 @@
+/** Opens a host's replicas for the comparison with the archive, before any of them runs. */
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { replicaId } from "../../lib/units.ts";
+import { poll } from "../../lib/waiting.ts";
+import { logInFiles, logOnEngine } from "../../processes/inspection/stored-log.ts";
+import { replicasOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
+import { type OpenedCluster, orderName } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { isForeign } from "../../replication/external/check-history.ts";
+import type { LogRecord } from "../../replication/external/port/engine.ts";
+import type { LocalData, StoppedMarket } from "../../storage/archive/comparison/compare-folder.ts";
+import { readLocalHistory, type StoredReplica } from "../../storage/archive/comparison/local-history.ts";
+import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
+
+/** While any host runs, a leader writes the engine's record within this time, even across a failover. */
+const leaderWait = { withinMs: 3_000, everyMs: 150 };
+
+/** Does not call `use` if the engine lacks this market's log: the market cannot sell then, and its start says why. */
+export async function withLocalData(
+  { data, engineUrl }: { readonly data: string; readonly engineUrl?: string | undefined },
+  { file, secret }: OpenedCluster,
+  say: (line: string) => void,
+  use: (data: LocalData) => Promise<void>,
+): Promise<void> {
+  const { cluster, market, restorations = [] } = file;
+  const record = engineUrl === undefined ? undefined : await readRecord(engineUrl);
+  if (engineUrl !== undefined && (record === undefined || isForeign(record, cluster))) return;
+  const sharedLog = engineUrl === undefined ? undefined : logOnEngine(engineUrl);
+  const own = replicasOf(file).map(({ id }) => {
+    const files = { directory: join(data, orderName(id)), identity: { cluster, replica: replicaId(id) } };
+    return { readLog: sharedLog ?? logInFiles(files), database: openDatabase(files.directory) };
+  });
+  // A host that joins has no replica yet.
+  const replicas: readonly StoredReplica[] =
+    sharedLog && own.length === 0 ? [{ readLog: sharedLog, database: undefined }] : own;
+  const scratch = join(data, "comparison.tmp");
+  const openStopped = async (): Promise<StoppedMarket | undefined> => {
+    if (engineUrl !== undefined && (await hasLeader(engineUrl, record))) return undefined;
+    return {
+      history: await readLocalHistory(replicas),
+      scratchFor({ id, location }) {
+        say(`replaying ${location} to see whether it has sales that this market lacks`);
+        return join(scratch, id);
+      },
+    };
+  };
+  let stopped: Promise<StoppedMarket | undefined> | undefined;
+  try {
+    await use({
+      origin: { cluster, market: market.name, secret, restorations },
+      replicas,
+      recentIndex: Math.max(record?.last ?? 0, ...own.map(({ database }) => database?.index ?? 0)),
+      ifStopped: () => (stopped ??= openStopped()),
+    });
+  } finally {
+    for (const { database } of own) database?.close();
+    rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+function openDatabase(directory: string): ReadOnlyView | undefined {
+  try {
+    const view = openReadOnlyView(directory);
+    if (!view?.copying) return view;
+    view.close();
+  } catch (error) {
+    // The replica deals with its damage when it starts.
+    if (!(error instanceof OperatingFailure)) throw error;
+  }
+  return undefined;
+}
+
+async function readRecord(url: string): Promise<LogRecord | undefined> {
+  const { withEngine } = await import("../../processes/supervisor/hosts/shared-market.ts");
+  return await withEngine(url, (engine) => engine.read());
+}
+
+const hasLeader = (url: string, before: LogRecord | undefined): Promise<true | undefined> =>
+  poll(leaderWait, async () => (await readRecord(url))?.sequence !== before?.sequence || undefined);

@@ -1,0 +1,137 @@
+/** The rule at every start: if the archive knows sales that this data lacks, the market starts only by the operator's choice. */
+
+import { stat } from "node:fs/promises";
+import { dirname } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { CommandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { systemCode } from "../../lib/failure.ts";
+import { shellWord } from "../../lib/shell-word.ts";
+import { within } from "../../lib/waiting.ts";
+import type { OpenedCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { compareArchive, type Finding } from "../../storage/archive/comparison/compare-archive.ts";
+import type { LocalData } from "../../storage/archive/comparison/compare-folder.ts";
+import { readStartNote, writeStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
+import { recordFinding, salesText, warningOf } from "../../storage/archive/comparison/record-findings.ts";
+import { openImpatiently } from "../../storage/archive/objects/impatient-archive.ts";
+import { isUrl } from "../../storage/archive/objects/location.ts";
+import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
+import { marketLines } from "../../storage/archive/restore/market-summary.ts";
+import { forgetNotes, notesIn } from "../../storage/archive/shipping/local-notes.ts";
+import { usedDirectory } from "../../storage/archive/shipping/start-archiver.ts";
+import { withLocalData } from "./local-data.ts";
+
+const statMs = 1_000;
+
+export interface Start {
+  /** The data directory, which is locked. */
+  readonly data: string;
+  /** The archive's location. */
+  readonly location: string;
+  /** The market's name. */
+  readonly name: string;
+  /** The values of `--ignore-archived`. */
+  readonly ignored: readonly string[];
+  readonly engineUrl?: string | undefined;
+}
+
+type Warn = (message: string) => void;
+
+/** `cluster`: `undefined` if the market is about to be created. Throws `CommandFailure` if it must not start. */
+export async function guardStart(
+  start: Start,
+  cluster: OpenedCluster | undefined,
+  warn: Warn,
+): Promise<void> {
+  if (cluster !== undefined)
+    return await withLocalData(start, cluster, warn, (data) => guard(start, data, warn));
+  await forgetNotes(start.data);
+  await guard(start, undefined, warn);
+}
+
+async function guard(start: Start, data: LocalData | undefined, warn: Warn): Promise<void> {
+  const { location, name, ignored } = start;
+  const notes = notesIn(start.data);
+  const compare = async (place: string): Promise<readonly Finding[]> =>
+    await compareArchive({ storage: openImpatiently(place), location: place, notes, name, ignored, data });
+  const [note, used] = [await readStartNote(notes), await usedDirectory(start.data)];
+  const previous = note?.location ?? used ?? location;
+  const findings = used !== location && (await willBeCreated(location)) ? [] : await compare(location);
+  // A new archive knows no sales, so the previous one is asked once more.
+  const earlier = previous === location ? [] : await compare(previous).catch(withoutCredentials);
+  const missing = [...findings, ...earlier].filter(({ verdict }) =>
+    ["missing", "unrelated"].includes(verdict.kind),
+  );
+  if (missing.length > 0 && (data === undefined || (await data.ifStopped()) !== undefined))
+    throw data === undefined ? refuseCreation(start, missing) : refuseOutdated(start, missing);
+  for (const { location: place, verdict } of earlier)
+    if (verdict.kind === "unchecked")
+      warn(
+        `The previous archive ${place} was not checked for sales that this market lacks: ${verdict.reason}.`,
+      );
+  try {
+    for (const finding of findings) await recordFinding({ notes, location }, finding, true);
+    if (!isDeepStrictEqual(note, { location, ignored })) await writeStartNote(notes, { location, ignored });
+  } catch (error) {
+    if (!(error instanceof ArchiveFailure)) throw error;
+    // The replicas print the standing warnings, but cannot know these.
+    warn(`The comparison with the archive cannot be stored: ${error.message}.`);
+    for (const { title, meaning } of findings.flatMap((finding) => warningOf(finding) ?? []))
+      warn(`The archive ${title}. ${meaning}`);
+  }
+}
+
+/** A market that has left S3 may no longer have its variables. */
+function withoutCredentials(error: unknown): readonly Finding[] {
+  if (error instanceof CommandFailure) return [];
+  throw error;
+}
+
+/** The first use of an archive creates its directory, but not the parent. */
+async function willBeCreated(location: string): Promise<boolean> {
+  const stateOf = (path: string) =>
+    within(
+      statMs,
+      stat(path).then(() => "exists", systemCode),
+    );
+  return (
+    !isUrl(location) &&
+    (await stateOf(location)) === "ENOENT" &&
+    (await stateOf(dirname(location))) === "exists"
+  );
+}
+
+function linesOf(missing: readonly Finding[]): string {
+  const related = missing.flatMap(({ location, verdict }) =>
+    verdict.kind === "missing" ? `  ${location}  ${salesText(verdict.sales)}` : [],
+  );
+  const unrelated = missing.flatMap(({ verdict }) => (verdict.kind === "unrelated" ? verdict.summary : []));
+  return [...related, marketLines(unrelated)].join("\n").trimEnd();
+}
+
+const sourceOf = ([only, another]: readonly Finding[]): string =>
+  only !== undefined && another === undefined ? shellWord(only.location) : "FOLDER";
+
+const flagsOf = (missing: readonly Finding[]): string =>
+  missing
+    .map(({ id, end, verdict }) => `--ignore-archived ${id}${verdict.kind === "missing" ? `@${end}` : ""}`)
+    .join(" ");
+
+function refuseCreation({ data, name }: Start, missing: readonly Finding[]): CommandFailure {
+  return usageFailure(
+    `${data} has no market, but the archive has the market ${JSON.stringify(name)}. A new one would sell its units again, so none was created.\n${linesOf(missing)}`,
+    "If its data is elsewhere, mount that volume or correct --data.",
+    `If the data is lost, run \`bazaar restore ${sourceOf(missing)} --data ${shellWord(data)}\`, or start with --auto-restore.`,
+    `To create a new market anyway, add ${flagsOf(missing)}.`,
+  );
+}
+
+function refuseOutdated({ data, engineUrl }: Start, missing: readonly Finding[]): CommandFailure {
+  const onEngine = engineUrl === undefined ? "" : " with --log and a new name on the engine";
+  const newArchive = missing.some(({ of }) => of === "own") ? ", and give the market a new --archive" : "";
+  return usageFailure(
+    `The archive has sales that the market in ${data} lacks. It could sell, ship or refund them again, so it was not started.\n${linesOf(missing)}`,
+    "If newer data is elsewhere, mount that volume or correct --data.",
+    `Otherwise run \`bazaar restore ${sourceOf(missing)} --data ${shellWord(`${data}-restored`)}\`${onEngine}, and start that directory.`,
+    `To go on without these sales, add ${flagsOf(missing)}${newArchive}.`,
+  );
+}

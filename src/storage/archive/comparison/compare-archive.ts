@@ -1,0 +1,160 @@
+/**
+ * Finds the sales that an archive knows and this host's data lacks, except those that an operator has chosen to go
+ * without. `up` asks before every start, and the archive's maintenance asks again while the market runs. It writes no note.
+ */
+import { restoredAtMs } from "../../backup/restored-state.ts";
+import { endOf, takeInventory } from "../maintenance/inventory.ts";
+import { type MarketObjects, type Objects, within } from "../objects/objects.ts";
+import { highestOfEach } from "../restore/branches.ts";
+import { readCurrent } from "../restore/find-market.ts";
+import { type MarketFolder, marketFolders } from "../restore/market-summary.ts";
+import { readAccepted } from "../shipping/accepted.ts";
+import { readFork } from "../shipping/fork-note.ts";
+import {
+  clear,
+  compareOther,
+  compareOwn,
+  compareReplicas,
+  compareWithNothing,
+  type LocalData,
+  unchecked,
+  type Verdict,
+} from "./compare-folder.ts";
+import { listEnd } from "./compare-log.ts";
+import { createdDespiteMs, type Place, readFolderNote } from "./comparison-notes.ts";
+import { ignoredThrough } from "./ignored.ts";
+
+export interface Comparison {
+  readonly storage: Objects;
+  readonly location: string;
+  readonly notes: MarketObjects;
+  /** The values of `--ignore-archived`. */
+  readonly ignored: readonly string[];
+  /** The market's name. */
+  readonly name: string;
+  /** `undefined`: the market is about to be created. */
+  readonly data: LocalData | undefined;
+}
+
+export interface Finding extends Place {
+  /** `archive` stands for the list of folders. */
+  readonly of: "archive" | "own" | "other";
+  readonly verdict: Verdict;
+  /** The log index up to which the folder was compared. Absent if there is nothing new to remember. */
+  readonly end?: number;
+  /** The operator has chosen to go without the folder's sales up to this index, and no note says so yet. */
+  readonly accepted?: number;
+  /** Whether the data does not continue its own folder. Absent if that was not examined. */
+  readonly isForked?: boolean;
+}
+
+type Outcome = Omit<Finding, keyof Place | "of">;
+
+const failed = (error: unknown): Outcome => ({ verdict: unchecked(error) });
+
+export const ownFolder = ({ storage, location }: Comparison, id: string): MarketFolder => ({
+  id,
+  location: `${location.replace(/\/+$/, "")}/${id}`,
+  objects: within(storage, `${id}/`),
+});
+
+/** Rejects only if the data cannot be read. */
+export async function compareArchive(comparison: Comparison): Promise<readonly Finding[]> {
+  const { data } = comparison;
+  if (data === undefined) return await examineOthers(comparison, undefined);
+  const own = ownFolder(comparison, data.origin.cluster);
+  const [outcome, others] = await Promise.all([
+    examineOwn(comparison, own, data),
+    examineOthers(comparison, own),
+  ]);
+  // One finding is enough for an archive that cannot be reached.
+  const isUnreachable = outcome.verdict.kind === "unchecked" && others[0]?.verdict.kind === "unchecked";
+  return isUnreachable ? others : [{ ...own, of: "own", ...outcome }, ...others];
+}
+
+async function examineOwn(
+  { location, notes, ignored }: Comparison,
+  folder: MarketFolder,
+  data: LocalData,
+): Promise<Outcome> {
+  if (data.replicas.length === 0) return { verdict: clear };
+  // The archive is read before the log, because other hosts may append to both meanwhile.
+  const listed = await listEnd(folder.objects, data.recentIndex).catch(failed);
+  if ("verdict" in listed) return listed;
+  const end = endOf(listed);
+  const found = end === 0 ? "contained" : await compareReplicas(listed, data);
+  if (found === "contained") return { verdict: clear, isForked: false };
+  // Only this exact value counts, so that a flag that stays in a service file cannot excuse the next accident.
+  if (ignored.includes(`${folder.id}@${end}`) || (await readFork(notes, location)) === end)
+    return { verdict: clear, isForked: true, end };
+  if (found === "unknown" && (await readFolderNote(notes, folder)).clearThrough === end)
+    return { verdict: clear };
+  return { ...(await compareOwn(folder, listed, data, found === "forked")), end };
+}
+
+/** The first finding is that of the whole archive. */
+async function examineOthers(
+  comparison: Comparison,
+  own: MarketFolder | undefined,
+): Promise<readonly Finding[]> {
+  const { storage, location, notes, data } = comparison;
+  const whole = { id: "archive", location, of: "archive" } as const;
+  try {
+    const folders = (await marketFolders(storage, location)).filter(
+      (each) => each.location !== own?.location,
+    );
+    const accepted = highestOfEach([
+      await readAccepted(notes),
+      own && folders.length > 0 ? await readAccepted(own.objects).catch(() => ({})) : {},
+      ...(data?.origin.restorations ?? []).map((restoration) => restoration.accepted ?? {}),
+    ]);
+    const findings = folders.map(async (folder): Promise<Finding> => {
+      const outcome = await examineOther(comparison, folder, accepted[folder.id] ?? 0).catch(failed);
+      return { ...folder, of: "other", ...outcome };
+    });
+    return [{ ...whole, verdict: clear }, ...(await Promise.all(findings))];
+  } catch (error) {
+    return [{ ...whole, ...failed(error) }];
+  }
+}
+
+/** `noted`: the index up to which the folder's sales were accepted earlier. */
+async function examineOther(comparison: Comparison, folder: MarketFolder, noted: number): Promise<Outcome> {
+  const { notes, ignored, name, data } = comparison;
+  const { id, objects } = folder;
+  const exempt = ignoredThrough(ignored, id);
+  const known = Math.max(noted, (await readFolderNote(notes, folder)).clearThrough);
+  if (exempt === Number.POSITIVE_INFINITY) {
+    // What the folder has now stays accepted when the flag is removed.
+    const end = await listEnd(objects, known).then(endOf, () => 0);
+    return { verdict: clear, ...(end > noted && { accepted: end }) };
+  }
+  if (((await readCurrent(objects))?.market ?? name) !== name) return { verdict: clear };
+  if (data === undefined && exempt === 0) return { verdict: await compareWithNothing(folder, name) };
+  const listed = await listEnd(objects, known);
+  const end = endOf(listed);
+  if (end <= known) return { verdict: clear };
+  const accepted = Math.max(
+    Math.min(exempt, end),
+    known === 0 ? await acceptedByOlderVersion(comparison, folder) : 0,
+  );
+  const outcome = { end, ...(accepted > noted && { accepted }) };
+  if (end <= accepted) return { ...outcome, verdict: clear };
+  const verdict = data
+    ? await compareOther(folder, listed, data, Math.max(known, accepted))
+    : await compareWithNothing(folder, name);
+  return { ...outcome, verdict };
+}
+
+/** Versions before 0.5 recorded only the time at which the operator restored or created this market. */
+async function acceptedByOlderVersion(
+  { notes, data }: Comparison,
+  { id, objects }: MarketFolder,
+): Promise<number> {
+  const restoration = data?.origin.restorations.findLast(({ accepted }) => accepted === undefined);
+  const chosenMs = restoration ? restoredAtMs(restoration) : await createdDespiteMs(notes, id);
+  if (chosenMs === 0) return 0;
+  const { copies, segments } = await takeInventory(objects);
+  const isEarlier = ({ atMs }: { readonly atMs: number }): boolean => atMs <= chosenMs;
+  return Math.max(copies.findLast(isEarlier)?.index ?? 0, segments.findLast(isEarlier)?.last ?? 0);
+}

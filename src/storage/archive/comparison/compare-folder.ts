@@ -1,0 +1,177 @@
+/**
+ * Decides whether one folder of an archive has sales that this host's data lacks. An ordinary start only lists keys and
+ * reads one log entry. A folder is replayed only if that leaves a doubt.
+ */
+
+import type { Origin } from "../../backup/metadata.ts";
+import { restoredAtMs } from "../../backup/restored-state.ts";
+import { endOf, type Inventory, takeInventory } from "../maintenance/inventory.ts";
+import { listSegments } from "../objects/segment.ts";
+import { highestOfEach } from "../restore/branches.ts";
+import { mayHaveSold, summaryIfNamed } from "../restore/earlier-markets.ts";
+import { type MarketFolder, type MarketSummary, summarize } from "../restore/market-summary.ts";
+import { originOf, sharedThrough } from "../restore/relatives.ts";
+import type { ArchivedMarket } from "../restore/replay.ts";
+import { compareLog, type LogComparison } from "./compare-log.ts";
+import type { LocalHistory, StoredReplica } from "./local-history.ts";
+import { commandsAfter, type KnownSales, type MissingSales, missingSales } from "./missing-sales.ts";
+
+export type Verdict =
+  | { readonly kind: "clear"; readonly isSuccessor?: boolean }
+  | { readonly kind: "unchecked"; readonly reason: string }
+  /** The folder shares a part of the data's history, or may do so. */
+  | { readonly kind: "missing"; readonly sales: MissingSales }
+  /** The folder's market has the same name, and the data has none of its sales. */
+  | { readonly kind: "unrelated"; readonly summary: MarketSummary };
+
+/** What a comparison may use only while no host runs the market. */
+export interface StoppedMarket {
+  readonly history: LocalHistory | undefined;
+  /** Names a new directory in which this folder can be replayed. */
+  scratchFor(folder: MarketFolder): string;
+}
+
+export interface LocalData {
+  readonly origin: Pick<Origin, "market" | "cluster" | "secret" | "restorations">;
+  /** Empty for a running market, whose shippers compare its own folder. */
+  readonly replicas: readonly StoredReplica[];
+  /** An index near the end of the log. */
+  readonly recentIndex: number;
+  /** Resolves to `undefined` if the market runs. */
+  ifStopped(): Promise<StoppedMarket | undefined>;
+}
+
+export const clear: Verdict = { kind: "clear" };
+
+/** Whatever keeps a folder from being compared must not keep the market from starting. */
+export const unchecked = (error: unknown): Verdict => ({ kind: "unchecked", reason: reasonOf(error) });
+
+const reasonOf = (error: unknown): string =>
+  (error instanceof Error ? error.message : `${error}`).replace(/\.$/, "");
+
+const hasSales = ({ orders, holds, others }: MissingSales): boolean => orders + holds + others > 0;
+
+function unknownSales({ copies, segments }: Inventory, problem: string): Verdict {
+  const untilMs = Math.max(copies.at(-1)?.atMs ?? 0, segments.at(-1)?.atMs ?? 0);
+  return { kind: "missing", sales: { orders: 0, holds: 0, others: 0, untilMs, problem } };
+}
+
+const opened = async ({ objects }: MarketFolder): Promise<ArchivedMarket> => ({
+  objects,
+  inventory: await takeInventory(objects),
+});
+
+/** Compares the end of the market's own folder with the best of its replicas. */
+export async function compareReplicas(
+  end: Inventory,
+  { replicas }: LocalData,
+): Promise<Exclude<LogComparison, "ahead">> {
+  let isForked = true;
+  for (const { readLog, database } of replicas) {
+    const found = await compareLog(end, readLog);
+    if (found === "contained") return found;
+    // A database may have the entries that its damaged log has lost.
+    if (found === "unknown" || (found === "ahead" && (database?.index ?? 0) >= endOf(end))) isForked = false;
+  }
+  return isForked ? "forked" : "unknown";
+}
+
+/** For an own folder whose end is in no replica's log. `isForked`: the data is known not to continue the folder. */
+export async function compareOwn(
+  folder: MarketFolder,
+  end: Inventory,
+  data: LocalData,
+  isForked: boolean,
+): Promise<{ readonly verdict: Verdict; readonly isForked: boolean }> {
+  const failed = (problem: unknown) => ({
+    verdict: isForked ? unknownSales(end, reasonOf(problem)) : unchecked(problem),
+    isForked,
+  });
+  try {
+    const stopped = await data.ifStopped();
+    // The log reaches beyond the archive, and this host has nothing else to compare.
+    if (!isForked && !stopped?.history?.isComplete) return { verdict: clear, isForked };
+    if (stopped?.history === undefined) return failed("the market's log does not continue it");
+    const { has } = stopped.history;
+    const known = { has, hasOriginal: has, carried: {}, acceptedIndex: 0 };
+    const sales = await missingSales(await opened(folder), known, () => stopped.scratchFor(folder));
+    if (hasSales(sales)) return { verdict: { kind: "missing", sales }, isForked: true };
+    if (sales.problem !== undefined) return failed(sales.problem);
+    return { verdict: clear, isForked: isForked || sales.lacksChanges };
+  } catch (error) {
+    return failed(error);
+  }
+}
+
+/** For a market that is about to be created. A folder that is too large or too damaged to count may have sales. */
+export async function compareWithNothing(folder: MarketFolder, name: string): Promise<Verdict> {
+  const summary = await summaryIfNamed(folder, name);
+  return summary !== undefined && mayHaveSold(summary) ? { kind: "unrelated", summary } : clear;
+}
+
+/** For the folder of another market, whose entries up to `acceptedIndex` do not count. Rejects if it cannot be read. */
+export async function compareOther(
+  folder: MarketFolder,
+  end: Inventory,
+  data: LocalData,
+  acceptedIndex: number,
+): Promise<Verdict> {
+  const { objects } = folder;
+  if (acceptedIndex > 0) {
+    const inventory = { ...end, segments: await listSegments(objects, acceptedIndex) };
+    if ((await commandsAfter({ objects, inventory }, acceptedIndex)) === "harmless") return clear;
+  }
+  const [own, other] = [data.origin, await originOf(objects)];
+  if (other === undefined) return await compareUnidentified(await opened(folder), data, acceptedIndex);
+  if (other.market !== own.market) return clear;
+  const shared = other.cluster === own.cluster ? Number.POSITIVE_INFINITY : sharedThrough(own, other);
+  if (shared === undefined) {
+    const summary = await summarize(folder, other.market);
+    if (summary.orders > 0 || summary.hasHolds) return { kind: "unrelated", summary };
+    if (summary.isExact) return clear;
+  }
+  const verdict = await compareByReplay(folder, data, shared ?? 0, acceptedIndex);
+  const isSuccessor = shared !== undefined && acceptedIndex === 0 && begunMs(other) > begunMs(own);
+  return verdict.kind === "clear" ? { ...verdict, isSuccessor } : verdict;
+}
+
+/** When the market was last restored; 0 if it never was. */
+const begunMs = ({ restorations }: Pick<Origin, "restorations">): number =>
+  Math.max(0, ...restorations.map(restoredAtMs));
+
+/** Without a full copy, the folder may be that of an ancestor, whose earlier sales the data has. */
+async function compareUnidentified(
+  archive: ArchivedMarket,
+  { origin }: LocalData,
+  acceptedIndex: number,
+): Promise<Verdict> {
+  const problem = "it has no usable full copy";
+  const isSelling = (await commandsAfter(archive, acceptedIndex, begunMs(origin))) === "selling";
+  return isSelling ? unknownSales(archive.inventory, problem) : unchecked(problem);
+}
+
+/** `shared`: the position at which a restore has separated the two markets. */
+async function compareByReplay(
+  folder: MarketFolder,
+  data: LocalData,
+  shared: number,
+  acceptedIndex: number,
+): Promise<Verdict> {
+  const { restorations } = data.origin;
+  const [archive, stopped] = [await opened(folder), await data.ifStopped()];
+  const history = stopped?.history?.isComplete ? stopped.history : undefined;
+  const known: KnownSales = {
+    // Without the replicas' files, the restorations tell what is shared, and an original counts in its own folder.
+    has: history?.has ?? ((position) => position <= shared),
+    hasOriginal: history?.has ?? (() => true),
+    carried: highestOfEach(restorations.map(({ carriedThrough = {} }) => carriedThrough)),
+    acceptedIndex,
+  };
+  const sales = await missingSales(archive, known, stopped && (() => stopped.scratchFor(folder)));
+  if (hasSales(sales)) return { kind: "missing", sales };
+  if (sales.problem === undefined) return clear;
+  const isSelling =
+    sales.end.position >= shared &&
+    (await commandsAfter(archive, Math.max(sales.end.index, acceptedIndex))) === "selling";
+  return isSelling ? unknownSales(archive.inventory, sales.problem) : unchecked(sales.problem);
+}

@@ -1,0 +1,45 @@
+/** What a host remembers of its comparisons with the archive, among its notes (shipping/local-notes.ts). */
+import type { MarketObjects } from "../objects/objects.ts";
+import { readNote, writeNote } from "../shipping/local-notes.ts";
+
+/** The flags of the last start that had an archive. */
+export interface StartNote {
+  readonly location: string;
+  readonly ignored: readonly string[];
+}
+
+export const readStartNote = (notes: MarketObjects): Promise<StartNote | undefined> =>
+  readNote(notes, "start.json");
+
+export const writeStartNote = (notes: MarketObjects, note: StartNote): Promise<void> =>
+  writeNote(notes, "start.json", note);
+
+/** A market's folder, or the whole archive. */
+export interface Place {
+  readonly id: string;
+  readonly location: string;
+}
+
+export interface FolderNote {
+  /** The data lacks no sale of the folder up to this log index. */
+  readonly clearThrough: number;
+  /** Whether the operator was warned that it could not be compared. */
+  readonly isUnchecked: boolean;
+}
+
+export async function readFolderNote(notes: MarketObjects, { id, location }: Place): Promise<FolderNote> {
+  const note = await readNote<FolderNote & Place>(notes, `compared/${id}.json`);
+  return note?.location === location ? note : { clearThrough: 0, isUnchecked: false };
+}
+
+export const writeFolderNote = (
+  notes: MarketObjects,
+  { id, location }: Place,
+  note: FolderNote,
+): Promise<void> => writeNote(notes, `compared/${id}.json`, { ...note, location });
+
+/** When version 0.4 created this market although the archive had the one with this id; 0 if it did not. */
+export async function createdDespiteMs(notes: MarketObjects, id: string): Promise<number> {
+  const note = await readNote<{ atMs: number; checked: readonly string[] }>(notes, "creation.json");
+  return note?.checked.includes(id) ? note.atMs : 0;
+}

@@ -1,0 +1,61 @@
+/**
+ * Says which changes a host's data has. Position and time identify a change: a copy of the data that was put back uses
+ * the same positions again, but at other times.
+ */
+import { firstWhere } from "../../../lib/binary-search.ts";
+import type { ReadOnlyView } from "../../sqlite/read-only-view.ts";
+import { readBatch } from "../../store/entry-input.ts";
+import type { ReadStoredLog } from "./compare-log.ts";
+
+export interface StoredReplica {
+  readonly readLog: ReadStoredLog;
+  /** `undefined`: it is empty, incomplete or damaged. */
+  readonly database: Pick<ReadOnlyView, "index" | "position" | "timeAt"> | undefined;
+}
+
+export type HasChange = (position: number, atMs: number) => boolean;
+
+export interface LocalHistory {
+  /** One replica with the change is enough, because the others catch up from it. */
+  readonly has: HasChange;
+  /** Otherwise a replica's log may have changes that `has` denies. */
+  readonly isComplete: boolean;
+}
+
+/** `undefined`: no replica's history is known. */
+export async function readLocalHistory(
+  replicas: readonly StoredReplica[],
+): Promise<LocalHistory | undefined> {
+  const known = (await Promise.all(replicas.map(historyOf))).filter((each) => each !== undefined);
+  if (known.length === 0) return undefined;
+  const longest = Math.max(...known.map(({ lastIndex }) => lastIndex));
+  let isComplete = true;
+  for (const { readLog } of known.length < replicas.length ? replicas : []) {
+    const base = await readLog(longest + 1, () => {
+      isComplete = false;
+      return false;
+    });
+    if (base.index > longest) isComplete = false;
+  }
+  return { has: (position, atMs) => known.some(({ timeAt }) => timeAt(position) === atMs), isComplete };
+}
+
+/** `undefined`: the log does not continue the database, so the positions of its commands are unknown. */
+async function historyOf({ readLog, database }: StoredReplica) {
+  const { index: storedIndex = 0, position: storedPosition = 0 } = database ?? {};
+  const batches: { readonly lastPosition: number; readonly at: number }[] = [];
+  let lastIndex: number = storedIndex;
+  const base = await readLog(storedIndex + 1, ({ index, payload }) => {
+    if (index !== ++lastIndex) return false;
+    if (payload.length === 0) return true;
+    const { at, commands } = readBatch(payload, index);
+    batches.push({ at, lastPosition: (batches.at(-1)?.lastPosition ?? storedPosition) + commands.length });
+    return true;
+  });
+  if (base.index > storedIndex) return undefined;
+  const timeAt = (position: number): number | undefined =>
+    position <= storedPosition
+      ? database?.timeAt(position)
+      : batches[firstWhere(0, batches.length, (i) => (batches[i]?.lastPosition ?? 0) >= position)]?.at;
+  return { timeAt, lastIndex };
+}

@@ -1,0 +1,150 @@
+/** Counts the sales of an archived market that some data lacks. Shipments, refunds and open holds count as sales. */
+import { type JournalChange, schema } from "../../../app/schema.ts";
+import { formatHash } from "../../../lib/hash128.ts";
+import { position } from "../../../lib/units.ts";
+import { carriedFromOf } from "../../../market/changes/actor.ts";
+import type { ChangeRow } from "../../../market/changes/change.ts";
+import type { Branches } from "../../../protocol/restoration.ts";
+import { ArchiveFailure } from "../objects/objects.ts";
+import { covers } from "../restore/branches.ts";
+import { isFromRestore, isIrreversible } from "../restore/irreversible.ts";
+import { laterEntries } from "../restore/later-entries.ts";
+import { replayInMemory } from "../restore/market-summary.ts";
+import { changesAfter, inScratch, type NewestState } from "../restore/newest-state.ts";
+import { type ArchivedMarket, replay, soundCopy } from "../restore/replay.ts";
+import type { HasChange } from "./local-history.ts";
+
+export interface MissingSales {
+  readonly orders: number;
+  readonly holds: number;
+  /** Shipments, refunds, returns, cancellations and refused payments. */
+  readonly others: number;
+  /** The time of the last one, in Unix milliseconds. */
+  readonly untilMs: number;
+  /** Why the archive could not be replayed to its end, so that there may be more. */
+  readonly problem: string | undefined;
+}
+
+export interface KnownSales {
+  readonly has: HasChange;
+  /** The same for the original of a change that the archived market's restore has carried over. */
+  readonly hasOriginal: HasChange;
+  /** The changes of orders that the data's restores have carried over, or undone on request. */
+  readonly carried: Branches;
+  /** Entries up to this index do not count. */
+  readonly acceptedIndex: number;
+}
+
+export interface Difference extends MissingSales {
+  /** Whether the data lacks any change, even one that is no sale. */
+  readonly lacksChanges: boolean;
+  /** The last log index and the last position that were replayed. */
+  readonly end: { readonly index: number; readonly position: number };
+}
+
+/**
+ * Looks at the commands after an index, and after a time, without replaying them. `selling`: one of them may have sold.
+ * `unreadable`: none of the readable ones has.
+ */
+export async function commandsAfter(
+  archive: ArchivedMarket,
+  index: number,
+  sinceMs = 0,
+): Promise<"harmless" | "selling" | "unreadable"> {
+  let isWhole = true;
+  for await (const entry of laterEntries(archive, index)) {
+    if ("missing" in entry) isWhole = false;
+    else if (entry.at > sinceMs) {
+      const changes = entry.commands.flatMap((command) => schema.kindOf(command).changes);
+      if (changes.some(({ name }) => isIrreversible({ kind: name }))) return "selling";
+    }
+  }
+  return isWhole ? "harmless" : "unreadable";
+}
+
+/**
+ * Replays a small archive in memory, and a larger one in the directory that `scratch` names. Throws `ArchiveFailure` if
+ * nothing can be replayed.
+ */
+export async function missingSales(
+  archive: ArchivedMarket,
+  known: KnownSales,
+  scratch: (() => string) | undefined,
+): Promise<Difference> {
+  const newest = archive.inventory.copies.at(-1);
+  const small = newest && (await replayInMemory(archive, newest));
+  if (small !== undefined) return await differenceOf(archive, small, known);
+  if (scratch === undefined)
+    throw new ArchiveFailure("it is damaged or large, so only a start of the whole market can compare it");
+  const directory = scratch();
+  const copy = await soundCopy(archive, Number.POSITIVE_INFINITY, () => {});
+  if (copy === undefined) throw new ArchiveFailure("it has no usable full copy");
+  const full = Promise.withResolvers<never>();
+  const onFull = (): void => full.reject(new ArchiveFailure(`there is no room to replay it in ${directory}`));
+  // The disk may be full before the race begins.
+  full.promise.catch(() => {});
+  return await inScratch({ scratch: directory, onFull }, (store) =>
+    Promise.race([
+      replay(archive, copy, Number.POSITIVE_INFINITY, store).then((end) => differenceOf(archive, end, known)),
+      full.promise,
+    ]),
+  );
+}
+
+async function differenceOf(
+  archive: ArchivedMarket,
+  end: NewestState,
+  known: KnownSales,
+): Promise<Difference> {
+  const after = Math.max(
+    await lastShared(end, known.has),
+    await positionAt(archive, end, known.acceptedIndex),
+  );
+  const found = { orders: 0, others: 0, untilMs: 0, lacksChanges: false };
+  const openHolds = new Set<string>();
+  for await (const row of changesAfter(end, position(after))) {
+    found.lacksChanges = true;
+    for (const change of row.changes) {
+      if (change.kind === "hold-ended") openHolds.delete(formatHash(change.hold.hold));
+      if (change.kind === "hold-made") openHolds.add(formatHash(change.hold.hold));
+      else if (change.kind === "order-placed") found.orders++;
+      else if (isIrreversible(change) && !isKnownCopy(row, known)) found.others++;
+      else continue;
+      found.untilMs = Math.max(found.untilMs, row.at);
+    }
+  }
+  const { last, market, problem } = end;
+  return { ...found, holds: openHolds.size, problem, end: { index: last.index, position: market.position } };
+}
+
+/** A restore repeats changes at new positions, so the data may have this one at another position. */
+function isKnownCopy(row: ChangeRow<JournalChange>, { hasOriginal, carried }: KnownSales): boolean {
+  const original = carriedFromOf(row);
+  if (original === undefined) return isFromRestore(row) || covers(carried, row.position);
+  return covers(carried, original) || hasOriginal(original, row.at);
+}
+
+/** The position of the last change that both have. Two histories never meet again, so a binary search finds it. */
+async function lastShared(end: NewestState, has: HasChange): Promise<number> {
+  let [low, high]: [number, number] = [0, end.market.position];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    const { value: next, done } = await changesAfter(end, position(middle)).next();
+    if (!done && has(next.position, next.at)) low = next.position;
+    else high = middle;
+  }
+  return low;
+}
+
+/** The position after the entry with this index, or 0 if a gap hides it. */
+async function positionAt(archive: ArchivedMarket, end: NewestState, index: number): Promise<number> {
+  if (index === 0) return 0;
+  let [found, reached]: [number, number] = [end.market.position, index];
+  for await (const entry of laterEntries(archive, index)) {
+    if (reached >= end.last.index) break;
+    if ("missing" in entry) return 0;
+    found -= entry.commands.length;
+    reached = entry.index;
+  }
+  return found;
+}

@@ -1,0 +1,99 @@
+/** Turns the findings of a market that runs, or is about to, into notes and standing warnings. */
+import { isoTime } from "../../../lib/iso-time.ts";
+import { shellWord } from "../../../lib/shell-word.ts";
+import type { ArchiveWarning } from "../../../protocol/archive.ts";
+import { count } from "../../../protocol/process-events.ts";
+import type { MarketObjects, Objects } from "../objects/objects.ts";
+import { ordersText } from "../restore/market-summary.ts";
+import { readAccepted, writeAccepted } from "../shipping/accepted.ts";
+import { noteFork } from "../shipping/fork-note.ts";
+import { raiseWarning, withdrawWarning } from "../shipping/local-notes.ts";
+import { type Comparison, compareArchive, type Finding, ownFolder } from "./compare-archive.ts";
+import type { LocalData } from "./compare-folder.ts";
+import { readFolderNote, readStartNote, writeFolderNote } from "./comparison-notes.ts";
+import type { MissingSales } from "./missing-sales.ts";
+
+export function salesText({ orders, holds, others, untilMs, problem }: MissingSales): string {
+  const counts = [
+    orders > 0 && count(orders, "order"),
+    holds > 0 && count(holds, "open hold"),
+    others > 0 && count(others, "shipment, refund or cancellation", "shipments, refunds or cancellations"),
+  ]
+    .filter(Boolean)
+    .join(" and ");
+  const until = `until ${isoTime(untilMs)}`;
+  if (problem === undefined) return `${counts} ${until}`;
+  return `${counts === "" ? "an unknown number of orders" : `at least ${counts}`} ${until} (${problem})`;
+}
+
+export function warningOf({ id, location, of, verdict, end }: Finding): ArchiveWarning | undefined {
+  if (verdict.kind === "unchecked") {
+    return {
+      title: "was not checked for sales that this market lacks",
+      meaning: `${location} cannot be compared: ${verdict.reason}. If it has such sales, their units are sold again.`,
+      advice:
+        "This warning ends when the comparison succeeds. If it cannot, make sure that this data is the newest.",
+      isProvisional: true,
+    };
+  }
+  if (verdict.kind === "clear") {
+    if (!verdict.isSuccessor) return undefined;
+    return {
+      title: "has a newer restore of this market",
+      meaning: `${location} has sold nothing yet. Once it does, units may be sold twice, and \`up\` refuses this data.`,
+      advice: "Stop one of the two markets. Start a trial restore without --archive.",
+    };
+  }
+  const sales = verdict.kind === "missing" ? salesText(verdict.sales) : ordersText(verdict.summary);
+  return {
+    title: "has sales that this market lacks, so units may be sold twice",
+    meaning: `${location} has ${sales}. \`up\` refuses this data until you acknowledge that it goes on without them.`,
+    advice: `To continue from those sales instead, export this market's orders, stop it, and run \`bazaar restore ${shellWord(location)} --data DIR\`.`,
+    ...(of === "other" && end !== undefined && { accepts: { id, index: end } }),
+  };
+}
+
+/** Rejects with `ArchiveFailure` if a note cannot be written. */
+export async function recordFinding(
+  { notes, location }: Pick<Comparison, "notes" | "location">,
+  finding: Finding,
+  isStart: boolean,
+): Promise<void> {
+  const { id, of, verdict, end, accepted, isForked } = finding;
+  if (isForked !== undefined) await noteFork(notes, location, isForked ? end : undefined);
+  if (accepted !== undefined) await writeAccepted(notes, id, accepted);
+  const before = await readFolderNote(notes, finding);
+  const warning = warningOf(finding);
+  const isUnchecked = verdict.kind === "unchecked";
+  // An acknowledged warning stays away. But each start may be from other data, so a blind start always warns.
+  const isRepeated = isUnchecked && before.isUnchecked && !(isStart && of !== "other");
+  const topic = isUnchecked ? "unchecked" : verdict.kind === "clear" ? "successor" : "missing-sales";
+  if (warning !== undefined && !isRepeated) await raiseWarning(notes, `${topic}-${id}`, warning);
+  if (!isUnchecked && before.isUnchecked) await withdrawWarning(notes, `unchecked-${id}`);
+  if (verdict.kind === "clear" && (end ?? accepted) !== undefined)
+    await withdrawWarning(notes, `missing-sales-${id}`);
+  const clearThrough =
+    verdict.kind === "clear" && !isForked ? (end ?? before.clearThrough) : before.clearThrough;
+  if (clearThrough !== before.clearThrough || isUnchecked !== before.isUnchecked)
+    await writeFolderNote(notes, finding, { clearThrough, isUnchecked });
+}
+
+/**
+ * Repeats the comparison for a running market, after a shipper has found that the market continues its own folder. Also
+ * copies the operator's choices into that folder, where other hosts and restores find them.
+ */
+export async function compareWhileRunning(
+  storage: Objects,
+  location: string,
+  notes: MarketObjects,
+  origin: LocalData["origin"],
+): Promise<void> {
+  const { ignored = [] } = (await readStartNote(notes)) ?? {};
+  const data = { origin, replicas: [], recentIndex: 0, ifStopped: async () => undefined };
+  const comparison = { storage, location, notes, ignored, name: origin.market, data };
+  for (const finding of await compareArchive(comparison)) await recordFinding(comparison, finding, false);
+  const accepted = Object.entries(await readAccepted(notes));
+  const { objects } = ownFolder(comparison, origin.cluster);
+  const shared = accepted.length === 0 ? {} : await readAccepted(objects);
+  for (const [id, index] of accepted) if (index > (shared[id] ?? 0)) await writeAccepted(objects, id, index);
+}

@@ -1,0 +1,17 @@
+/**
+ * Remembers that the market was started from data that does not continue its folder in the archive. Nothing may be
+ * written there then, even when the log no longer has the entries that show the difference.
+ */
+import type { MarketObjects } from "../objects/objects.ts";
+import { readNote, writeNote } from "./local-notes.ts";
+
+const key = "fork.json";
+
+/** The log index at which the folder ended at that start; `undefined` if the data continues it. */
+export async function readFork(notes: MarketObjects, location: string): Promise<number | undefined> {
+  const note = await readNote<{ location: string; end: number }>(notes, key);
+  return note?.location === location ? note.end : undefined;
+}
+
+export const noteFork = (notes: MarketObjects, location: string, end: number | undefined): Promise<void> =>
+  end === undefined ? notes.delete(key) : writeNote(notes, key, { location, end });

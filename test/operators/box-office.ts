@@ -1,0 +1,200 @@
+/**
+ * A market of single seats that runs in this process. Its data directory, database, write-ahead log, shipper and full
+ * copies are the real ones. It has no Raft and no HTTP, so a start takes milliseconds.
+ */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { cpSync, globSync, mkdirSync, rmSync } from "node:fs";
+import { basename, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  apply,
+  type Command,
+  encodeBatch,
+  encodeCommand,
+  latestRules,
+  restoreMarket,
+} from "../../src/app/schema.ts";
+import { readOrigin } from "../../src/cli/restore/backup-origin.ts";
+import { formatHash } from "../../src/lib/hash128.ts";
+import { logIndex, orderNumber, replicaId, term } from "../../src/lib/units.ts";
+import type { MarketDefinition } from "../../src/market/definition/definition.ts";
+import { marketState } from "../../src/market/state/market.ts";
+import { filesOf } from "../../src/processes/inspection/replica-files.ts";
+import { formatReplica } from "../../src/processes/replica/format-replica.ts";
+import { createCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
+import { open } from "../../src/replication/wal/model.test-support.ts";
+import { nodeFiles } from "../../src/replication/wal/node-files.ts";
+import type { WriteAheadLog } from "../../src/replication/wal/write-ahead-log.ts";
+import { CopyOutput } from "../../src/storage/archive/maintenance/full-copy.ts";
+import { surveyOf, takeInventory } from "../../src/storage/archive/maintenance/inventory.ts";
+import { currentKey } from "../../src/storage/archive/maintenance/upkeep.ts";
+import type { MarketObjects } from "../../src/storage/archive/objects/objects.ts";
+import { appendEntry, type Replayed } from "../../src/storage/archive/restore/replay.ts";
+import { Archiver, type ArchiverHost } from "../../src/storage/archive/shipping/archiver.ts";
+import { notesIn } from "../../src/storage/archive/shipping/local-notes.ts";
+import { backUpFiles } from "../../src/storage/backup/back-up-files.ts";
+import type { BackupOutput } from "../../src/storage/backup/backup-writer.ts";
+import { openSqliteStore } from "../../src/storage/sqlite/open-sqlite-store.ts";
+import { loadKnownRows, readBatch } from "../../src/storage/store/entry-input.ts";
+
+const segmentBytes = 2_048;
+export const priceMinor = 1_000;
+
+export const seats: MarketDefinition = {
+  name: "seats",
+  resource: "seats",
+  currency: "USD",
+  sides: ["buy"],
+  maxQuantity: 10,
+  maxPerOrder: 10,
+  items: Array.from({ length: 100 }, (_, i) => ({ name: `seat ${i}`, priceMinor, quantity: 1 })),
+};
+
+/** Returns a time that is later than everything before this call, and earlier than everything after it. */
+export async function nextMoment(): Promise<number> {
+  const moment = Date.now() + 1;
+  while (Date.now() <= moment) await sleep(1);
+  return moment;
+}
+
+export class BoxOffice {
+  readonly data: string;
+  readonly #state: Replayed;
+  readonly #wal: WriteAheadLog;
+  #archiver: Archiver | undefined;
+
+  private constructor(data: string, state: Replayed, wal: WriteAheadLog) {
+    [this.data, this.#state, this.#wal] = [data, state, wal];
+  }
+
+  static async create(data: string): Promise<void> {
+    await createCluster(data, seats, { orders: 1, secret: randomBytes(32).toString("hex") }, "embedded", {
+      format: (directory, identity) => formatReplica(directory, identity, segmentBytes),
+      writeBootstrapFile: () => assert.fail("the market is small"),
+    });
+  }
+
+  /** Applies the entries that the database lacks. */
+  static async open(data: string): Promise<BoxOffice> {
+    const { directory, identity } = filesOf(data, "order-1");
+    const { store, stored, market } = await openSqliteStore({
+      dir: directory,
+      identity,
+      create: false,
+      onFatal: assert.fail,
+    });
+    const { wal, recovered } = await open(nodeFiles, join(directory, "log"), segmentBytes, identity);
+    const state = { store, market, last: { index: stored.index, term: term(1) }, atMs: 0 };
+    while (state.last.index < recovered.lastIndex) {
+      const [entry] = (await wal.read(logIndex(state.last.index + 1), 1)) ?? [];
+      assert.ok(entry, "the log continues the database");
+      await appendEntry(state, readBatch(entry.payload, entry.index));
+    }
+    const office = new BoxOffice(data, state, wal);
+    if (state.last.index === 0) await office.commit({ kind: "found", rules: latestRules, definition: seats });
+    return office;
+  }
+
+  /** Returns whether the market has accepted the last command. */
+  async commit(...commands: Command[]): Promise<boolean> {
+    const at = await nextMoment();
+    const replies = await appendEntry(this.#state, { at, commands });
+    const entry = {
+      ...this.#state.last,
+      kind: "command",
+      payload: encodeBatch(at, commands.map(encodeCommand)),
+    } as const;
+    const hardState = { term: entry.term, votedFor: replicaId(1) };
+    await new Promise<void>((done) => this.#wal.write({ hardState, entries: [entry] }, done));
+    return replies.at(-1)?.kind !== "refused";
+  }
+
+  /** Tries a command on a copy of the market. */
+  async wouldAccept(command: Command): Promise<boolean> {
+    const batch = { at: Date.now(), commands: [command] };
+    const copy = restoreMarket(marketState(this.#state.market));
+    return apply(copy, batch, await loadKnownRows(this.#state, [{ batch }])).replies[0]?.kind !== "refused";
+  }
+
+  /** The number of each order, by its reference. */
+  async orders(): Promise<ReadonlyMap<string, number>> {
+    const { store, market } = this.#state;
+    const states = await store.ordersNumbered(
+      Array.from({ length: market.nextOrder }, (_, i) => orderNumber(i)),
+    );
+    return new Map(
+      states.flatMap((state) => (state ? [[`${state.order.reference}`, state.order.number]] : [])),
+    );
+  }
+
+  /** Connects the market to its folder, as a replica does when it starts. */
+  async connect(location: string, objects: MarketObjects): Promise<void> {
+    const state = this.#state;
+    const log = {
+      leadership: { leading: true },
+      lastIndex: state.last.index,
+      read: this.#wal.read.bind(this.#wal),
+    };
+    const host: ArchiverHost = {
+      name: "order-1",
+      log: log as unknown as ArchiverHost["log"],
+      keptBytes: 0,
+      applied: () => ({ index: state.last.index, stateHash: formatHash(state.market.stateHash.value()) }),
+      writtenByLeader: async () => [],
+      warn: () => {},
+    };
+    const ports = { objects, notes: notesIn(this.data), now: () => 0, runUpkeep: async () => {} };
+    this.#archiver = new Archiver({ location, keepDays: 1 }, host, ports);
+    await this.#archiver.shipper.poll();
+  }
+
+  /** Returns whether the archive now has everything. It gets a full copy if it needs one, or on request. */
+  async archive(objects: MarketObjects, wantsCopy: boolean): Promise<boolean> {
+    const shipper = this.#archiver?.shipper;
+    await shipper?.flush();
+    if (!shipper?.isVerified || shipper.problem !== undefined) return false;
+    if (!wantsCopy && surveyOf(await takeInventory(objects), shipper.cursor).isRestorable) return true;
+    await objects.put(currentKey, Buffer.from(JSON.stringify({ market: seats.name })));
+    const output = new CopyOutput(objects);
+    await this.backUp(output);
+    await output.finish(this.#state.last.index);
+    return true;
+  }
+
+  async backUp(output: BackupOutput): Promise<void> {
+    await this.#state.store.flush();
+    await backUpFiles(
+      filesOf(this.data, "order-1"),
+      readOrigin(this.data),
+      output,
+      new AbortController().signal,
+    );
+  }
+
+  /** Drops the whole log. */
+  async compact(): Promise<void> {
+    const { store, last } = this.#state;
+    await store.flush();
+    await this.#wal.reset(last, { term: last.term, votedFor: replicaId(1) });
+  }
+
+  /** Copies the replica's files that match. The result puts them back, once the market is closed. */
+  async save(pattern: string): Promise<() => void> {
+    await this.#state.store.flush();
+    const [replica, saved] = [join(this.data, "order-1"), `${this.data}.saved`];
+    mkdirSync(saved);
+    for (const path of globSync(join(replica, pattern)))
+      cpSync(path, join(saved, basename(path)), { recursive: true });
+    return () => {
+      for (const path of globSync(join(replica, pattern))) rmSync(path, { recursive: true });
+      cpSync(saved, replica, { recursive: true });
+      rmSync(saved, { recursive: true });
+    };
+  }
+
+  async close(): Promise<void> {
+    await this.#state.store.close();
+    await this.#wal.close();
+  }
+}

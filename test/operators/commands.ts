@@ -1,0 +1,52 @@
+/** The parts of `up`, `restore` and the archive's maintenance that an operator's history runs. */
+import { readOrigin } from "../../src/cli/restore/backup-origin.ts";
+import { restoreInto } from "../../src/cli/restore/restore-market.ts";
+import { RestoreProgress } from "../../src/cli/restore/restore-progress.ts";
+import { openSource } from "../../src/cli/restore/restore-source.ts";
+import { guardStart } from "../../src/cli/startup/start-guard.ts";
+import { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
+import {
+  prepareForRestore,
+  readCluster,
+} from "../../src/processes/supervisor/data-directory/data-directory.ts";
+import { compareWhileRunning } from "../../src/storage/archive/comparison/record-findings.ts";
+import { openArchive } from "../../src/storage/archive/objects/location.ts";
+import { notesIn } from "../../src/storage/archive/shipping/local-notes.ts";
+import { seats } from "./box-office.ts";
+
+const quiet = (): void => {};
+
+/** What `up` prints if it refuses to start; otherwise `undefined`. */
+export async function refusalOf(
+  data: string,
+  location: string,
+  ignored: readonly string[] = [],
+): Promise<string | undefined> {
+  try {
+    await guardStart({ data, location, name: seats.name, ignored }, readCluster(data, {}), quiet);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof CommandFailure)) throw error;
+    return [error.message, ...error.advice].join("\n");
+  }
+}
+
+/** The values of `--ignore-archived` that a refusal names. */
+export const overridesIn = (refusal = ""): readonly string[] =>
+  refusal.match(/(?<=--ignore-archived )[\w@]+/g) ?? [];
+
+export const maintain = (data: string, location: string): Promise<void> =>
+  compareWhileRunning(openArchive(location, {}), location, notesIn(data), readOrigin(data));
+
+export async function restore(path: string, data: string, untilMs?: number): Promise<void> {
+  const output = { say: quiet, print: quiet, progress: new RestoreProgress(quiet) };
+  const until = untilMs === undefined ? undefined : new Date(untilMs).toISOString();
+  try {
+    prepareForRestore(data);
+    const source = await openSource(path, { data, until }, output);
+    const target = { directory: data, log: { engine: "embedded" }, host: undefined, orders: "1" } as const;
+    await restoreInto(target, source, output).finally(() => source.close?.());
+  } finally {
+    output.progress.close();
+  }
+}

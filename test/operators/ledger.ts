@@ -1,0 +1,95 @@
+/**
+ * What has happened in the real world: seats were sold, parcels have left, and money was paid back. The ledger judges a
+ * market only by trying to do each of these again, and shares no code with the comparison at a start.
+ */
+import { named, order, underKey } from "../../src/app/fixture.test-support.ts";
+import type { Command } from "../../src/app/schema.ts";
+import { type BoxOffice, priceMinor } from "./box-office.ts";
+
+const partMinor = 400;
+
+export const orderActions = ["shipped", "refunded", "cancelled", "returned"] as const;
+export type Action = "sold" | (typeof orderActions)[number];
+
+export interface Fact {
+  readonly action: Action;
+  readonly seat: string;
+  readonly atMs: number;
+}
+
+export interface Audit {
+  /** The facts that the market does not know. */
+  readonly lacking: ReadonlySet<Fact>;
+  /** Those that it would do again. */
+  readonly repeatable: ReadonlySet<Fact>;
+}
+
+let keys = 0;
+
+function commandOf(action: Action, seat: string, number?: number, refundMinor = partMinor): Command {
+  const id = underKey(keys++);
+  const fields = {
+    sold: { ...order(id, "buy", named(seat, 1)), reference: seat },
+    shipped: { kind: "fulfill", order: number },
+    refunded: { kind: "refund", order: number, refundMinor },
+    cancelled: { kind: "cancel", order: number },
+    returned: { kind: "return-units", order: number, lines: [{ line: 0, quantity: 1 }], restock: false },
+  }[action];
+  return { id, ...fields } as Command;
+}
+
+/** A market accepts this command only if it would repeat the fact. For money, it asks for one cent too much. */
+function repetitionOf({ action, seat }: Fact, number: number | undefined): Command {
+  if (action === "sold" || action === "shipped") return commandOf(action, seat, number);
+  return commandOf("refunded", seat, number, action === "refunded" ? priceMinor - partMinor + 1 : 1);
+}
+
+export class Ledger {
+  readonly facts: Fact[] = [];
+
+  #has(seat: string, ...actions: Action[]): boolean {
+    return this.facts.some((fact) => fact.seat === seat && actions.includes(fact.action));
+  }
+
+  /** Sells a seat that no market has sold. */
+  async sell(office: BoxOffice): Promise<void> {
+    const seat = `seat ${this.facts.filter(({ action }) => action === "sold").length}`;
+    const item = { kind: "name", name: seat };
+    const edit = {
+      kind: "edit-item",
+      id: underKey(keys++),
+      item,
+      terms: { requiresShipping: true },
+    } as Command;
+    if (await office.commit(edit, commandOf("sold", seat)))
+      this.facts.push({ action: "sold", seat, atMs: Date.now() });
+  }
+
+  /** Changes the oldest order to which that has not happened in any market. */
+  async change(office: BoxOffice, action: Action): Promise<void> {
+    // A cancellation or a return would hide from later audits what the order lacks.
+    const lacking =
+      action === "cancelled" || action === "returned" ? [...(await this.audit(office)).lacking] : [];
+    for (const [seat, number] of await office.orders()) {
+      if (this.#has(seat, action, "cancelled", "returned") || lacking.some((fact) => fact.seat === seat))
+        continue;
+      if (action === "cancelled" && this.#has(seat, "shipped")) continue;
+      if (await office.commit(commandOf(action, seat, number)))
+        this.facts.push({ action, seat, atMs: Date.now() });
+      return;
+    }
+  }
+
+  async audit(office: BoxOffice): Promise<Audit> {
+    const orders = await office.orders();
+    const [lacking, repeatable] = [new Set<Fact>(), new Set<Fact>()];
+    for (const fact of this.facts) {
+      const { action, seat } = fact;
+      const number = orders.get(seat);
+      const isWrong = action === "sold" ? !this.#has(seat, "cancelled") : number !== undefined;
+      if (isWrong && (await office.wouldAccept(repetitionOf(fact, number)))) repeatable.add(fact);
+      if (number === undefined || repeatable.has(fact)) lacking.add(fact);
+    }
+    return { lacking, repeatable };
+  }
+}

@@ -1,0 +1,178 @@
+/** Starts whose messages or outcomes the seeded histories do not judge. `World` also judges each start here. */
+import assert from "node:assert/strict";
+import { globSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { named, underKey } from "../../src/app/fixture.test-support.ts";
+import type { Command } from "../../src/app/schema.ts";
+import { present } from "../../src/lib/assert.ts";
+import {
+  acknowledgeWarnings,
+  forgetNotes,
+  notesIn,
+  standingWarnings,
+  writeNote,
+} from "../../src/storage/archive/shipping/local-notes.ts";
+import { temporaryDirectory } from "../processes/market.test-support.ts";
+import { BoxOffice } from "./box-office.ts";
+import { maintain, overridesIn, refusalOf } from "./commands.ts";
+import { type Directory, World } from "./world.ts";
+
+/** A market with one order, and a snapshot of its directory. */
+async function begin(t: TestContext) {
+  const world = new World(temporaryDirectory(t));
+  const market = world.emptyVolume();
+  await world.run(market, ["sold", "back-up", "archive"]);
+  const folder = present(world.folders[0], "its folder");
+  const up = async (
+    { path }: Directory,
+    ignored?: readonly string[],
+    archive = world.archive,
+  ): Promise<string> => (await refusalOf(path, archive, ignored)) ?? "started";
+  return { world, market, folder, id: basename(folder.path), snapshot: world.copy(market), up };
+}
+
+const warningsOf = async ({ path }: Directory): Promise<string> =>
+  Array.from((await standingWarnings(notesIn(path))).values(), ({ title }) => title).join("\n");
+
+function damage(pattern: string): void {
+  truncateSync(present(globSync(pattern).sort().at(-1), pattern), 5);
+}
+
+test("a snapshot is refused with counts, even with a new archive, and an override excuses no later accident", async (t) => {
+  const { world, market, id, snapshot, up } = await begin(t);
+  await world.run(market, ["sold", "sold", "refunded", "archive"]);
+  const refusal = await up(snapshot);
+  assert.match(refusal, /2 orders and 1 shipment, refund or cancellation until 2\S+Z\n/);
+  assert.equal(await up(snapshot, [id]), refusal);
+  assert.equal(await up(snapshot, [], `${world.archive}-new`), refusal);
+  const overridden = world.copy(snapshot);
+  assert.equal(await up(overridden, overridesIn(refusal)), "started");
+  assert.equal(await up(overridden), "started");
+  await world.run(market, ["sold", "archive"]);
+  assert.match(await up(snapshot, overridesIn(refusal)), /3 orders/);
+});
+
+test("a snapshot that has overtaken the archive unseen is refused, even after its log is compacted", async (t) => {
+  const { world, market, folder, snapshot, up } = await begin(t);
+  await world.run(market, ["sold", "archive"]);
+  world.setHidden(folder, true);
+  await world.run(snapshot, ["sold", "sold", "sold", "compact"]);
+  world.setHidden(folder, false);
+  const refusal = await up(snapshot);
+  assert.match(refusal, / 1 order until/);
+  await world.override(snapshot, refusal, ["sold", "full-copy"]);
+  assert.equal(folder.facts.length, 2, "nothing was written into the folder");
+});
+
+test("an open hold counts as a sale, but ticks and a released hold do not", async (t) => {
+  const { world, market, snapshot, up } = await begin(t);
+  const commit = async (command: object): Promise<void> => {
+    const office = await BoxOffice.open(market.path);
+    assert.ok(await office.commit(command as Command).finally(() => office.close()));
+    await world.run(market, ["idle", "archive"]);
+  };
+  const hold = [1, 2, 3, 4];
+  await commit({
+    kind: "hold",
+    id: underKey(1e6),
+    hold,
+    shape: "single",
+    lines: [named("seat 99", 1)],
+    ticks: 60,
+    ticksMax: 60,
+    unitsMax: 1,
+  });
+  assert.match(await up(snapshot), / 1 open hold until/);
+  await commit({ kind: "release-hold", id: underKey(1e6 + 1), hold });
+  assert.equal(await up(snapshot), "started");
+});
+
+test("a damaged archive refuses outdated data, but neither current data nor a current backup", async (t) => {
+  const { world, market, folder, snapshot, up } = await begin(t);
+  await world.run(market, ["sold", "back-up", "archive"]);
+  const restored = await world.restore(present(world.backups[1], "the backup"));
+  for (const pattern of ["log/*/*/*", "copies/*/part-*"]) {
+    damage(join(folder.path, pattern));
+    assert.match(await up(snapshot), /an unknown number of orders/);
+    assert.deepEqual([await up(market), await up(restored)], ["started", "started"]);
+    assert.match(await warningsOf(restored), /was not checked/);
+  }
+});
+
+test("an older full copy is replayed on disk if the newest is damaged", async (t) => {
+  const { world, market, folder, snapshot, up } = await begin(t);
+  await world.run(market, ["sold", "full-copy"]);
+  damage(join(folder.path, "copies/*/part-*"));
+  assert.match(await up(snapshot), / {2}1 order until \S+\n/);
+  assert.deepEqual(globSync(join(snapshot.path, "*.tmp")), []);
+});
+
+test("a successor knows the sales and refunds of a folder that was deleted", async (t) => {
+  const { world, market, folder, snapshot, up } = await begin(t);
+  await world.run(market, ["sold", "archive", "refunded", "archive"]);
+  await world.run(await world.restore(folder, folder.moments[1]), ["archive"]);
+  rmSync(folder.path, { recursive: true });
+  assert.match(await up(snapshot), /1 order and 1 shipment, refund or cancellation/);
+  assert.equal(await up(market), "started");
+  assert.match(await warningsOf(market), /has a newer restore/);
+});
+
+test("a rewind is outdated only by what its source sells after the restore", async (t) => {
+  const { world, market, folder, up } = await begin(t);
+  await world.run(market, ["sold", "sold", "archive"]);
+  const rewound = await world.restore(folder, folder.moments[0]);
+  await world.run(market, ["idle", "archive"]);
+  assert.equal(await up(rewound), "started");
+  await world.run(market, ["sold", "archive"]);
+  assert.match(await up(rewound), / 1 order until/);
+});
+
+test("acknowledging an unreadable folder accepts no sale, but acknowledging its sales does, also for restores", async (t) => {
+  const { world, folder, up } = await begin(t);
+  world.setHidden(folder, true);
+  const created = world.emptyVolume();
+  await world.run(created, ["archive"]);
+  assert.match(await warningsOf(created), /was not checked/);
+  await acknowledgeWarnings(notesIn(created.path));
+  await maintain(created.path, world.archive);
+  assert.deepEqual([await up(created), await warningsOf(created)], ["started", ""]);
+  world.setHidden(folder, false);
+  assert.match(await up(created), /1 order until/);
+  await maintain(created.path, world.archive);
+  assert.match(await warningsOf(created), /^has sales that this market lacks.*$/);
+  await acknowledgeWarnings(notesIn(created.path));
+  await maintain(created.path, world.archive);
+  assert.deepEqual([await up(created), await warningsOf(created)], ["started", ""]);
+  assert.equal(await up(await world.restore(present(world.folders[1], "its folder"))), "started");
+});
+
+test("each start without the archive warns, until the archive is back", async (t) => {
+  const { world, market, up } = await begin(t);
+  writeFileSync(join(market.path, "archive"), world.archive);
+  renameSync(world.archive, `${world.archive}-away`);
+  await up(market);
+  assert.equal((await acknowledgeWarnings(notesIn(market.path))).length, 1);
+  assert.equal(await up(market), "started");
+  assert.match(await warningsOf(market), /was not checked/);
+  renameSync(`${world.archive}-away`, world.archive);
+  await maintain(market.path, world.archive);
+  assert.equal(await warningsOf(market), "");
+});
+
+test("a rewind and an ignored market of version 0.4 still count as the operator's choice", async (t) => {
+  const { world, market, folder, id, up } = await begin(t);
+  await world.run(market, ["sold", "archive"]);
+  const rewound = await world.restore(folder, folder.moments[0]);
+  const file = join(rewound.path, "cluster.json");
+  const withoutNewFields = (key: string, value: unknown) =>
+    /^(accepted|carriedThrough)$/.test(key) ? undefined : value;
+  writeFileSync(file, JSON.stringify(JSON.parse(readFileSync(file, "utf8"), withoutNewFields)));
+  const created = world.emptyVolume();
+  await world.override(created, await up(created), []);
+  await forgetNotes(created.path);
+  await writeNote(notesIn(created.path), "creation.json", { atMs: Date.now(), checked: [id] });
+  assert.deepEqual([await up(rewound), await up(created)], ["started", "started"]);
+  await world.run(market, ["sold", "archive"]);
+  for (const directory of [rewound, created]) assert.match(await up(directory), /was not started/);
+});

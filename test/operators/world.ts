@@ -1,0 +1,257 @@
+/** An operator's data directories, backup files and archive. One market runs at a time, and each start is judged. */
+import assert from "node:assert/strict";
+import { cpSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
+import { basename, join } from "node:path";
+import { tick } from "../../src/app/fixture.test-support.ts";
+import { readOrigin } from "../../src/cli/restore/backup-origin.ts";
+import { holdsCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
+import { deleteCopy } from "../../src/storage/archive/maintenance/full-copy.ts";
+import { takeInventory } from "../../src/storage/archive/maintenance/inventory.ts";
+import { openArchive } from "../../src/storage/archive/objects/location.ts";
+import { type MarketObjects, within } from "../../src/storage/archive/objects/objects.ts";
+import { notesIn, standingWarnings } from "../../src/storage/archive/shipping/local-notes.ts";
+import { openFileOutput } from "../../src/storage/backup/output.ts";
+import { BoxOffice, nextMoment } from "./box-office.ts";
+import { maintain, overridesIn, refusalOf, restore } from "./commands.ts";
+import { type Action, type Fact, Ledger } from "./ledger.ts";
+
+/** A data directory, a backup file, or a market's folder in the archive. */
+export interface Source {
+  readonly path: string;
+  /** The facts that the operator has chosen to go without. All copies of one market share this set. */
+  readonly excused: Set<Fact>;
+}
+
+export interface Directory extends Source {
+  /** For each folder, the facts of which `up` must remember that choice. */
+  readonly chosen: Map<Folder, readonly Fact[]>;
+}
+
+export interface Folder extends Source {
+  readonly objects: MarketObjects;
+  facts: readonly Fact[];
+  /** The times that can be restored. */
+  moments: number[];
+  isHidden: boolean;
+}
+
+/** After `crash`, the database misses the later entries. After `lose-writes`, the log does too. */
+export type Step =
+  | Action
+  | "idle"
+  | "archive"
+  | "full-copy"
+  | "back-up"
+  | "compact"
+  | "crash"
+  | "lose-writes";
+
+export class World {
+  readonly directories: Directory[] = [];
+  readonly backups: Source[] = [];
+  readonly folders: Folder[] = [];
+  readonly trace: string[] = [];
+  readonly archive: string;
+  readonly #root: string;
+  readonly #ledger = new Ledger();
+
+  constructor(root: string) {
+    this.#root = root;
+    this.archive = join(root, "archive");
+    mkdirSync(this.archive);
+  }
+
+  #add(what: string, excused: Set<Fact>, chosen: Directory["chosen"] = new Map()): Directory {
+    const directory = { path: join(this.#root, `data-${this.directories.length}`), excused, chosen };
+    mkdirSync(directory.path);
+    this.directories.push(directory);
+    this.trace.push(`${basename(directory.path)} is ${what}`);
+    return directory;
+  }
+
+  discardLast(): void {
+    for (const { path } of this.directories.splice(-1)) rmSync(path, { recursive: true });
+  }
+
+  emptyVolume(): Directory {
+    return this.#add("empty", new Set());
+  }
+
+  copy({ path, excused, chosen }: Directory): Directory {
+    const copy = this.#add(
+      `a copy of ${basename(path)}`,
+      holdsCluster(path) ? excused : new Set(),
+      new Map(chosen),
+    );
+    cpSync(path, copy.path, { recursive: true });
+    return copy;
+  }
+
+  /** A rewind excuses the later sales, but no parcel and no payment. */
+  async restore(source: Source | Folder, untilMs?: number): Promise<Directory> {
+    const dropped = this.#ledger.facts.filter(
+      ({ action, atMs }) => action === "sold" && atMs > (untilMs ?? atMs),
+    );
+    const directory = this.#add(
+      `restored from ${basename(source.path)}${untilMs === undefined ? "" : ` with --until ${untilMs}`}`,
+      new Set([...source.excused, ...dropped]),
+      new Map("facts" in source ? [[source, source.facts]] : []),
+    );
+    await restore(source.path, directory.path, untilMs);
+    return directory;
+  }
+
+  /** A hidden folder is listed, but each read fails. Links to themselves do that even for root. */
+  setHidden(folder: Folder, isHidden: boolean): void {
+    const { path } = folder;
+    this.trace.push(`${basename(path)} becomes ${isHidden ? "unreadable" : "readable"}`);
+    folder.isHidden = isHidden;
+    if (isHidden) {
+      renameSync(path, `${path}.hidden`);
+      mkdirSync(path);
+      for (const name of ["log", "copies", "accepted", "market.json"]) symlinkSync(name, join(path, name));
+    } else {
+      rmSync(path, { recursive: true });
+      renameSync(`${path}.hidden`, path);
+    }
+  }
+
+  /** Keeps the newest full copy and the log after it, as the end of the retention period does. */
+  async prune(folder: Folder): Promise<void> {
+    const { objects, path } = folder;
+    this.trace.push(`${basename(path)} is pruned`);
+    const { copies, segments } = await takeInventory(objects);
+    const { index = 0, atMs = 0 } = copies.at(-1) ?? {};
+    for (const copy of copies.slice(0, -1)) await deleteCopy(objects, copy);
+    for (const { key, last } of segments.slice(0, -1)) if (last <= index) await objects.delete(key);
+    folder.moments = folder.moments.filter((moment) => moment > atMs);
+  }
+
+  /** Starts a directory, takes the steps, and stops it. Returns the refusal if `up` refuses. */
+  async run(
+    directory: Directory,
+    steps: readonly Step[],
+    ignored: readonly string[] = [],
+  ): Promise<string | undefined> {
+    const { path } = directory;
+    const refusal = await refusalOf(path, this.archive, ignored);
+    this.trace.push(`${[basename(path), ...ignored].join(" ignoring ")}: ${refusal ?? steps.join(", ")}`);
+    if (!holdsCluster(path)) {
+      if (refusal === undefined) await BoxOffice.create(path);
+      else {
+        this.#judgeRefusal(directory, new Set(this.#ledger.facts));
+        return refusal;
+      }
+    }
+    const office = await BoxOffice.open(path);
+    let putBack: (() => void) | undefined;
+    try {
+      const { lacking, repeatable } = await this.#ledger.audit(office);
+      if (refusal !== undefined) this.#judgeRefusal(directory, lacking);
+      else {
+        await this.#judgeStart(directory, repeatable);
+        putBack = await this.#trade(office, directory, steps);
+      }
+    } finally {
+      await office.close();
+    }
+    putBack?.();
+    return refusal;
+  }
+
+  /** Starts with the flags that a refusal has printed. */
+  async override(directory: Directory, refusal: string, steps: readonly Step[]): Promise<void> {
+    const own = holdsCluster(directory.path) && readOrigin(directory.path).cluster;
+    for (const folder of this.folders.filter(({ path }) => refusal.includes(path))) {
+      for (const fact of folder.facts) directory.excused.add(fact);
+      // The choice about the own folder ends when another copy of the market writes there.
+      if (basename(folder.path) !== own) directory.chosen.set(folder, folder.facts);
+    }
+    assert.equal(await this.run(directory, steps, overridesIn(refusal)), undefined, "the printed flags work");
+  }
+
+  #judgeRefusal({ chosen }: Directory, lacking: ReadonlySet<Fact>): void {
+    const isOutdated = this.folders.some(
+      (folder) =>
+        !folder.isHidden &&
+        folder.facts.some((fact) => lacking.has(fact) && !chosen.get(folder)?.includes(fact)),
+    );
+    assert.ok(isOutdated, "current data is refused");
+  }
+
+  async #judgeStart({ path, excused }: Directory, repeatable: ReadonlySet<Fact>): Promise<void> {
+    const warnings = JSON.stringify([...(await standingWarnings(notesIn(path)))]);
+    for (const folder of this.folders) {
+      if (folder.isHidden && warnings.includes(folder.path)) continue;
+      const fact = folder.facts.find((each) => repeatable.has(each) && !excused.has(each));
+      const where = `the ${folder.isHidden ? "unreadable " : ""}folder ${basename(folder.path)}`;
+      assert.ok(fact === undefined, `${fact?.seat} can be ${fact?.action} twice, although ${where} knows it`);
+    }
+  }
+
+  /** Returns what damages the directory after the stop. */
+  async #trade(
+    office: BoxOffice,
+    { excused }: Directory,
+    steps: readonly Step[],
+  ): Promise<(() => void) | undefined> {
+    const { cluster } = readOrigin(office.data);
+    const path = join(this.archive, cluster);
+    const objects = within(openArchive(this.archive, {}), `${cluster}/`);
+    const folder = this.folders.find((each) => each.path === path) ?? {
+      path,
+      objects,
+      excused,
+      facts: [],
+      moments: [],
+      isHidden: false,
+    };
+    await office.connect(this.archive, objects);
+    let putBack: (() => void) | undefined;
+    for (const step of steps) {
+      if (step === "crash" || step === "lose-writes")
+        putBack ??= await office.save(step === "crash" ? "orders.sqlite*" : "*");
+      else if (step !== "compact" || putBack === undefined) await this.#take(step, office, folder);
+    }
+    return putBack;
+  }
+
+  async #take(
+    step: Exclude<Step, "crash" | "lose-writes">,
+    office: BoxOffice,
+    folder: Folder,
+  ): Promise<unknown> {
+    switch (step) {
+      case "sold":
+        return await this.#ledger.sell(office);
+      case "idle":
+        return await office.commit(tick);
+      case "compact":
+        return await office.compact();
+      case "archive":
+      case "full-copy":
+        return (
+          (await office.archive(folder.objects, step === "full-copy")) &&
+          (await this.#archived(office, folder))
+        );
+      case "back-up": {
+        const path = join(this.#root, `backup-${this.backups.length}`);
+        const output = await openFileOutput(path, false);
+        await office.backUp(output);
+        this.backups.push({ path, excused: folder.excused });
+        return await output.finish();
+      }
+      default:
+        return await this.#ledger.change(office, step);
+    }
+  }
+
+  async #archived(office: BoxOffice, folder: Folder): Promise<void> {
+    const { lacking } = await this.#ledger.audit(office);
+    assert.ok(!folder.facts.some((fact) => lacking.has(fact)), "another history was written over the folder");
+    folder.facts = this.#ledger.facts.filter((fact) => !lacking.has(fact));
+    folder.moments.push(await nextMoment());
+    if (!this.folders.includes(folder)) this.folders.push(folder);
+    await maintain(office.data, this.archive);
+  }
+}

@@ -1,0 +1,136 @@
+/** `up --archive` on data that lacks sales. test/operators has many more cases, without processes. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { cpSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { call, dataOf } from "../../lab/harness/http.ts";
+import type { Market } from "../../lab/harness/market.ts";
+import { bazaar } from "../../lab/harness/processes.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import { guardStart } from "../../src/cli/startup/start-guard.ts";
+import { readCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
+import {
+  PostgresCluster,
+  skipWithoutPostgres,
+} from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
+import { overridesIn, refusalOf } from "../operators/commands.ts";
+import { archiveOf, caughtUp } from "./archive.test-support.ts";
+import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
+import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
+
+const buy = async ({ url }: Market) =>
+  dataOf(await call(`${url}/orders`, { body: { name: "FishCo", quantity: 1 } })).number;
+
+async function refused(market: Market): Promise<string> {
+  await assert.rejects(market.up(), /exited with 2/);
+  await market.stop();
+  return market.said;
+}
+
+function replace(directory: string, by: string): void {
+  rmSync(directory, { recursive: true });
+  renameSync(by, directory);
+}
+
+/** Leaves the market stopped with two orders. Its file `snapshot` is the data directory with the first. */
+async function sellAfterSnapshot(market: Market, atSnapshot?: () => void): Promise<void> {
+  await buy(market);
+  await caughtUp(market);
+  await market.stop();
+  cpSync(market.data, market.file("snapshot"), { recursive: true });
+  atSnapshot?.();
+  await market.up();
+  await buy(market);
+  await caughtUp(market);
+  await market.stop();
+}
+
+test("a market does not start from outdated data", async (t) => {
+  const archive = temporaryDirectory(t);
+  const options = { standalone: true, words: ["--archive", archive] };
+  const market = await startMarket(t, options);
+  await sellAfterSnapshot(market);
+
+  await t.test("a snapshot is refused, and the printed restore continues after the last order", async () => {
+    renameSync(market.data, market.file("old"));
+    renameSync(market.file("snapshot"), market.data);
+    const said = await refused(market);
+    assert.match(said, new RegExp(`${market.cluster}  1 order until 2`));
+    const words = /`bazaar (restore .*)`/.exec(said)?.[1]?.split(" ") ?? [];
+    assert.equal((await bazaar(...words)).code, 0);
+    replace(market.data, `${words.at(-1)}`);
+    await market.up();
+    assert.equal(await buy(market), 2);
+    assert.deepEqual((await caughtUp(market)).warnings, []);
+    await market.stop();
+  });
+
+  await t.test(
+    "the old directory is refused after its successor has sold, until the operator overrides that",
+    async () => {
+      const successor = market.cluster;
+      replace(market.data, market.file("old"));
+      const said = await refused(market);
+      assert.match(said, new RegExp(`${successor}  1 order until 2`));
+      await market.up({ ...options, words: [...options.words, "--ignore-archived", ...overridesIn(said)] });
+      assert.deepEqual((await caughtUp(market)).warnings, []);
+      await market.stop();
+    },
+  );
+});
+
+test("an unreadable folder is a warning in status, doctor and the metrics until it is checked", async (t) => {
+  const archive = temporaryDirectory(t);
+  const unreadable = join(archive, "a".repeat(32), "market.json");
+  mkdirSync(join(unreadable, ".."));
+  symlinkSync(unreadable, unreadable);
+  const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
+  await archiveOf(market, ({ isRestorable, warnings }) => isRestorable && warnings?.length === 1);
+  for (const subcommand of ["status", "doctor"])
+    assert.match((await market.run(subcommand)).stdout, /was not checked for sales/);
+  assert.match((await call(`${market.url}/metrics`)).body, /^bazaar_archive_warnings\S* 1$/m);
+  rmSync(unreadable);
+  await archiveOf(market, ({ warnings }) => warnings?.length === 0);
+});
+
+test("replicas that will catch up from a peer are not outdated", async (t) => {
+  const archive = temporaryDirectory(t);
+  const market = await startMarket(t, { catalogs: 0, words: ["--archive", archive] });
+  await market.hold("order-1");
+  await eventually("an order", () =>
+    buy(market).then(
+      () => true,
+      () => false,
+    ),
+  );
+  await caughtUp(market);
+  await market.stop();
+  rmSync(market.replicaDirectory("order-2"), { recursive: true });
+  assert.equal(await refusalOf(market.data, archive), undefined);
+  rmSync(market.replicaDirectory("order-3"), { recursive: true });
+  assert.match(`${await refusalOf(market.data, archive)}`, /\d orders? until/);
+});
+
+test("on an engine, an old host is not outdated unless the engine was put back too", {
+  skip: skipWithoutPostgres,
+}, async (t) => {
+  const postgres = await PostgresCluster.start("single");
+  cleanUp(t, () => postgres.close());
+  const url = `${postgres.url("sale")}&replication=external`;
+  const run = (program: string, ...words: string[]) =>
+    execFileSync(program, ["-d", url.replace(/\?.*/, ""), ...words]);
+  const location = temporaryDirectory(t);
+  const words = ["--archive", location];
+  const a = await firstHost(t, url, { words });
+  await sellAfterSnapshot(a, () => run("pg_dump", "--format=custom", "--file", a.file("dump")));
+  replace(a.data, a.file("snapshot"));
+  await guardStart(
+    { data: a.data, location, name: "stocks", ignored: [], engineUrl: url },
+    readCluster(a.data, { engine: "postgres" }),
+    () => {},
+  );
+  run("pg_restore", "--clean", "--single-transaction", a.file("dump"));
+  assert.match(await refused(a), / 1 order until/);
+  await assert.rejects(joinMarket(t, "b", url, secretOf(a), { words }), /exited with 2[\s\S]* 1 order until/);
+});
