@@ -47,7 +47,8 @@ export class Terminal {
     this.data = join(this.directory, data);
     if (folder === "project") {
       copyFileSync(join(root, "package.json"), join(this.directory, "package.json"));
-      for (const name of ["bin", "node_modules"]) symlinkSync(join(root, name), join(this.directory, name));
+      for (const name of ["bin", "scripts", "node_modules"])
+        symlinkSync(join(root, name), join(this.directory, name));
     }
     // A test file that takes too long receives a signal, and its hooks do not run then.
     process.once("SIGTERM", this.#abandon);
