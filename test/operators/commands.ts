@@ -45,7 +45,11 @@ export async function restore(path: string, data: string, untilMs?: number): Pro
     prepareForRestore(data);
     const source = await openSource(path, { data, until }, output);
     const target = { directory: data, log: { engine: "embedded" }, host: undefined, orders: "1" } as const;
-    await restoreInto(target, source, output).finally(() => source.close?.());
+    try {
+      await restoreInto(target, source, output);
+    } finally {
+      await source.close?.();
+    }
   } finally {
     output.progress.close();
   }

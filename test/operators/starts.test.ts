@@ -69,7 +69,11 @@ test("an open hold counts as a sale, but ticks and a released hold do not", asyn
   const { world, market, snapshot, up } = await begin(t);
   const commit = async (command: object): Promise<void> => {
     const office = await BoxOffice.open(market.path);
-    assert.ok(await office.commit(command as Command).finally(() => office.close()));
+    try {
+      assert.ok(await office.commit(command as Command));
+    } finally {
+      await office.close();
+    }
     await world.run(market, ["idle", "archive"]);
   };
   const hold = [1, 2, 3, 4];
