@@ -29,6 +29,8 @@ export interface components {
             readonly availableUntil?: string;
             /** @description Buyers cannot see it, nor can strangers unless the market is open. */
             readonly hidden?: boolean;
+            /** @description Its sale dates and limits also apply to the items that use it. */
+            readonly coversBundles?: boolean;
             /** @description Sold units count as `committed` until they are shipped. */
             readonly requiresShipping?: boolean;
             /** @description Sold units that are not shipped yet. Only for items that ship, and absent like `volume`. */
@@ -53,6 +55,8 @@ export interface components {
                 readonly availableUntil?: string;
                 /** @description Buyers cannot see it, nor can strangers unless the market is open. */
                 readonly hidden?: boolean;
+                /** @description Its sale dates and limits also apply to the items that use it. */
+                readonly coversBundles?: boolean;
                 /** @description Sold units count as `committed` until they are shipped. */
                 readonly requiresShipping?: boolean;
             };
@@ -129,6 +133,8 @@ export interface components {
             readonly availableUntil?: string | null;
             /** @description `true`: it does not exist for buyers, nor for strangers unless the market is open. `null` removes it. */
             readonly hidden?: boolean | null;
+            /** @description `true`: its sale dates and limits also apply to the items that use it. Bundles that were bought earlier do not count. `null` removes it. */
+            readonly coversBundles?: boolean | null;
             /** @description `true`: units that are sold from now on count as `committed` until they are shipped. `null` removes it. */
             readonly requiresShipping?: boolean | null;
             /** @description What one unit is, such as `g`. Quantities are whole numbers: sell 300 g, not 0.3 kg. `null` removes it. */
@@ -197,6 +203,8 @@ export interface components {
             readonly availableUntil?: string | null;
             /** @description `true`: it does not exist for buyers, nor for strangers unless the market is open. `null` removes it. */
             readonly hidden?: boolean | null;
+            /** @description `true`: its sale dates and limits also apply to the items that use it. Bundles that were bought earlier do not count. `null` removes it. */
+            readonly coversBundles?: boolean | null;
             /** @description `true`: units that are sold from now on count as `committed` until they are shipped. `null` removes it. */
             readonly requiresShipping?: boolean | null;
             /** @description What one unit is, such as `g`. Quantities are whole numbers: sell 300 g, not 0.3 kg. `null` removes it. */
@@ -720,6 +728,8 @@ export interface components {
             readonly availableUntil?: string;
             /** @description Buyers cannot see it, nor can strangers unless the market is open. */
             readonly hidden?: boolean;
+            /** @description Its sale dates and limits also apply to the items that use it. */
+            readonly coversBundles?: boolean;
             /** @description Sold units count as `committed` until they are shipped. */
             readonly requiresShipping?: boolean;
             /** @description Only in the reply and the change of a rename. */
@@ -751,6 +761,8 @@ export interface components {
             readonly availableUntil?: string | null;
             /** @description `true`: it does not exist for buyers, nor for strangers unless the market is open. `null` removes it. */
             readonly hidden?: boolean | null;
+            /** @description `true`: its sale dates and limits also apply to the items that use it. Bundles that were bought earlier do not count. `null` removes it. */
+            readonly coversBundles?: boolean | null;
         };
         readonly Location: {
             readonly name: string;

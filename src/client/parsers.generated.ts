@@ -8,6 +8,7 @@ export const optionalOfItem_productTerms = {
   availableFrom: f.text,
   availableUntil: f.text,
   hidden: f.flag,
+  coversBundles: f.flag,
   requiresShipping: f.flag,
 };
 
@@ -46,6 +47,7 @@ export function parseLocationStock(value: unknown) {
 export const optionalOfItem = {
   unitsSold: f.integer,
   hidden: f.flag,
+  coversBundles: f.flag,
   requiresShipping: f.flag,
   committed: f.integer,
   onHand: f.integer,
@@ -894,6 +896,7 @@ export const optionalOfProduct = {
   availableFrom: f.text,
   availableUntil: f.text,
   hidden: f.flag,
+  coversBundles: f.flag,
   requiresShipping: f.flag,
   formerName: f.text,
 };

@@ -40,6 +40,7 @@ type StockFields =
   | "unitsSold"
   | "hidden"
   | "requiresShipping"
+  | "coversBundles"
   | "committed"
   | "onHand"
   | "product"

@@ -18,10 +18,10 @@ import { hasStockFields } from "../../market/definition/definition.ts";
 import { itemDefinition, locationFields } from "../../market/definition/definition-codec.ts";
 import { hasRepeatedName } from "../../market/items/item-links.ts";
 import { defaultLocation, perLocation } from "../../market/items/item-stock.ts";
-import { hasLaterTerms } from "../../market/items/item-terms.ts";
+import { termsSince } from "../../market/items/item-terms.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { ownBytes } from "../../market/values/field-codecs.ts";
-import { integritySince, stockSince } from "../../market/versions.ts";
+import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
 import { editFields, type ItemEdit, linkFields } from "../items/edit-fields.ts";
 import { stockChangeFields } from "../items/stock-changes.ts";
 import { itemSource } from "./sources.ts";
@@ -106,17 +106,20 @@ export function additionsOf({
   return { ...edit, ...(delta > 0 && { delta }), ...(added.length > 0 && { stocks: added }) };
 }
 
+function rulesOfRow(row: ImportRow): number {
+  if (row.kind === "add-location") return stockSince;
+  const terms = termsSince(row.kind === "add-item" ? row.item : row);
+  if ("source" in row || "moved" in row) return Math.max(terms, integritySince);
+  const hasStocks =
+    row.kind === "add-item"
+      ? hasStockFields(row.item)
+      : row.product !== undefined || (row.uses ?? row.stocks) !== undefined;
+  return Math.max(terms, hasStocks ? stockSince : journalSince);
+}
+
 /** The first version of the rules that has all of the rows. */
 export function rulesOfRows(rows: Uint8Array): number {
-  for (const row of decodeImportRows(rows)) if ("source" in row || "moved" in row) return integritySince;
-  let version = 4;
-  for (const row of decodeImportRows(rows)) {
-    if (row.kind !== "add-location" && hasLaterTerms(row.kind === "add-item" ? row.item : row))
-      return integritySince;
-    if (row.kind === "add-location" || (row.kind === "add-item" && hasStockFields(row.item)))
-      version = stockSince;
-    if (row.kind === "edit-item" && (row.product !== undefined || (row.uses ?? row.stocks) !== undefined))
-      version = stockSince;
-  }
+  let version = journalSince;
+  for (const row of decodeImportRows(rows)) version = Math.max(version, rulesOfRow(row));
   return version;
 }

@@ -12,7 +12,7 @@ import type { ItemReference } from "../../market/items/item-reference.ts";
 import { describeReference, itemReference, referenceText } from "../../market/items/item-reference.ts";
 import { defaultLocation, locationName, stockAt } from "../../market/items/item-stock.ts";
 import { isHidden, requiresShipping } from "../../market/items/item-table.ts";
-import { hasLaterTerms } from "../../market/items/item-terms.ts";
+import { termsSince } from "../../market/items/item-terms.ts";
 import { resolveItem } from "../../market/state/market.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { findLocation } from "../../market/stock/locations.ts";
@@ -49,8 +49,8 @@ const add = command({
   kind: "add-item",
   code: 2,
   since({ item }) {
-    if (hasLaterTerms(item)) return integritySince;
-    return hasStockFields(item) ? stockSince : item.terms === undefined ? 1 : journalSince;
+    const others = hasStockFields(item) ? stockSince : item.terms === undefined ? 1 : journalSince;
+    return Math.max(others, termsSince(item));
   },
   body: { item: itemDefinition },
   work: ({ item }) => smallWork + 3 * (item.stocks?.length ?? 0),
@@ -150,9 +150,9 @@ const edit = command({
   kind: "edit-item",
   code: 17,
   since(request) {
-    if (hasLaterTerms(request)) return integritySince;
     const { product, uses, location } = request;
-    return product === undefined && (uses ?? location) === undefined ? journalSince : stockSince;
+    const others = product === undefined && (uses ?? location) === undefined ? journalSince : stockSince;
+    return Math.max(others, termsSince(request));
   },
   later: { code: 55, body: { ...linkFields, location: optional(4, locationName) } },
   body: {

@@ -14,10 +14,10 @@ import { productName } from "../../market/items/item-links.ts";
 import { isHidden, variantsOf } from "../../market/items/item-table.ts";
 import {
   changedTerms,
-  hasLaterTerms,
   storedTerms,
   type TermsChange,
   termsChange,
+  termsSince,
 } from "../../market/items/item-terms.ts";
 import type { Market } from "../../market/state/market.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
@@ -90,7 +90,8 @@ export function changeProduct(
 const edit = command({
   kind: "edit-product",
   code: 50,
-  since: ({ name, terms }) => (name !== undefined || hasLaterTerms({ terms }) ? integritySince : stockSince),
+  since: ({ name, terms }) =>
+    Math.max(name === undefined ? stockSince : integritySince, termsSince({ terms })),
   later: { code: 130, body: { name: optional(1, productName) } },
   from: "client",
   body: { product: productName, terms: termsChange },

@@ -109,11 +109,12 @@ export const saleTerms = [
   "availableFrom",
   "availableUntil",
   "hidden",
+  "coversBundles",
 ];
 
 export function readTerms(fields: Fields): ItemTerms {
   const terms: Mutable<ItemTerms> = {};
-  for (const name of ["retired", "hidden", "requiresShipping"] as const) {
+  for (const name of ["retired", "hidden", "requiresShipping", "coversBundles"] as const) {
     const value = fields.get(name) ?? false;
     if (typeof value !== "boolean") fields.add(name, "must be true or false");
     if (value === true) terms[name] = true;

@@ -82,7 +82,7 @@ const aCount = "must be a whole number, not negative";
 const marketFields =
   "name, resource, currency, sides, items, restock, maxQuantity, maxPerOrder, locations, products";
 const itemFields =
-  "name, title, topic, sku, price, priceMinor, quantity, retired, maxPerOrder, maxPerCustomer, availableFrom, availableUntil, hidden, unit, requiresShipping, product, options, uses, locations";
+  "name, title, topic, sku, price, priceMinor, quantity, retired, maxPerOrder, maxPerCustomer, availableFrom, availableUntil, hidden, coversBundles, unit, requiresShipping, product, options, uses, locations";
 
 /** Every kind of mistake. The message says where it is, what is wrong, and what is right. */
 const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: string[]]>> = {

@@ -4,6 +4,7 @@ import { boolean, checked, constant, integer, nullable, optional, record, varint
 import type { Position } from "../../lib/units.ts";
 import { itemText } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
+import { correctionsSince, integritySince } from "../versions.ts";
 
 /** The terms on which an item is sold. Those that are absent do not apply. */
 export interface ItemTerms {
@@ -22,6 +23,8 @@ export interface ItemTerms {
   readonly hidden?: true;
   /** Sold units are committed until they are shipped. `false` overrides a default for new items, and is not stored. */
   readonly requiresShipping?: boolean;
+  /** Its sale dates and limits also apply to the items that use it. `false` overrides a default, and is not stored. */
+  readonly coversBundles?: boolean;
 }
 
 const limit = integer(1, requestLimits.stockMax, "a limit on units");
@@ -37,6 +40,7 @@ const fields = {
   unit: optional(32, unit),
   hidden: optional(256, constant(true)),
   requiresShipping: optional(512, boolean),
+  coversBundles: optional(1024, boolean),
 } satisfies Fields<ItemTerms>;
 
 const notEmpty = (terms: object): string | undefined =>
@@ -64,21 +68,23 @@ export const termsChange = record("a change of terms", {
   unit: optional(32, nullable(unit)),
   hidden: optional(256, nullable(constant(true))),
   requiresShipping: optional(512, nullable(boolean)),
+  coversBundles: optional(1024, nullable(boolean)),
 });
 
 export type TermsChange = Described<typeof termsChange>;
 
-/** Whether an item, or a change of an item or product, names a term that needs rules version 9. */
-export function hasLaterTerms({
+/** The version of the rules that an item, or a change of an item or product, needs for its newer terms; 1 if it names none. */
+export function termsSince({
   terms,
   product,
 }: {
   readonly terms?: TermsChange;
   readonly product?: { readonly terms?: ItemTerms } | null;
-}): boolean {
-  return [terms, product?.terms].some(
-    (each) => each?.hidden !== undefined || each?.requiresShipping !== undefined,
-  );
+}): number {
+  const has = (name: keyof ItemTerms): boolean =>
+    terms?.[name] !== undefined || product?.terms?.[name] !== undefined;
+  if (has("coversBundles")) return correctionsSince;
+  return has("hidden") || has("requiresShipping") ? integritySince : 1;
 }
 
 /** The item's terms after the change; undefined if there are none. */

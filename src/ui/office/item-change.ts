@@ -14,7 +14,7 @@ export function changeOf(edited: Values, decimals: number): object {
     if (name === "options") return [name, Object.fromEntries(linesOf(text).map(optionOf))];
     if (text === "") return [name, null];
     if (name === "uses") return [name, linesOf(text).map(unitsOfLine)];
-    if (["retired", "hidden", "requiresShipping"].includes(name)) return [name, true];
+    if (["retired", "hidden", "requiresShipping", "coversBundles"].includes(name)) return [name, true];
     if (name.startsWith("available")) return [name, new Date(text).toISOString()];
     return [name, name === "quantity" || name.startsWith("max") ? Number(text) : text];
   };

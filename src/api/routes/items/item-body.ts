@@ -42,6 +42,10 @@ export const saleTermFields = {
     "`true`: it does not exist for buyers, nor for strangers unless the market is open.",
     flag,
   ),
+  coversBundles: removable(
+    "`true`: its sale dates and limits also apply to the items that use it. Bundles that were bought earlier do not count.",
+    flag,
+  ),
 };
 const termFields = {
   ...saleTermFields,
@@ -123,6 +127,7 @@ function newItem({ name, other }: TextSchemas): Reader<ItemDefinition & Noted> {
     const terms: ItemTerms = {
       ...Object.fromEntries(Object.entries(split.terms).filter(([, term]) => term !== null)),
       ...(split.terms.requiresShipping === null && { requiresShipping: false }),
+      ...(split.terms.coversBundles === null && { coversBundles: false }),
     };
     const { name, title, topic, sku, priceMinor, note } = fields;
     const texts = {

@@ -19,6 +19,7 @@ export const shownSaleTerms = {
   availableFrom: timestamp,
   availableUntil: timestamp,
   hidden: describe("Buyers cannot see it, nor can strangers unless the market is open.", boolean),
+  coversBundles: describe("Its sale dates and limits also apply to the items that use it.", boolean),
   requiresShipping: describe("Sold units count as `committed` until they are shipped.", boolean),
 };
 
