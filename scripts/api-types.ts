@@ -40,7 +40,7 @@ const used = [
   ...["Product", "ProductChange", "Location", "NewLocation", "Transfer", "NewTransfer", "HoldRelease"],
   ...["Sale", "NewSale", "Place", "WaitingListEntry", "NewWaitingListEntry", "SalesReport"],
   ...["WaitingListRemoval", "RemovedEntries", "OfferState", "SaleChange", "Admission"],
-  ...["NewFulfillment", "NewRefund", "NewExchange", "OrderChange", "ItemDefaults"],
+  ...["NewFulfillment", "NewRefund", "NewExchange", "OrderChange", "ItemDefaults", "ItemDefaultsChange"],
 ];
 
 export async function clientTypes(): Promise<string> {

@@ -1138,6 +1138,20 @@ export interface components {
         };
         readonly ItemDefaults: {
             readonly requiresShipping: boolean;
+            readonly coversBundles?: boolean;
+            /** @description If set, a new sale without `unitsPerBuyer` gets the greatest limit of its items, or else this number. */
+            readonly saleUnitsPerBuyer?: number;
+        };
+        /**
+         * @example {
+         *       "requiresShipping": true
+         *     }
+         */
+        readonly ItemDefaultsChange: {
+            readonly requiresShipping?: boolean;
+            readonly coversBundles?: boolean;
+            /** @description `null` removes it. */
+            readonly saleUnitsPerBuyer?: number | null;
         };
         readonly LocationStock: {
             readonly name: string;

@@ -111,7 +111,7 @@ export class BazaarClient {
 
   /** Existing items stay as they are. Requires the scope `stock`. */
   async changeItemDefaults(
-    defaults: O.ItemDefaults,
+    defaults: O.ItemDefaultsChange,
     key = this.#api.newKey(),
   ): Promise<O.ItemDefaultsResult> {
     return await this.#api.change("PATCH", "/-/item-defaults", defaults, key, reply.changedDefaults);

@@ -43,6 +43,7 @@ export type OrderChangeResult = Changed<"changed">;
 
 /** What a new item has unless it says otherwise. */
 export type ItemDefaults = Api["ItemDefaults"];
+export type ItemDefaultsChange = Api["ItemDefaultsChange"];
 
 export type ItemDefaultsResult = ({ readonly kind: "changed"; readonly defaults: ItemDefaults } | Refused) &
   Concluded;

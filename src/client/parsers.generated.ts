@@ -472,10 +472,16 @@ export function parseAdmission(value: unknown) {
   };
 }
 
+export const optionalOfItemDefaults = {
+  coversBundles: f.flag,
+  saleUnitsPerBuyer: f.integer,
+};
+
 export function parseItemDefaults(value: unknown) {
   const from = f.fields(value, "ItemDefaults");
   return {
     requiresShipping: f.flag(from, "requiresShipping"),
+    ...f.optionalFields(from, optionalOfItemDefaults),
   };
 }
 

@@ -79,7 +79,9 @@ export const accessTable = table({
   key: ["id"],
 });
 
-export const accessOf = (market: Market): AccessRow => rowsOf(market, accessTable).get(1) ?? defaultAccess;
+export const accessOf = (market: Market): AccessRow =>
+  rowsOf(market, accessTable).get(1) ??
+  (market.definition?.hideSalesFigures ? { ...defaultAccess, hideSalesFigures: true } : defaultAccess);
 
 const keyScopes = list(choice(scopes), 1, scopes.length, "a number of scopes");
 

@@ -1,48 +1,74 @@
-/** The terms that new items get unless they say otherwise. */
+/** The terms that new items and sales get unless they say otherwise. */
 
-import { flag, integer, record } from "../../lib/codec.ts";
+import { boolean, constant, integer, nullable, optional, record } from "../../lib/codec.ts";
 import { command, noItems, nothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
+import type { ItemDefaults } from "../../market/definition/definition.ts";
+import { itemDefaultsFields as fields, saleUnits } from "../../market/definition/definition-codec.ts";
 import { type Market, rowsOf } from "../../market/state/market.ts";
 import { reply } from "../../market/state/reply.ts";
 import { putRow } from "../../market/state/transaction.ts";
 import { table } from "../../market/tables/table.ts";
 import { smallWork } from "../../market/values/work.ts";
-import { integritySince } from "../../market/versions.ts";
+import { correctionsSince, integritySince } from "../../market/versions.ts";
 
-const fields = { requiresShipping: flag(1) };
 export const defaultsRow = record("the defaults for new items", fields);
 
-/** It has one row once the defaults were set. */
+/** It has one row once the defaults were changed. Until then, those of the market's definition apply. */
 const defaultsTable = table({
   name: "item_defaults",
   since: integritySince,
   code: 210,
   row: record("the defaults for new items", { id: integer(1, 1, "the row's id"), ...fields }),
+  later: {
+    coversBundles: ["item_defaults_bundles", "defaults", "covers_bundles"],
+    saleUnitsPerBuyer: ["item_defaults_sales", "defaults", "units_per_buyer"],
+  },
   key: ["id"],
 });
 
-export const shipsByDefault = (market: Market): boolean =>
-  rowsOf(market, defaultsTable).get(1)?.requiresShipping === true;
+export const defaultsOf = (market: Market): ItemDefaults =>
+  rowsOf(market, defaultsTable).get(1) ?? market.definition?.itemDefaults ?? { requiresShipping: false };
 
 const setDefaults = command({
   kind: "set-item-defaults",
   code: 212,
-  since: integritySince,
+  since: ({ keepsShipping, coversBundles, saleUnitsPerBuyer }) =>
+    (keepsShipping ?? coversBundles ?? saleUnitsPerBuyer) === undefined ? integritySince : correctionsSince,
   from: "client",
-  body: fields,
+  body: {
+    requiresShipping: fields.requiresShipping,
+    coversBundles: optional(2, boolean),
+    saleUnitsPerBuyer: optional(4, nullable(saleUnits)),
+    /** The request did not name `requiresShipping`, which the encoding cannot leave out. */
+    keepsShipping: optional(8, constant(true)),
+  },
   loads: nothing,
   affects: noItems,
   work: smallWork,
   replies: [reply({ kind: "item-defaults", code: 210, fields, remembered: "reply", describe: () => "set" })],
   refusals: [],
   changes: [],
-  decide(transaction, { requiresShipping }) {
-    putRow(transaction, defaultsTable, { id: 1, requiresShipping });
-    return { kind: "item-defaults", requiresShipping } as const;
+  decide(transaction, change) {
+    const before = defaultsOf(transaction.market);
+    const { coversBundles, saleUnitsPerBuyer } = { ...before, ...change };
+    const defaults: ItemDefaults = {
+      requiresShipping: (change.keepsShipping ? before : change).requiresShipping,
+      ...(coversBundles && { coversBundles }),
+      ...(saleUnitsPerBuyer && { saleUnitsPerBuyer }),
+    };
+    putRow(transaction, defaultsTable, { id: 1, ...defaults });
+    return { kind: "item-defaults", ...defaults } as const;
   },
-  describe: ({ requiresShipping }) => `new items require ${requiresShipping ? "" : "no "}shipping`,
+  describe: ({ requiresShipping, keepsShipping, coversBundles, saleUnitsPerBuyer: units }) =>
+    [
+      !keepsShipping && `new items require ${requiresShipping ? "" : "no "}shipping`,
+      coversBundles !== undefined && `the terms of new items cover ${coversBundles ? "" : "no "}bundles`,
+      units !== undefined && `new sales allow ${units ?? "any number of"} units per buyer`,
+    ]
+      .filter(Boolean)
+      .join(", ") || "keep the defaults for new items",
 });
 
 const defaultsQuery = query({
@@ -50,7 +76,7 @@ const defaultsQuery = query({
   code: 210,
   fields: {},
   row: defaultsRow,
-  run: (market) => [{ requiresShipping: shipsByDefault(market) }],
+  run: (market) => [defaultsOf(market)],
 });
 
 export const itemDefaults = {

@@ -24,7 +24,7 @@ import {
   itemRestocked,
 } from "./changes.ts";
 import type { ItemEdit } from "./edit-fields.ts";
-import { shipsByDefault } from "./item-defaults.ts";
+import { defaultsOf } from "./item-defaults.ts";
 import { productRefusal, usesRefusal } from "./link-refusals.ts";
 import { changeStocks, type FindLocation, stockChangeRefusal } from "./stock-changes.ts";
 
@@ -51,8 +51,9 @@ export function additionRefusal(
 
 /** Adds an item for which there is no refusal. */
 export function addItem(transaction: Transaction, definition: ItemDefinition): ItemRow {
-  const defaults = shipsByDefault(transaction.market) && {
-    terms: { requiresShipping: true, ...definition.terms },
+  const { requiresShipping, coversBundles = false } = defaultsOf(transaction.market);
+  const defaults = (requiresShipping || coversBundles) && {
+    terms: { requiresShipping, coversBundles, ...definition.terms },
   };
   const item = shownItem(transaction.market, createItem(transaction, { ...definition, ...defaults }));
   recordChange(transaction, itemAdded, { item });

@@ -6,6 +6,7 @@ import {
   type Codec,
   checked,
   constant,
+  extendedRecord,
   flag,
   integer,
   list,
@@ -20,7 +21,13 @@ import { itemTerms } from "../items/item-terms.ts";
 import { itemName, price, text } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
 import { decimalsMax } from "./currency.ts";
-import type { ItemDefinition, LocationDefinition, MarketDefinition, Side } from "./definition.ts";
+import type {
+  ItemDefaults,
+  ItemDefinition,
+  LocationDefinition,
+  MarketDefinition,
+  Side,
+} from "./definition.ts";
 import { type DefinitionProblem, validateDefinition, validateItem } from "./definition-validation.ts";
 
 function firstProblem([first]: readonly DefinitionProblem[]): string | undefined {
@@ -87,25 +94,39 @@ const withoutLocations = record("a definition", {
   maxPerOrder: optional(32, varint()),
   itemCount: optional(128, varint()),
   items: itemsOf(uncheckedItem),
-} satisfies Fields<Omit<MarketDefinition, "locations">>);
+} satisfies Fields<Omit<MarketDefinition, "locations" | "itemDefaults" | "hideSalesFigures">>);
 
 const locations = perLocation(record("a location", locationFields));
 
 /** All flags are taken. So locations come first, after a 0: no definition has those flags, because it has a side. */
-export const marketDefinition: Codec<MarketDefinition> = checked<MarketDefinition>(
-  {
-    write(writer, definition) {
-      if (definition.locations !== undefined) {
-        writer.u8(0);
-        locations.write(writer, definition.locations);
-      }
-      withoutLocations.write(writer, definition);
-    },
-    read: (reader) => ({
-      ...(reader.skipIf(0) && { locations: locations.read(reader) }),
-      ...withoutLocations.read(reader),
-    }),
+const withLocations: Codec<MarketDefinition> = {
+  write(writer, definition) {
+    if (definition.locations !== undefined) {
+      writer.u8(0);
+      locations.write(writer, definition.locations);
+    }
+    withoutLocations.write(writer, definition);
   },
+  read: (reader) => ({
+    ...(reader.skipIf(0) && { locations: locations.read(reader) }),
+    ...withoutLocations.read(reader),
+  }),
+};
+
+export const saleUnits = integer(1, requestLimits.quantityMax, "the units per buyer");
+
+export const itemDefaultsFields = {
+  requiresShipping: flag(1),
+  coversBundles: optional(2, constant(true)),
+  saleUnitsPerBuyer: optional(4, saleUnits),
+} satisfies Fields<ItemDefaults>;
+
+/** Two zeros are free, because a list of locations is never empty. */
+export const marketDefinition: Codec<MarketDefinition> = checked<MarketDefinition>(
+  extendedRecord(withLocations, 2, {
+    itemDefaults: optional(1, record("the defaults for new items", itemDefaultsFields)),
+    hideSalesFigures: optional(2, constant(true)),
+  }),
   (definition) => firstProblem(validateDefinition(definition)),
 );
 

@@ -78,6 +78,12 @@ export class Fields {
     return "";
   }
 
+  flag(name: string, byDefault = false): boolean {
+    const value = this.#values[name] ?? byDefault;
+    if (typeof value !== "boolean") this.add(name, "must be true or false");
+    return value === true;
+  }
+
   number(name: string): number {
     const value = this.#values[name];
     if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
@@ -112,12 +118,10 @@ export const saleTerms = [
   "coversBundles",
 ];
 
-export function readTerms(fields: Fields): ItemTerms {
+export function readTerms(fields: Fields, defaults: ItemTerms = {}): ItemTerms {
   const terms: Mutable<ItemTerms> = {};
   for (const name of ["retired", "hidden", "requiresShipping", "coversBundles"] as const) {
-    const value = fields.get(name) ?? false;
-    if (typeof value !== "boolean") fields.add(name, "must be true or false");
-    if (value === true) terms[name] = true;
+    if (fields.flag(name, defaults[name])) terms[name] = true;
   }
   for (const name of ["maxPerOrder", "maxPerCustomer"] as const) {
     if (!fields.has(name)) continue;

@@ -32,9 +32,8 @@ export class StockReader {
   constructor(market: Fields) {
     this.#market = market;
     this.locations = market.objects("locations", ["name", "sells"], locationsMax - 1).map((fields) => {
-      const sells = fields.get("sells") ?? true;
-      if (typeof sells !== "boolean") fields.add("sells", "must be true or false");
-      return { name: fields.newText("name"), sells: sells === true };
+      const sells = fields.flag("sells", true);
+      return { name: fields.newText("name"), sells };
     });
     for (const fields of market.objects("products", ["name", ...saleTerms], itemsMax)) {
       const name = foldName(fields.newText("name"));

@@ -7,7 +7,7 @@ import { equalHash, type Hash128 } from "../../lib/hash128.ts";
 import type { Mutable } from "../tables/rows.ts";
 import { requestLimits } from "../values/request-limits.ts";
 import { type Money, marketDecimals, moneyIn, toMinor } from "./currency.ts";
-import type { ItemDefinition, MarketDefinition, RestockRule, Side } from "./definition.ts";
+import type { ItemDefaults, ItemDefinition, MarketDefinition, RestockRule, Side } from "./definition.ts";
 import { definitionHash } from "./definition-codec.ts";
 import { cleanText, Fields, numberInText, readTerms, saleTerms } from "./definition-fields.ts";
 import { StockReader, stockFields } from "./definition-file-stock.ts";
@@ -71,6 +71,8 @@ const marketFields = [
   "maxPerOrder",
   "locations",
   "products",
+  "itemDefaults",
+  "hideSalesFigures",
 ];
 
 function readMarket(
@@ -81,12 +83,15 @@ function readMarket(
   const fields = new Fields(value, "", marketFields, problems);
   const money = moneyOf(fields.has("currency") ? fields.text("currency") : "USD");
   const stock = new StockReader(fields);
+  const itemDefaults = fields.has("itemDefaults") ? readDefaults(fields) : undefined;
   const definition: Mutable<MarketDefinition> = {
     name: fields.text("name"),
     resource: fields.text("resource"),
     ...money,
     sides: readSides(fields),
-    items: readItems(fields, money, stock, problems),
+    items: readItems(fields, (item) => readItem(item, money, stock, itemDefaults), problems),
+    ...(itemDefaults && { itemDefaults }),
+    ...(fields.flag("hideSalesFigures") && { hideSalesFigures: true }),
   };
   stock.end();
   if (stock.locations.length > 0) definition.locations = stock.locations;
@@ -94,6 +99,16 @@ function readMarket(
   for (const name of ["maxQuantity", "maxPerOrder"] as const)
     if (fields.has(name)) definition[name] = fields.number(name);
   return definition;
+}
+
+function readDefaults(market: Fields): ItemDefaults {
+  const known = ["requiresShipping", "coversBundles", "saleUnitsPerBuyer"];
+  const fields = market.child("itemDefaults", market.get("itemDefaults"), known);
+  return {
+    requiresShipping: fields.flag("requiresShipping"),
+    ...(fields.flag("coversBundles") && { coversBundles: true }),
+    ...(fields.has("saleUnitsPerBuyer") && { saleUnitsPerBuyer: fields.number("saleUnitsPerBuyer") }),
+  };
 }
 
 function readSides(fields: Fields): readonly Side[] {
@@ -107,8 +122,7 @@ function readSides(fields: Fields): readonly Side[] {
 
 function readItems(
   fields: Fields,
-  money: Money,
-  stock: StockReader,
+  read: (item: Fields) => ItemDefinition,
   problems: DefinitionProblem[],
 ): readonly ItemDefinition[] {
   const values = fields.list("items", "items");
@@ -119,7 +133,7 @@ function readItems(
   const items: ItemDefinition[] = [];
   for (const [i, item] of values.entries()) {
     if (problems.length >= problemsMax) break;
-    items.push(readItem(new Fields(item, `items[${i}]`, itemFields, problems), money, stock));
+    items.push(read(new Fields(item, `items[${i}]`, itemFields, problems)));
   }
   return items;
 }
@@ -129,7 +143,7 @@ const itemFields = [
   ...[...saleTerms, "unit", "requiresShipping", ...stockFields],
 ];
 
-function readItem(fields: Fields, money: Money, stock: StockReader): ItemDefinition {
+function readItem(fields: Fields, money: Money, stock: StockReader, defaults?: ItemDefaults): ItemDefinition {
   const name = fields.text("name");
   const item: Mutable<ItemDefinition> = {
     name,
@@ -138,7 +152,7 @@ function readItem(fields: Fields, money: Money, stock: StockReader): ItemDefinit
   };
   for (const text of ["title", "topic"] as const) if (fields.has(text)) item[text] = fields.text(text);
   if (fields.has("sku")) item.sku = readSku(fields);
-  const terms = readTerms(fields);
+  const terms = readTerms(fields, defaults);
   return Object.keys(terms).length === 0 ? item : { ...item, terms };
 }
 

@@ -150,6 +150,9 @@ function checkLimits(problems: Problems, definition: MarketDefinition): void {
     const most = requestLimits.quantityMax * requestLimits.linesPerOrder;
     problems.range("maxPerOrder", maxPerOrder, 1, most);
   }
+  const units = definition.itemDefaults?.saleUnitsPerBuyer;
+  if (units !== undefined)
+    problems.range("itemDefaults.saleUnitsPerBuyer", units, 1, requestLimits.quantityMax);
   if (restock === undefined) return;
   problems.range("restock.every", restock.everyTicks, 1, restockTicksMax);
   problems.range("restock.to", restock.to, 1, maxQuantity ?? requestLimits.stockMax);

@@ -61,6 +61,14 @@ export interface RestockRule {
   readonly to: number;
 }
 
+/** What new items and sales get unless they say otherwise. */
+export interface ItemDefaults {
+  readonly requiresShipping: boolean;
+  readonly coversBundles?: true;
+  /** The `unitsPerBuyer` of a sale whose items have no limit. */
+  readonly saleUnitsPerBuyer?: number;
+}
+
 export interface MarketDefinition {
   /** `stocks`, `toys`, `books`, or a name that the operator chose. */
   readonly name: string;
@@ -81,4 +89,7 @@ export interface MarketDefinition {
   readonly maxQuantity?: number;
   /** The maximum number of units of one item in one order. */
   readonly maxPerOrder?: number;
+  /** This and the following field are initial values, which commands can change. They need rules version 10. */
+  readonly itemDefaults?: ItemDefaults;
+  readonly hideSalesFigures?: true;
 }

@@ -1,21 +1,39 @@
 /** The defaults for new items over HTTP. */
 
 import { defaultsRow } from "../../../features/items/item-defaults.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
 import { integritySince } from "../../../market/versions.ts";
 import { operators } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
 import { route, submit } from "../../http/route.ts";
-import { flag } from "../../http/schemas/fields.ts";
-import { annotate, object } from "../../http/schemas/reader.ts";
-import { boolean, data, named, reply } from "../../http/schemas/replies.ts";
+import { flag, integerIn } from "../../http/schemas/fields.ts";
+import { annotate, describe, object, optional } from "../../http/schemas/reader.ts";
+import { boolean, data, named, nullable, reply } from "../../http/schemas/replies.ts";
 
-const shown = data(named("ItemDefaults", reply({ requiresShipping: boolean })));
+const saleUnits = describe(
+  "If set, a new sale without `unitsPerBuyer` gets the greatest limit of its items, or else this number.",
+  integerIn(1, requestLimits.quantityMax),
+);
+const shown = data(
+  named(
+    "ItemDefaults",
+    reply({ requiresShipping: boolean }, { coversBundles: boolean, saleUnitsPerBuyer: saleUnits }),
+  ),
+);
+const change = named(
+  "ItemDefaultsChange",
+  object("the defaults", {
+    requiresShipping: optional(flag),
+    coversBundles: optional(flag),
+    saleUnitsPerBuyer: optional(describe("`null` removes it.", nullable(saleUnits))),
+  }),
+);
 
 export const api = featureApi({
   routes: [
     route("GET /item-defaults", {
-      summary: "The terms that new items get unless they say otherwise.",
+      summary: "The terms that new items and sales get unless they say otherwise.",
       allow: operators("read", "stock"),
       since: integritySince,
       query: {},
@@ -26,9 +44,10 @@ export const api = featureApi({
         ),
     }),
     route("PATCH /item-defaults", {
-      summary: "Change the terms that added and imported items get. Existing items stay as they are.",
+      summary:
+        "Change the terms that new items and sales get. Existing ones, and defaults that are not named, stay as they are.",
       allow: operators("stock"),
-      body: annotate(object("the defaults", { requiresShipping: flag }), {
+      body: annotate(change, {
         examples: [{ requiresShipping: true }],
       }),
       reply: shown,
@@ -39,8 +58,19 @@ export const api = featureApi({
           help: "Answered changes of the defaults for new items by outcome.",
         },
       },
-      handle: (call) => submit(call, { kind: "set-item-defaults", ...call.body }),
+      handle: (call) =>
+        submit(call, {
+          kind: "set-item-defaults",
+          requiresShipping: false,
+          ...call.body,
+          ...(call.body.requiresShipping === undefined && { keepsShipping: true }),
+        }),
     }),
   ],
-  replies: { "item-defaults": { show: ({ requiresShipping }) => JSON.stringify({ requiresShipping }) } },
+  replies: {
+    "item-defaults": {
+      show: ({ requiresShipping, coversBundles, saleUnitsPerBuyer }) =>
+        JSON.stringify({ requiresShipping, coversBundles, saleUnitsPerBuyer }),
+    },
+  },
 });
