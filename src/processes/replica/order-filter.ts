@@ -8,13 +8,17 @@ import type { OrderFilter } from "../../storage/store/port.ts";
 /** Returns `undefined` if no order can match because the item does not exist. */
 export function orderFilter(
   market: Market,
-  { item, customer, reference, after, before, time, search, limit }: Extract<Query, { kind: "orders" }>,
+  { item, uses, customer, reference, after, before, time, search, limit }: Extract<Query, { kind: "orders" }>,
 ): OrderFilter | undefined {
   const found = item === undefined ? undefined : lookUpByCleanName(market, { kind: "name", name: item });
   if (item !== undefined && found === undefined) return undefined;
+  const used = uses && lookUpByCleanName(market, { kind: "name", name: uses.item });
+  if (uses !== undefined && used === undefined) return undefined;
   const { q, fulfillment } = search ?? {};
   return {
     ...(found !== undefined && { item: found.id }),
+    ...(used && { uses: used.id }),
+    ...(uses?.shippingMissed && { shippingMissed: true }),
     ...(customer !== undefined && { customer }),
     ...(reference !== undefined && { reference }),
     ...(q !== undefined && { search: { text: q.toLowerCase(), items: itemsCalled(market, q) } }),

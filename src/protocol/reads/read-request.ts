@@ -106,11 +106,15 @@ const time = record("conditions", {
 /** Since version 9 of the rules. */
 const search = record("a search", { q: text, fulfillment: marked(list(choice(fulfillmentStates), 1)) });
 
+/** Since version 10 of the rules. */
+const uses = record("a used item", { item: string, shippingMissed: optional(1, constant(true)) });
+
 const firstOrders = member("kind", "orders", 4, orderFilter);
 type OrdersQuery = ValueOf<typeof firstOrders> & {
   readonly withinMs?: number;
   readonly time?: Described<typeof time>;
   readonly search?: Described<typeof search>;
+  readonly uses?: Described<typeof uses>;
 };
 
 /** The encodings of a query for a list of orders. They share one kind, so they are named by their codes. */
@@ -119,6 +123,13 @@ const orderLists = [
   member("kind", "orders", 7, { withinMs, ...orderFilter }),
   member("kind", "orders", 13, { time, withinMs, ...orderFilter }),
   member("kind", "orders", 240, { search, time: marked(time), withinMs, ...orderFilter }),
+  member("kind", "orders", 251, {
+    uses,
+    search: marked(search),
+    time: marked(time),
+    withinMs,
+    ...orderFilter,
+  }),
 ].map((form) => ({ ...form, name: `${form.code}` })) as readonly Member<OrdersQuery>[];
 
 const storeQueries = [
@@ -142,6 +153,7 @@ export type Query = ItemQuery | OrdersQuery | OneOf<typeof storeQueries> | Featu
 
 function nameOf(query: Query): string {
   if (query.kind !== "orders") return query.kind;
+  if (query.uses !== undefined) return "251";
   if (query.search !== undefined) return "240";
   return query.time !== undefined ? "13" : query.withinMs === undefined ? "4" : "7";
 }

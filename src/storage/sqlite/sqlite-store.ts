@@ -30,7 +30,7 @@ import type { RowChanges } from "../../market/state/state.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { itemsTable } from "../../market/tables/rows.ts";
 import { rowsIn } from "../../market/tables/table.ts";
-import { takesEveryOrder } from "../store/orders-page.ts";
+import { takesEveryOrder } from "../store/order-matches.ts";
 import type {
   Digest,
   IncomingCopy,
@@ -287,7 +287,7 @@ export class SqliteStore implements Store {
    * such searches take turns, with a rest after each, so that orders come first.
    */
   async orders(filter: OrderFilter, deadlineMs = Number.POSITIVE_INFINITY): Promise<OrdersPage> {
-    if (filter.fulfillment !== undefined) {
+    if (filter.fulfillment !== undefined || (filter.search !== undefined && this.#buffer.hasOrderEvents)) {
       // A buffered change can make an old order match, and only the file's index finds that order.
       if (this.#full) throw unavailable("the disk is full");
       await this.flush();

@@ -11,13 +11,8 @@ import type { StoredReply } from "../../market/state/reply.ts";
 import type { RowChanges } from "../../market/state/state.ts";
 import type { OrderChanges, OrderRow } from "../../market/tables/rows.ts";
 import { orderRow } from "../../market/tables/rows.ts";
-import {
-  type FindChanges,
-  matchesFilter,
-  OrdersPageBuilder,
-  takesEveryOrder,
-  withBufferedChangesOf,
-} from "../store/orders-page.ts";
+import { matchesFilter, takesEveryOrder } from "../store/order-matches.ts";
+import { type FindChanges, OrdersPageBuilder, withBufferedChangesOf } from "../store/orders-page.ts";
 import type { OrderFilter, OrdersPage } from "../store/port.ts";
 import { EntryGroup, type SealedGroup } from "./tables/entry-group.ts";
 
@@ -47,6 +42,10 @@ export class WriteBuffer {
   /** Whether so few rows wait that a search for certain orders does not block the event loop. */
   get isQuicklySearched(): boolean {
     return this.#weight <= limits.filtered;
+  }
+
+  get hasOrderEvents(): boolean {
+    return this.#groups.some(({ events }) => events.size > 0);
   }
 
   get empty(): boolean {

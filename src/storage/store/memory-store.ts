@@ -47,7 +47,8 @@ import { numberAt, skippedOrdersTable } from "../../market/tables/skipped-orders
 import type { Table } from "../../market/tables/table.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import type { Counters } from "../../market/values/counters.ts";
-import { matchesFilter, OrdersPageBuilder } from "./orders-page.ts";
+import { matchesFilter } from "./order-matches.ts";
+import { OrdersPageBuilder } from "./orders-page.ts";
 import type {
   CopyProgress,
   Digest,

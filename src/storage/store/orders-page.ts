@@ -7,10 +7,9 @@ import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { withErasedEvents, withoutCustomer } from "../../market/changes/erased-rows.ts";
 import { changesAsOf, withLaterChanges } from "../../market/changes/order-changes.ts";
-import { fulfillmentOf } from "../../market/changes/order-units.ts";
 import type { OrderChanges, OrderRow, OrderState } from "../../market/tables/rows.ts";
 import { orderChanges, orderRow, orderStateRow } from "../../market/tables/rows.ts";
-import { isSameCustomer } from "../../market/values/customer-key.ts";
+import { matchesFilter, matchesHistory } from "./order-matches.ts";
 import type { OrderFilter, OrdersPage } from "./port.ts";
 
 /**
@@ -18,59 +17,13 @@ import type { OrderFilter, OrdersPage } from "./port.ts";
  */
 const pageBytes = 256 * 1024;
 
-/** Whether an order matches a filter. Only immutable fields count, not whether the order is cancelled. */
-export function matchesFilter(order: OrderRow, filter: OrderFilter): boolean {
-  const { item, customer, reference, after, before, since, until, search } = filter;
-  return (
-    (before === undefined || order.number < before) &&
-    (after === undefined || order.number > after) &&
-    (since === undefined || order.at >= since) &&
-    (until === undefined || order.at < until) &&
-    (customer === undefined || isSameCustomer(order.customer, customer)) &&
-    (reference === undefined ||
-      order.reference === reference ||
-      order.details?.holdReference === reference) &&
-    (search === undefined || matchesSearch(order, search)) &&
-    (item === undefined || order.lines.some((line) => line.id === item))
-  );
-}
-
-function matchesSearch(order: OrderRow, { text, items }: NonNullable<OrderFilter["search"]>): boolean {
-  const hasText = (value: string | undefined): boolean => value?.toLowerCase().includes(text) === true;
-  return (
-    `${order.number}` === text ||
-    [order.customer, order.reference, order.details?.holdReference].some(hasText) ||
-    order.lines.some(({ id, name }) => items.has(id) || hasText(name))
-  );
-}
-
-/** Whether the filter selects by numbers only. Then no order has to be decoded. */
-export function takesEveryOrder(filter: OrderFilter): boolean {
-  const { item, customer, reference, since, until, search, fulfillment } = filter;
-  return [item, customer, reference, since, until, search, fulfillment].every((value) => value === undefined);
-}
-
 export class OrdersPageBuilder {
-  readonly #limit: number;
-  readonly #asOf: Position | undefined;
-  readonly #status: OrderFilter["status"];
-  readonly #alsoCancelled: OrderFilter["alsoCancelled"];
-  readonly #fulfillment: OrderFilter["fulfillment"];
+  readonly #filter: OrderFilter;
   readonly #numbers: OrderNumber[] = [];
   readonly #rows = new ByteWriter(4_096);
 
-  constructor({
-    limit,
-    asOf,
-    status,
-    alsoCancelled,
-    fulfillment,
-  }: Pick<OrderFilter, "limit" | "asOf" | "status" | "alsoCancelled" | "fulfillment">) {
-    this.#limit = limit;
-    this.#asOf = asOf;
-    this.#status = status;
-    this.#alsoCancelled = alsoCancelled;
-    this.#fulfillment = fulfillment;
+  constructor(filter: OrderFilter) {
+    this.#filter = filter;
   }
 
   get count(): number {
@@ -78,32 +31,30 @@ export class OrdersPageBuilder {
   }
 
   get isFull(): boolean {
-    return this.count >= this.#limit || this.#rows.length >= pageBytes;
+    return this.count >= this.#filter.limit || this.#rows.length >= pageBytes;
   }
 
-  /** Adds an order to the page, unless the filter demands another status or state of fulfilment. */
+  /** Adds an order that has passed `matchesFilter`, if it also meets the conditions that depend on its changes. */
   add(order: OrderRow, changes: OrderChanges): void {
-    const visible = changesAsOf(changes, this.#asOf);
-    if (!this.#hasStatus(order.number, visible)) return;
-    if (this.#fulfillment !== undefined) {
-      const state = fulfillmentOf({ ...visible, order });
-      if (state === undefined || !this.#fulfillment.includes(state)) return;
-    }
+    const visible = changesAsOf(changes, this.#filter.asOf);
+    if (!this.#hasStatus(order.number, visible) || !matchesHistory({ ...visible, order }, this.#filter))
+      return;
     orderRow.write(this.#rows, order);
     this.#end(order.number, visible);
   }
 
-  /** Like `add`, for an order that `orderRow.write` has already encoded. It ignores `fulfillment`. */
+  /** Like `add`, for an order that `orderRow.write` has already encoded. It checks only the status. */
   addWritten(number: OrderNumber, order: Uint8Array, changes: OrderChanges): void {
-    const visible = changesAsOf(changes, this.#asOf);
+    const visible = changesAsOf(changes, this.#filter.asOf);
     if (!this.#hasStatus(number, visible)) return;
     this.#rows.raw(order);
     this.#end(number, visible);
   }
 
   #hasStatus(number: OrderNumber, { cancellation }: OrderChanges): boolean {
-    const status = cancellation === undefined ? "filled" : "cancelled";
-    return this.#status === undefined || this.#status === status || this.#alsoCancelled?.has(number) === true;
+    const { status, alsoCancelled } = this.#filter;
+    const own = cancellation === undefined ? "filled" : "cancelled";
+    return status === undefined || status === own || alsoCancelled?.has(number) === true;
   }
 
   #end(number: OrderNumber, changes: OrderChanges): void {
@@ -119,7 +70,7 @@ export class OrdersPageBuilder {
   /** Finishes the page early: orders below `next` were not examined. */
   partial(next: number): OrdersPage {
     const page = this.complete();
-    return this.count >= this.#limit ? page : { ...page, next: next as OrderNumber };
+    return this.count >= this.#filter.limit ? page : { ...page, next: next as OrderNumber };
   }
 }
 
@@ -147,14 +98,8 @@ export function withBufferedChanges(
   changesOf: FindChanges,
   filter: OrderFilter,
 ): OrdersPage {
-  const { asOf, status, fulfillment } = filter;
   if (!page.numbers.some((number) => changesOf(number) !== undefined)) return page;
-  const builder = new OrdersPageBuilder({
-    limit: page.numbers.length,
-    ...(asOf !== undefined && { asOf }),
-    ...(status !== undefined && { status }),
-    ...(fulfillment && { fulfillment }),
-  });
+  const builder = new OrdersPageBuilder({ ...filter, limit: page.numbers.length });
   const reader = new ByteReader(page.rows);
   for (const number of page.numbers) {
     const state = withBufferedChangesOf(orderStateRow.read(reader), changesOf(number));

@@ -76,11 +76,18 @@ export interface IncomingCopy {
 export interface OrderFilter {
   /** Orders with a line of this item. */
   readonly item?: number;
+  /** Orders with a line of this item, or with a line that took units of it. */
+  readonly uses?: number;
+  /** With `uses`: only purchases that still have units which were sold while that item did not require shipping. */
+  readonly shippingMissed?: true;
   /** Orders of this customer, in any spelling (market/values/customer-key.ts). */
   readonly customer?: string;
   /** The order's own, or that of its hold. */
   readonly reference?: string;
-  /** Orders with `text`, in lower case, as their number or in a customer, reference or line's name, or with one of the items. */
+  /**
+   * Orders with one of the items, or with `text`, which is in lower case: as their number, or in a customer, a reference,
+   * a line's name, a current value of metadata or a current tracking text.
+   */
   readonly search?: { readonly text: string; readonly items: ReadonlySet<number> };
   /** Orders in any of these states. */
   readonly fulfillment?: readonly FulfillmentState[];

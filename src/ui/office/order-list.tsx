@@ -82,6 +82,8 @@ export function OrderList(): JSX.Element {
     customer,
     reference,
     item: name,
+    uses,
+    shippingMissed,
     status,
     from = null,
     to = null,
@@ -92,16 +94,17 @@ export function OrderList(): JSX.Element {
   const single = number
     ? { before: Number(number) + 1, after: number === "0" ? "" : Number(number) - 1 }
     : {};
-  const filters = { q, customer, reference, name, status, ...period, ...single };
+  const filters = { q, customer, reference, name, uses, shippingMissed, status, ...period, ...single };
   const list = useList<Order>(
     (next = before) => withQuery("orders", { ...filters, limit: pageRows, ...(next && { before: next }) }),
     pageRows,
     refreshMs,
   );
+  const title = q ? `Orders that match “${q}”` : "Orders";
   const label = query.size === 0 ? "Export all orders" : "Export these orders";
   return (
     <div class="stack">
-      <Heading title={q ? `Orders that match “${q}”` : "Orders"}>
+      <Heading title={shippingMissed === "true" ? `${title} placed without shipping` : title}>
         {may("checkout") && <NewOrder />}
         {may("read") && (
           <ExportButton
@@ -118,6 +121,7 @@ export function OrderList(): JSX.Element {
             { label: "Customer, in full", name: "customer" },
             { label: "Reference", name: "reference" },
             { label: "Item", name: "item" },
+            { label: "Alone or in a bundle", name: "uses" },
             { label: "Number", name: "number", type: "number", min: 0 },
             { label: "From", name: "from", type: "date" },
             { label: "To", name: "to", type: "date" },

@@ -23,7 +23,7 @@ export function SearchBox(): JSX.Element {
         required
         defaultValue={query.get("for") ?? ""}
         aria-label="Search everything"
-        placeholder="Search by order number, SKU, product, customer or reference"
+        placeholder="Search by order number, SKU, product, customer, address or tracking"
       />
     </form>
   );
@@ -86,7 +86,7 @@ export function Search(): JSX.Element {
                 ["SKU", ({ sku }) => sku, "wraps extra"],
                 may("read") && [
                   "Orders",
-                  ({ name }) => <Link to={withQuery("/orders", { item: name })}>View orders</Link>,
+                  ({ name }) => <Link to={withQuery("/orders", { uses: name })}>View orders</Link>,
                 ],
                 ["Available", unitsOf, "number"],
               ]}

@@ -10,6 +10,9 @@ async function exportedNumbers(url: string, query: string): Promise<readonly num
     .map((row) => Number.parseInt(row, 10));
 }
 
+const numbersOf = (listed: readonly { number: number }[]): readonly number[] =>
+  listed.map(({ number }) => number).reverse();
+
 test("a list and an export select the same orders", async (t) => {
   const { world, add, ok, refused } = await shopFor(t);
   await add("Blue M", {
@@ -47,12 +50,51 @@ test("a list and an export select the same orders", async (t) => {
     "name=Nothing": [],
     "after=0&before=3": [1, 2],
   })) {
-    const listed: readonly { number: number }[] = await ok(`GET /orders?${query}`);
-    assert.deepEqual(listed.map(({ number }) => number).reverse(), numbers, query);
+    assert.deepEqual(numbersOf(await ok(`GET /orders?${query}`)), numbers, query);
     assert.deepEqual(await exportedNumbers(world.url, query), numbers, query);
   }
   for (const query of ["fulfillment=partial,shipped", "format=jsonl&payments=true"])
     await refused("malformed", `GET /orders?${query}`);
+});
+
+test("a search finds the current metadata and tracking", async (t) => {
+  const { add, ok } = await shopFor(t);
+  await add("Lamp", { quantity: 9, requiresShipping: true });
+  for (const address of ["12 Élm Street", "3 Oak Road"])
+    await ok("POST /orders", { name: "Lamp", quantity: 1, metadata: { address } });
+  await ok("PATCH /orders/1", { metadata: { address: "4 Ash Lane" } });
+  await ok("POST /orders/0/fulfillments", { tracking: "DHL-0034" });
+  const cases = { "élm s": [0], oak: [], ASH: [1], "dhl-00": [0], address: [] };
+  for (const [q, numbers] of Object.entries(cases))
+    assert.deepEqual(numbersOf(await ok(`GET /orders?q=${encodeURIComponent(q)}`)), numbers, q);
+});
+
+test("an item's orders can include its bundles, or only those that its shipping has missed", async (t) => {
+  const { world, add, ok, refused } = await shopFor(t);
+  await add("Shirt", { quantity: 20 });
+  await add("LP", { quantity: 20, requiresShipping: true });
+  await add("Set", { uses: ["Shirt", "LP"].map((name) => ({ name, units: 1 })) });
+  for (const name of ["Shirt", "Set", "LP", "Shirt", "Shirt"])
+    await ok("POST /orders", { name, quantity: 1 });
+  await ok("POST /orders/3/cancel");
+  await ok("POST /orders/4/return", { lines: [{ line: 0, quantity: 1 }] });
+  await ok("POST /orders", { name: "Shirt", quantity: 1, type: "sell" });
+  await ok("PATCH /stocks/Shirt", { requiresShipping: true });
+  await ok("POST /orders", { name: "Set", quantity: 1 });
+  await ok("PATCH /stocks/Set", { uses: [{ name: "LP", units: 1 }] });
+  await ok("POST /orders", { name: "Set", quantity: 1 });
+  for (const [query, numbers] of Object.entries({
+    "uses=shirt": [0, 1, 3, 4, 5, 6],
+    "uses=Shirt&q=set&status=filled": [1, 6],
+    "uses=Shirt&shippingMissed=true": [0, 1],
+    "uses=Set&shippingMissed=true": [1],
+    "uses=LP&shippingMissed=true": [],
+    "uses=Nothing": [],
+  })) {
+    assert.deepEqual(numbersOf(await ok(`GET /orders?${query}`)), numbers, query);
+    assert.deepEqual(await exportedNumbers(world.url, query), numbers, query);
+  }
+  await refused("malformed", "GET /orders?shippingMissed=true");
 });
 
 test("an export has every match where many follow a long stretch without any", async (t) => {
@@ -75,6 +117,6 @@ test("an export has every match where many follow a long stretch without any", a
 
 test("a market with earlier rules refuses the new filters", async (t) => {
   const { refused } = await shopFor(t, { rules: 8 });
-  for (const query of ["q=ann", "format=csv&fulfillment=partial"])
+  for (const query of ["q=ann", "uses=Lamp", "format=csv&fulfillment=partial"])
     await refused("unavailable", `GET /orders?${query}`);
 });

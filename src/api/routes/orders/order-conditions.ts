@@ -1,13 +1,13 @@
 /** The parameters that select orders, in lists and exports. */
 import { fulfillmentStates } from "../../../market/changes/order-units.ts";
-import { integritySince } from "../../../market/versions.ts";
+import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
-import { type Problem, unsupported } from "../../http/exchange/problem.ts";
+import { malformed, type Problem, unsupported } from "../../http/exchange/problem.ts";
 import { period } from "../../http/exported.ts";
 import type { OrderSelection } from "../../http/exports/table-reads.ts";
 import { text, word } from "../../http/schemas/fields.ts";
 import { field, mustBe, type ValuesOf } from "../../http/schemas/reader.ts";
-import { digits, parameter } from "../../http/schemas/url.ts";
+import { digits, parameter, toggle } from "../../http/schemas/url.ts";
 
 const anyState = `(${fulfillmentStates.join("|")})`;
 
@@ -21,10 +21,15 @@ const states = field({ type: "string", pattern: `^${anyState}(,${anyState})*$` }
 
 export const orderConditions = {
   name: parameter("Only orders with a line of this item.", text),
+  uses: parameter("Only orders that took units of this item, directly or through a bundle.", text),
+  shippingMissed: parameter(
+    "With `uses`: only orders with units that were sold while the item did not require shipping, and are neither cancelled nor returned.",
+    toggle,
+  ),
   customer: parameter("Only this customer's.", text),
   reference: parameter("Only under this reference, the order's own or that of its hold.", text),
   q: parameter(
-    "Search for an order's number, a sku, a product, or part of an item's name, a customer or a reference. `#17` finds only order 17.",
+    "Search for an order's number, a sku, a product, or part of an item's name, a customer, a reference, a value of metadata or a tracking text. `#17` finds only order 17.",
     text,
   ),
   ...period,
@@ -40,7 +45,17 @@ export const orderConditions = {
 export type OrderConditions = ValuesOf<typeof orderConditions>;
 
 export function orderSelection(conditions: OrderConditions): OrderSelection {
-  const { name: item, since, until, status, q, fulfillment, ...others } = withNumberAsRange(conditions);
+  const {
+    name: item,
+    since,
+    until,
+    status,
+    q,
+    fulfillment,
+    uses,
+    shippingMissed,
+    ...others
+  } = withNumberAsRange(conditions);
   const time = {
     ...(since !== undefined && { since }),
     ...(until !== undefined && { until }),
@@ -50,6 +65,7 @@ export function orderSelection(conditions: OrderConditions): OrderSelection {
   return {
     ...(Object.keys(time).length > 0 && { time }),
     ...(Object.keys(search).length > 0 && { search }),
+    ...(uses !== undefined && { uses: { item: uses, ...(shippingMissed && { shippingMissed }) } }),
     ...(item !== undefined && { item }),
     ...others,
   };
@@ -67,11 +83,14 @@ function withNumberAsRange(conditions: OrderConditions): OrderConditions {
   };
 }
 
-/** Refuses conditions that replicas of an older version cannot read. */
+/** Refuses incomplete conditions, and those that replicas of an older version cannot read. */
 export function unsupportedConditions(
   conditions: OrderConditions,
   rules: RulesNotice | undefined,
 ): Problem | undefined {
-  const { time, search } = orderSelection(conditions);
+  const { time, search, uses } = orderSelection(conditions);
+  if (uses !== undefined) return unsupported(rules, correctionsSince, "this filter");
+  if (conditions.shippingMissed)
+    return malformed("shippingMissed=true is about one item; name it with uses=");
   return (search ?? time) && unsupported(rules, search === undefined ? 4 : integritySince, "this filter");
 }

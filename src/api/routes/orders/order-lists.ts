@@ -76,8 +76,8 @@ export class OrderLists {
   list({ exchange, query, consistency }: Call<undefined, ValuesOf<typeof orderFilters>>): void {
     const { limit = requestLimits.pageDefault, consistency: _, atLeast, ...conditions } = query;
     const buyer = exchange.caller.actor?.buyer;
-    // A checkout looks orders up. To go through all of them takes `read`.
-    const isLookUp = (buyer ?? query.customer ?? query.reference) !== undefined;
+    // A checkout looks orders up. To go through all of them takes `read`, as does `uses`, which reveals hidden parts.
+    const isLookUp = (buyer ?? query.customer ?? query.reference) !== undefined && query.uses === undefined;
     const refused =
       otherCustomer(exchange, query.customer) ??
       (isLookUp ? undefined : exchange.caller.lacks(operators("read")));

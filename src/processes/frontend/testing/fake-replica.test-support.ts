@@ -60,7 +60,8 @@ import {
   type SubmissionOutcome,
   serviceFrames,
 } from "../../../protocol/service.ts";
-import { matchesFilter, OrdersPageBuilder } from "../../../storage/store/orders-page.ts";
+import { matchesFilter } from "../../../storage/store/order-matches.ts";
+import { OrdersPageBuilder } from "../../../storage/store/orders-page.ts";
 import { orderFilter } from "../../replica/order-filter.ts";
 import { type Committed, FakeLeases } from "./fake-leases.test-support.ts";
 
