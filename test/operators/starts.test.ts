@@ -5,6 +5,7 @@ import { basename, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { named, underKey } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
+import { autoRestore } from "../../src/cli/startup/auto-restore.ts";
 import { present } from "../../src/lib/assert.ts";
 import {
   acknowledgeWarnings,
@@ -13,8 +14,9 @@ import {
   standingWarnings,
   writeNote,
 } from "../../src/storage/archive/shipping/local-notes.ts";
+import { backdateArchive } from "../processes/archive.test-support.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
-import { BoxOffice } from "./box-office.ts";
+import { BoxOffice, priceMinor, seats } from "./box-office.ts";
 import { maintain, overridesIn, refusalOf } from "./commands.ts";
 import { type Directory, World } from "./world.ts";
 
@@ -149,6 +151,26 @@ test("acknowledging an unreadable folder accepts no sale, but acknowledging its 
   await maintain(created.path, world.archive);
   assert.deepEqual([await up(created), await warningsOf(created)], ["started", ""]);
   assert.equal(await up(await world.restore(present(world.folders[1], "its folder"))), "started");
+});
+
+test("--auto-restore does not carry over the cancellation of an ignored trial", async (t) => {
+  const { world, folder, up } = await begin(t);
+  await world.run(await world.restore(folder), ["cancelled", "archive"]);
+  const trial = basename(present(world.folders[1], "its folder").path);
+  backdateArchive(world.archive);
+  for (const ignored of [[trial, "no id"], [`${trial}@99`]]) {
+    const restored = world.emptyVolume();
+    const start = { data: restored.path, location: world.archive, name: seats.name, ignored };
+    await autoRestore(start, { log: { engine: "embedded" }, host: undefined, orders: "1" }, () => {});
+    assert.equal(await up(restored, ignored), "started");
+    const office = await BoxOffice.open(restored.path);
+    try {
+      const refund = { kind: "refund", id: underKey(1e6), order: 0, refundMinor: priceMinor };
+      assert.ok(await office.wouldAccept(refund as Command), "the order is still paid");
+    } finally {
+      await office.close();
+    }
+  }
 });
 
 test("each start without the archive warns, until the archive is back", async (t) => {

@@ -14,6 +14,7 @@ import { listSegments } from "../../storage/archive/objects/segment.ts";
 import { successorOf, summaryIfNamed } from "../../storage/archive/restore/earlier-markets.ts";
 import { readCurrent } from "../../storage/archive/restore/find-market.ts";
 import {
+  type MarketFolder,
   type MarketSummary,
   marketFolders,
   marketLines,
@@ -47,7 +48,8 @@ export async function autoRestore(
   if (!wasAutomatic) refuseInterruptedRestore(data);
   const progress = new RestoreProgress(say);
   try {
-    const market = await lostMarket(start);
+    const { markets, ignoredIds } = await archivedMarkets(start);
+    const market = await lostMarket(start, markets);
     const { location, lastMs = 0 } = market;
     say(`${data} has no market: restoring ${location}`);
     progress.begin(
@@ -55,7 +57,7 @@ export async function autoRestore(
     );
     await requireStopped(market);
     const output = { say, print: (text: string) => say(text.trimEnd()), progress };
-    const source = await openSource(location, { data, until: undefined }, output);
+    const source = await openSource(location, { data, until: undefined, undo: ignoredIds }, output);
     if (!wasAutomatic) await forgetNotes(data);
     await raiseWarning(notes, warningName, {
       title: "was restored automatically",
@@ -77,15 +79,38 @@ export async function autoRestore(
   }
 }
 
-async function lostMarket({ data, location, name, ignored }: Start): Promise<MarketSummary> {
+interface ArchivedMarkets {
+  /** The markets of this name that are not ignored. */
+  readonly markets: readonly MarketSummary[];
+  /** The markets that are ignored up to their ends. Their shipments and refunds must not be carried over either. */
+  readonly ignoredIds: readonly string[];
+}
+
+async function archivedMarkets({ location, name, ignored }: Start): Promise<ArchivedMarkets> {
   const markets: MarketSummary[] = [];
+  const ignoredIds: string[] = [];
   for (const folder of await marketFolders(openArchive(location, process.env, patiently), location)) {
-    if (ignored.includes(folder.id)) continue;
-    const exempt = ignoredThrough(ignored, folder.id);
-    if (exempt > 0 && endOf(await listEnd(folder.objects, exempt)) <= exempt) continue;
+    if (await isIgnored(folder, ignored)) {
+      // A market at the top of the location has no cluster id as its name, and no restore reads it as a relative.
+      if (folder.location !== location) ignoredIds.push(folder.id);
+      continue;
+    }
     const market = await summaryIfNamed(folder, name);
     if (market !== undefined) markets.push(market);
   }
+  return { markets, ignoredIds };
+}
+
+async function isIgnored({ id, objects }: MarketFolder, ignored: readonly string[]): Promise<boolean> {
+  if (ignored.includes(id)) return true;
+  const exempt = ignoredThrough(ignored, id);
+  return exempt > 0 && endOf(await listEnd(objects, exempt)) <= exempt;
+}
+
+async function lostMarket(
+  { data, location, name }: Start,
+  markets: readonly MarketSummary[],
+): Promise<MarketSummary> {
   if (markets.length === 0) {
     throw usageFailure(
       `Neither ${data} nor the archive ${location} has the market ${JSON.stringify(name)}, and --auto-restore never creates one.`,
