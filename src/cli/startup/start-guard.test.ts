@@ -2,11 +2,13 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { MockS3 } from "../../storage/archive/objects/mock-s3.test-support.ts";
+import { notesIn, standingWarnings } from "../../storage/archive/shipping/local-notes.ts";
 import { guardStart } from "./start-guard.ts";
 
-test("a second of 503 does not hide an earlier market", async (t) => {
+/** An empty data directory, and a bucket with an earlier market. */
+async function begin(t: TestContext) {
   const s3 = await MockS3.start();
   const data = mkdtempSync(join(tmpdir(), "bazaar-guard-"));
   const original = process.env;
@@ -17,11 +19,25 @@ test("a second of 503 does not hide an earlier market", async (t) => {
   });
   process.env = s3.environment;
   s3.stored.set(`${"a".repeat(32)}/market.json`, Buffer.from(`{"market":"stocks"}`));
+  const start = { data, location: "s3://shop", name: "stocks", ignored: [] };
+  return { s3, data, up: () => guardStart(start, undefined, assert.fail) };
+}
+
+test("a second of 503 does not hide an earlier market", async (t) => {
+  const { s3, up } = await begin(t);
   let firstMs: number | undefined;
   s3.fault = () => {
     firstMs ??= performance.now();
     return performance.now() < firstMs + 1_300 ? { kind: "refused", status: 503 } : undefined;
   };
-  const start = { data, location: "s3://shop", name: "stocks", ignored: [] };
-  await assert.rejects(guardStart(start, undefined, assert.fail), /none was created/);
+  await assert.rejects(up(), /none was created/);
+});
+
+test("a listed folder that answers 403 leaves a standing warning", async (t) => {
+  const { s3, data, up } = await begin(t);
+  s3.fault = ({ method }) =>
+    method === "GET" ? { kind: "refused", status: 403, code: "AccessDenied" } : undefined;
+  await up();
+  const [warning] = (await standingWarnings(notesIn(data))).values();
+  assert.match(`${warning?.meaning}`, /a{32} cannot be compared: .*403/);
 });

@@ -11,7 +11,12 @@ import type { OpenedCluster } from "../../processes/supervisor/data-directory/da
 import { compareArchive, type Finding } from "../../storage/archive/comparison/compare-archive.ts";
 import type { LocalData } from "../../storage/archive/comparison/compare-folder.ts";
 import { readStartNote, writeStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
-import { recordFinding, salesText, warningOf } from "../../storage/archive/comparison/record-findings.ts";
+import {
+  isCertain,
+  recordFinding,
+  salesText,
+  warningOf,
+} from "../../storage/archive/comparison/record-findings.ts";
 import { openImpatiently } from "../../storage/archive/objects/impatient-archive.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
@@ -127,11 +132,13 @@ function refuseCreation({ data, name }: Start, missing: readonly Finding[]): Com
 
 function refuseOutdated({ data, engineUrl }: Start, missing: readonly Finding[]): CommandFailure {
   const onEngine = engineUrl === undefined ? "" : " with --log and a new name on the engine";
+  const has = missing.some(({ verdict }) => isCertain(verdict)) ? "has" : "may have";
+  const which = missing.length > 1 ? " Name the folder of the market that served your clients last." : "";
   const newArchive = missing.some(({ of }) => of === "own") ? ", and give the market a new --archive" : "";
   return usageFailure(
-    `The archive has sales that the market in ${data} lacks. It could sell, ship or refund them again, so it was not started.\n${linesOf(missing)}`,
+    `The archive ${has} sales that the market in ${data} lacks. It could sell, ship or refund them again, so it was not started.\n${linesOf(missing)}`,
     "If newer data is elsewhere, mount that volume or correct --data.",
-    `Otherwise run \`bazaar restore ${sourceOf(missing)} --data ${shellWord(`${data}-restored`)}\`${onEngine}, and start that directory.`,
+    `Otherwise run \`bazaar restore ${sourceOf(missing)} --data ${shellWord(`${data}-restored`)}\`${onEngine}, and start that directory.${which}`,
     `To go on without these sales, add ${flagsOf(missing)}${newArchive}.`,
   );
 }

@@ -14,7 +14,13 @@ import { originOf, sharedThrough } from "../restore/relatives.ts";
 import type { ArchivedMarket } from "../restore/replay.ts";
 import { compareLog, type LogComparison } from "./compare-log.ts";
 import type { LocalHistory, StoredReplica } from "./local-history.ts";
-import { commandsAfter, type KnownSales, type MissingSales, missingSales } from "./missing-sales.ts";
+import {
+  commandsAfter,
+  hasSales,
+  type KnownSales,
+  type MissingSales,
+  missingSales,
+} from "./missing-sales.ts";
 
 export type Verdict =
   | { readonly kind: "clear"; readonly isSuccessor?: boolean }
@@ -48,8 +54,6 @@ export const unchecked = (error: unknown): Verdict => ({ kind: "unchecked", reas
 
 const reasonOf = (error: unknown): string =>
   (error instanceof Error ? error.message : `${error}`).replace(/\.$/, "");
-
-const hasSales = ({ orders, holds, others }: MissingSales): boolean => orders + holds + others > 0;
 
 function unknownSales({ copies, segments }: Inventory, problem: string): Verdict {
   const untilMs = Math.max(copies.at(-1)?.atMs ?? 0, segments.at(-1)?.atMs ?? 0);

@@ -25,6 +25,8 @@ export interface MissingSales {
   readonly problem: string | undefined;
 }
 
+export const hasSales = ({ orders, holds, others }: MissingSales): boolean => orders + holds + others > 0;
+
 export interface KnownSales {
   readonly has: HasChange;
   /** The same for the original of a change that the archived market's restore has carried over. */

@@ -9,9 +9,9 @@ import { readAccepted, writeAccepted } from "../shipping/accepted.ts";
 import { noteFork } from "../shipping/fork-note.ts";
 import { raiseWarning, withdrawWarning } from "../shipping/local-notes.ts";
 import { type Comparison, compareArchive, type Finding, ownFolder } from "./compare-archive.ts";
-import type { LocalData } from "./compare-folder.ts";
+import type { LocalData, Verdict } from "./compare-folder.ts";
 import { readFolderNote, readStartNote, writeFolderNote } from "./comparison-notes.ts";
-import type { MissingSales } from "./missing-sales.ts";
+import { hasSales, type MissingSales } from "./missing-sales.ts";
 
 export function salesText({ orders, holds, others, untilMs, problem }: MissingSales): string {
   const counts = [
@@ -24,6 +24,12 @@ export function salesText({ orders, holds, others, untilMs, problem }: MissingSa
   const until = `until ${isoTime(untilMs)}`;
   if (problem === undefined) return `${counts} ${until}`;
   return `${counts === "" ? "an unknown number of orders" : `at least ${counts}`} ${until} (${problem})`;
+}
+
+/** Whether sales were counted. Otherwise the folder only may have some. */
+export function isCertain(verdict: Verdict): boolean {
+  if (verdict.kind === "missing") return hasSales(verdict.sales);
+  return verdict.kind === "unrelated" && (verdict.summary.orders > 0 || verdict.summary.hasHolds === true);
 }
 
 export function warningOf({ id, location, of, verdict, end }: Finding): ArchiveWarning | undefined {
@@ -46,8 +52,8 @@ export function warningOf({ id, location, of, verdict, end }: Finding): ArchiveW
   }
   const sales = verdict.kind === "missing" ? salesText(verdict.sales) : ordersText(verdict.summary);
   return {
-    title: "has sales that this market lacks, so units may be sold twice",
-    meaning: `${location} has ${sales}. \`up\` refuses this data until you acknowledge that it goes on without them.`,
+    title: `${isCertain(verdict) ? "has" : "may have"} sales that this market lacks, so units may be sold twice`,
+    meaning: `${location} has ${sales}.${of === "own" ? "" : " `up` refuses this data until you acknowledge that it goes on without them."}`,
     advice: `To continue from those sales instead, export this market's orders, stop it, and run \`bazaar restore ${shellWord(location)} --data DIR\`.`,
     ...(of === "other" && end !== undefined && { accepts: { id, index: end } }),
   };
