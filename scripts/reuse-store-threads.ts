@@ -11,6 +11,10 @@ import threads, { type Worker, type WorkerOptions } from "node:worker_threads";
 import type { ThreadData } from "../src/lib/threads/start-thread.ts";
 import type { ThreadReport } from "../src/storage/sqlite/file/thread-messages.ts";
 
+/** Each evaluation of the entry module stays in memory, and some hundreds exceed the heap limit of a thread. */
+const usesMax = 100;
+const uses = new WeakMap<object, number>();
+
 const RealWorker = threads.Worker;
 
 /** Replaces the last statement of the bootstrap code in src/lib/threads/start-thread.ts. */
@@ -47,7 +51,10 @@ function borrowThread(bootstrap: string, options: WorkerOptions): EventEmitter {
     thread.emit("message", report);
   });
   port.on("close", () => {
-    if (hasFailed || !isClosing) return void worker.terminate().then(() => thread.emit("exit"));
+    const used = (uses.get(worker) ?? 0) + 1;
+    uses.set(worker, used);
+    if (hasFailed || !isClosing || used === usesMax)
+      return void worker.terminate().then(() => thread.emit("exit"));
     idle.set(key, [...(idle.get(key) ?? []), worker.off("error", onError)]);
     thread.emit("exit");
   });

@@ -4,8 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { cpSync, globSync, mkdirSync, rmSync } from "node:fs";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   apply,
@@ -177,20 +176,6 @@ export class BoxOffice {
     const { store, last } = this.#state;
     await store.flush();
     await this.#wal.reset(last, { term: last.term, votedFor: replicaId(1) });
-  }
-
-  /** Copies the replica's files that match. The result puts them back, once the market is closed. */
-  async save(pattern: string): Promise<() => void> {
-    await this.#state.store.flush();
-    const [replica, saved] = [join(this.data, "order-1"), `${this.data}.saved`];
-    mkdirSync(saved);
-    for (const path of globSync(join(replica, pattern)))
-      cpSync(path, join(saved, basename(path)), { recursive: true });
-    return () => {
-      for (const path of globSync(join(replica, pattern))) rmSync(path, { recursive: true });
-      cpSync(saved, replica, { recursive: true });
-      rmSync(saved, { recursive: true });
-    };
   }
 
   async close(): Promise<void> {

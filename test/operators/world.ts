@@ -1,6 +1,6 @@
 /** An operator's data directories, backup files and archive. One market runs at a time, and each start is judged. */
 import assert from "node:assert/strict";
-import { cpSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync, globSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { basename, join } from "node:path";
 import { tick } from "../../src/app/fixture.test-support.ts";
 import { readOrigin } from "../../src/cli/restore/backup-origin.ts";
@@ -35,7 +35,7 @@ export interface Folder extends Source {
   isHidden: boolean;
 }
 
-/** After `crash`, the database misses the later entries. After `lose-writes`, the log does too. */
+/** With `crash`, the database loses all entries of this run. With `lose-writes`, the log does too. */
 export type Step =
   | Action
   | "idle"
@@ -45,6 +45,20 @@ export type Step =
   | "compact"
   | "crash"
   | "lose-writes";
+
+/** Copies the files whose writes these steps lose. The result puts them back. */
+function prepareDamage(data: string, steps: readonly Step[]): (() => void) | undefined {
+  if (!steps.includes("crash") && !steps.includes("lose-writes")) return undefined;
+  const [replica, saved] = [join(data, "order-1"), `${data}.saved`];
+  const pattern = join(replica, steps.includes("lose-writes") ? "*" : "orders.sqlite*");
+  mkdirSync(saved);
+  for (const path of globSync(pattern)) cpSync(path, join(saved, basename(path)), { recursive: true });
+  return () => {
+    for (const path of globSync(pattern)) rmSync(path, { recursive: true });
+    cpSync(saved, replica, { recursive: true });
+    rmSync(saved, { recursive: true });
+  };
+}
 
 export class World {
   readonly directories: Directory[] = [];
@@ -143,14 +157,16 @@ export class World {
         return refusal;
       }
     }
+    const putBack = prepareDamage(path, steps);
+    // A replica compacts only the entries that its database keeps.
+    const possible = putBack === undefined ? steps : steps.filter((step) => step !== "compact");
     const office = await BoxOffice.open(path);
-    let putBack: (() => void) | undefined;
     try {
       const { lacking, repeatable } = await this.#ledger.audit(office);
       if (refusal !== undefined) this.#judgeRefusal(directory, lacking);
       else {
         await this.#judgeStart(directory, repeatable);
-        putBack = await this.#trade(office, directory, steps);
+        await this.#trade(office, directory, possible);
       }
     } finally {
       await office.close();
@@ -189,12 +205,7 @@ export class World {
     }
   }
 
-  /** Returns what damages the directory after the stop. */
-  async #trade(
-    office: BoxOffice,
-    { excused }: Directory,
-    steps: readonly Step[],
-  ): Promise<(() => void) | undefined> {
+  async #trade(office: BoxOffice, { excused }: Directory, steps: readonly Step[]): Promise<void> {
     const { cluster } = readOrigin(office.data);
     const path = join(this.archive, cluster);
     const objects = within(openArchive(this.archive, {}), `${cluster}/`);
@@ -207,13 +218,8 @@ export class World {
       isHidden: false,
     };
     await office.connect(this.archive, objects);
-    let putBack: (() => void) | undefined;
-    for (const step of steps) {
-      if (step === "crash" || step === "lose-writes")
-        putBack ??= await office.save(step === "crash" ? "orders.sqlite*" : "*");
-      else if (step !== "compact" || putBack === undefined) await this.#take(step, office, folder);
-    }
-    return putBack;
+    for (const step of steps)
+      if (step !== "crash" && step !== "lose-writes") await this.#take(step, office, folder);
   }
 
   async #take(

@@ -1,0 +1,32 @@
+/** Operators' histories. Unless the operator chooses so, nothing in a readable archive is sold, shipped or refunded twice. */
+// Needs its own process, because it reuses the threads of stores at every depth.
+
+import { test } from "node:test";
+import { reuseStoreThreads } from "../../scripts/reuse-store-threads.ts";
+import { testSeed } from "../../scripts/test-seed.ts";
+import { byDepth } from "../../src/lib/depth.test-support.ts";
+import { temporaryDirectory } from "../processes/market.test-support.ts";
+import { runHistory } from "./history.ts";
+import { World } from "./world.ts";
+
+reuseStoreThreads();
+
+/** Seeds that find a fault in version 0.4, as long as the order of random draws stays the same. */
+const keptSeeds = {
+  snapshot: 11,
+  oldDirectory: 24,
+  unreadableFolder: 40,
+  rewoundRefund: 31,
+  rewoundParcel: 18,
+};
+const newSeeds = Array.from({ length: byDepth(1, 1, 100) }, (_, i) => testSeed + i);
+
+for (const seed of new Set([...byDepth([], Object.values(keptSeeds)), ...newSeeds])) {
+  test(`the operator's history ${seed} repeats no sale, and refuses no current data`, async (t) => {
+    const world = new World(temporaryDirectory(t));
+    await runHistory(world, seed).catch((cause: unknown) => {
+      const replay = `BAZAAR_TEST_SEED=${seed} BAZAAR_TEST_DEPTH=quick node --test test/operators/histories.test.ts`;
+      throw new Error([cause, ...world.trace, `To replay it: ${replay}`].join("\n"), { cause });
+    });
+  });
+}

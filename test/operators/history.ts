@@ -1,0 +1,80 @@
+/** Draws what an operator does from a seed. */
+import { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
+import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
+import { orderActions } from "./ledger.ts";
+import type { Directory, Step, World } from "./world.ts";
+
+const turns = 12;
+const usualSteps: readonly Step[] = ["sold", "sold", "sold", "shipped", "refunded", "idle", "archive"];
+const allSteps: readonly Step[] = [
+  ...usualSteps,
+  ...orderActions,
+  "full-copy",
+  "back-up",
+  "compact",
+  "crash",
+  "lose-writes",
+];
+
+const pick = <T>(random: Random, from: readonly T[]): T | undefined =>
+  from[Math.floor(random() * from.length)];
+
+function drawSteps(random: Random): readonly Step[] {
+  const steps = Array.from({ length: integerBetween(random, 0, 4) }, () => pick(random, allSteps) ?? "idle");
+  return random() < 0.85 ? [...steps, "archive"] : steps;
+}
+
+/** Throws at the first start that breaks the rule. */
+export async function runHistory(world: World, seed: number): Promise<void> {
+  const random = seededRandom(seed);
+  let current = world.emptyVolume();
+  await world.run(current, ["sold", "sold", "archive"]);
+  for (let turn = 0; turn < turns; turn++) {
+    if (random() < 0.35) world.copy(current);
+    await disturbArchive(world, random);
+    current = (await start(world, random, (await drawDirectory(world, random)) ?? current)) ?? current;
+  }
+}
+
+async function disturbArchive(world: World, random: Random): Promise<void> {
+  for (const folder of world.folders) {
+    const draw = random();
+    if (draw < (folder.isHidden ? 0.6 : 0.08)) world.setHidden(folder, !folder.isHidden);
+    else if (draw > 0.92 && !folder.isHidden) await world.prune(folder);
+  }
+}
+
+/** `undefined`: the operator starts the current directory again. */
+async function drawDirectory(world: World, random: Random): Promise<Directory | undefined> {
+  const folder = pick(
+    random,
+    world.folders.filter(({ isHidden }) => !isHidden),
+  );
+  const backup = pick(random, world.backups);
+  const draw = random();
+  if (draw < 0.3) return pick(random, world.directories);
+  if (draw < 0.38) return world.emptyVolume();
+  if (draw < 0.48) return backup && (await world.restore(backup));
+  if (draw < 0.56) return folder && (await world.restore(folder));
+  if (draw >= 0.7 || folder === undefined) return undefined;
+  return await world.restore(folder, pick(random, folder.moments)).catch((error: unknown) => {
+    // The moment lies at a gap. The operator discards the unfinished directory.
+    if (!(error instanceof CommandFailure && /cannot be restored beyond/.test(error.message))) throw error;
+    world.discardLast();
+    return undefined;
+  });
+}
+
+/** After a refusal, the operator gives up or follows one of its two printed ways. Returns the directory that has run. */
+async function start(world: World, random: Random, directory: Directory): Promise<Directory | undefined> {
+  const steps = drawSteps(random);
+  const refusal = await world.run(directory, steps);
+  if (refusal === undefined) return directory;
+  const draw = random();
+  if (draw < 0.35) {
+    await world.override(directory, refusal, steps);
+    return directory;
+  }
+  const named = world.folders.find(({ path }) => refusal.includes(`bazaar restore ${path} `));
+  return named && draw < 0.55 ? await start(world, random, await world.restore(named)) : undefined;
+}
