@@ -14,9 +14,12 @@ import type { DecimalMark } from "./cells/numbers.ts";
 import type { TableRecord } from "./cells/table-records.ts";
 import { accentedExample } from "./cells/text-encoding.ts";
 import { listHeadings } from "./columns/column-choice.ts";
+import { nameKey } from "./columns/exported-item.ts";
 import { foldHeading } from "./columns/heading-meaning.ts";
 import type { ItemColumn } from "./columns/item-columns.ts";
-import { columnFlag } from "./columns/named-columns.ts";
+import { columnFlag, type NamedColumns } from "./columns/named-columns.ts";
+import { type QuantityMeaning, quantityMeaning } from "./columns/quantity-meaning.ts";
+import { YesNoColumns } from "./columns/yes-no-columns.ts";
 import { dataRecords, type InTurns, visitRecords } from "./data-records.ts";
 import { findDecimalMark } from "./decimal-mark.ts";
 import { cellsOf, type FileRow, joinLocations, readRows } from "./file-rows.ts";
@@ -24,6 +27,7 @@ import type { FileSources } from "./file-sources.ts";
 import { findTable, type TableOptions } from "./found-table.ts";
 import { headerProblem } from "./header-problem.ts";
 import { PlainRows } from "./plain-rows.ts";
+import { rowLimitProblem } from "./row-limit.ts";
 import { ShopRows } from "./shop-rows.ts";
 import type { ShopFormat } from "./shops/shop-format.ts";
 import type { TableHeader } from "./table-header.ts";
@@ -33,6 +37,8 @@ export interface ItemFileOptions extends TableOptions {
   readonly decimals: number;
   /** Whether the market has other locations than `default`. */
   readonly hasLocations?: boolean;
+  /** The market's rules are older than shipping, so what a shop's file says about it is not read. */
+  readonly lacksShipping?: boolean;
   /** What the user said about the file. */
   readonly decimalMark?: DecimalMark;
   readonly location?: string;
@@ -50,6 +56,8 @@ export interface ItemFile {
   readonly columns: ReadonlyMap<ItemColumn, string>;
   /** The locations that have a column of their own. */
   readonly stores: TableHeader["stores"];
+  /** What the quantities at a location mean. */
+  readonly meaningAt: (location: string) => QuantityMeaning;
   /** Whether the names in the column `location` are certainly meant as locations, also if the market lacks them. */
   readonly addsLocations: boolean;
   /** Known when the rows have been read. */
@@ -76,9 +84,15 @@ export async function openItemFile(
 ): Promise<ItemFile | FileProblem> {
   const table = await findTable(file, options, pause);
   if ("problem" in table) return table;
+  if (options.lacksShipping && table.header.shop && table.header.columns.has("requiresShipping")) {
+    const namedColumns = new Map(options.namedColumns).set("requiresShipping", "");
+    return await openItemFile(file, { ...options, namedColumns }, pause);
+  }
   const { bytes, encoding, sheet } = table;
   const { currency, decimals, namedColumns = new Map(), hasLocations = false } = options;
   const records = (): InTurns<TableRecord> => dataRecords(bytes, encoding, table.header);
+  const tooLong = await rowLimitProblem(bytes, records(), table.header, pause);
+  if (tooLong !== undefined) return tooLong;
   const isLocationMeant =
     table.header.shop?.format.columns.location !== undefined || namedColumns.has("location");
   const mayBeShelves = table.header.columns.has("location") && !isLocationMeant && !hasLocations;
@@ -91,10 +105,14 @@ export async function openItemFile(
   const mark = options.decimalMark ?? (await findDecimalMark(records(), header, options, pause));
   if (typeof mark === "object") return mark;
   const { headings, stores, restrictions } = header;
-  const survey = (reader: PlainRows | ShopRows): Promise<number> =>
-    visitRecords(records(), pause, ({ cells }) => reader.survey(cells, cellsOf(cells, header).cells));
+  const survey = (...readers: readonly Pick<ShopRows, "survey">[]): Promise<number> =>
+    visitRecords(records(), pause, ({ cells }) => {
+      const own = cellsOf(cells, header).cells;
+      for (const reader of readers) reader.survey(cells, own);
+    });
+  const yesNoColumns = new YesNoColumns(headings, restrictions);
   const plainRows = new PlainRows(header);
-  if (header.shop === undefined) await survey(plainRows);
+  if (header.shop === undefined) await survey(plainRows, yesNoColumns);
   const shop = header.shop ?? plainRows.asShop();
   const shopRows = shop && new ShopRows(header, shop, namedColumns);
   if (shopRows !== undefined) await survey(shopRows);
@@ -118,6 +136,8 @@ export async function openItemFile(
     ...[...stores, ...restrictions.filter(({ read }) => read)].map(({ place }) => place),
   ]);
   const unread = sheet?.others.length ? [`These sheets were not read: ${listHeadings(sheet.others)}.`] : [];
+  const isIgnored = (place: number): boolean =>
+    headings[place] !== "" && !used.has(place) && !shopRows?.placesRead.has(place);
   return {
     shop: shop?.format,
     sources: shopRows?.sources,
@@ -126,11 +146,11 @@ export async function openItemFile(
     example: encoding.isAssumed ? accentedExample(bytes) : undefined,
     columns,
     stores,
+    meaningAt: quantityMeanings(header, namedColumns),
     addsLocations: isLocationMeant || mayBeShelves,
-    ignoredColumns: () =>
-      headings.filter((heading, i) => heading !== "" && !used.has(i) && !shopRows?.placesRead.has(i)),
+    ignoredColumns: () => headings.filter((_, i) => isIgnored(i)),
     mayBeYesNo: header.mayBeYesNo && header.shop === undefined,
-    doubts: [...unread, ...header.doubts],
+    doubts: [...unread, ...header.doubts, ...yesNoColumns.warnings(isIgnored)],
     notes,
     hasMereIds: !namedColumns.has("sku") && /product ?id/.test(foldHeading(columns.get("sku") ?? "")),
     mayHaveTotals:
@@ -140,6 +160,24 @@ export async function openItemFile(
       options.location === undefined,
     rows: () => rows,
   };
+}
+
+function quantityMeanings(
+  { headings, columns, stores, shop }: TableHeader,
+  named: NamedColumns,
+): ItemFile["meaningAt"] {
+  const hasCommitted = shop?.format.committed?.some((heading) => shop.placeOf(heading) !== undefined);
+  const main =
+    hasCommitted && !named.has("quantity")
+      ? "onHand"
+      : quantityMeaning(headings[columns.get("quantity") ?? -1] ?? "", headings);
+  const byStore = new Map(
+    stores.map(({ name, heading }) => [
+      nameKey(name),
+      quantityMeaning(/^(.*?)@/.exec(heading)?.[1] ?? "", headings),
+    ]),
+  );
+  return (location) => byStore.get(nameKey(location)) ?? main;
 }
 
 /** Whether an item has several rows, which suggests that there is one for each location. */

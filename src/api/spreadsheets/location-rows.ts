@@ -31,7 +31,7 @@ export class LocationRows {
 
 /** Returns one row for both, or how they disagree, as the end of a sentence. */
 function join(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
-  const { line: _, name, quantity, stocks = [], ...values } = row;
+  const { line: _, name, quantity, stocks = [], committed, ...values } = row;
   if (name !== undefined && foldName(name) !== foldName(first.name ?? name)) return "differs in the name";
   for (const [field, value] of Object.entries(values)) {
     const known = first[field as keyof typeof values];
@@ -45,5 +45,10 @@ function join(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
   if (isRepeated || (quantity !== undefined && first.quantity !== undefined))
     return "has a quantity at the same location";
   if (all.length >= requestLimits.locationsMax) return "has as many locations as a market can have";
-  return { ...row, ...first, ...(all.length > 0 && { stocks: all }) };
+  return {
+    ...row,
+    ...first,
+    ...(all.length > 0 && { stocks: all }),
+    ...(committed && { committed: [...(first.committed ?? []), ...committed] }),
+  };
 }

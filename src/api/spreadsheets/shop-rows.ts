@@ -22,6 +22,7 @@ import type { NamedColumns } from "./columns/named-columns.ts";
 import { restrictedCells } from "./columns/restrictions.ts";
 import { FileSources } from "./file-sources.ts";
 import type { ShopFormat, ShopItem, ShopReader, ShopRow } from "./shops/shop-format.ts";
+import { wholeIn } from "./shops/shop-format.ts";
 import type { ShopHeader } from "./shops/shop-header.ts";
 import type { TableHeader } from "./table-header.ts";
 import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
@@ -94,6 +95,7 @@ export class ShopRows {
   readonly #shop: ShopHeader;
   readonly #restrictions: TableHeader["restrictions"];
   readonly #values: readonly (readonly [keyof ColumnCells, NonNullable<ShopFormat["values"]>["name"]])[];
+  readonly #committed: readonly string[];
   readonly #reader: ShopReader;
   /** A reader may remember the row above, so each pass has its own. */
   readonly #sourceReader: ShopReader;
@@ -107,7 +109,8 @@ export class ShopRows {
     this.#shop = shop;
     this.#restrictions = header.restrictions;
     this.sources = new FileSources(shop.format);
-    const { values = {} } = shop.format;
+    const { values = {}, committed = [] } = shop.format;
+    this.#committed = named.has("quantity") ? [] : committed;
     this.#values = [...header.columns.keys()]
       .filter((one) => !named.has(one))
       .map((one) => [one, values[one]]);
@@ -147,7 +150,14 @@ export class ShopRows {
       location,
       cell: format.storeValue?.(cell, location, row, note) ?? cell,
     }));
-    return { cells, stores, ...(coded && { coded }), ...(source && { source }) };
+    const committed = wholeIn(row(...this.#committed));
+    return {
+      cells,
+      stores,
+      ...(Number.isInteger(committed) && committed > 0 && { committed }),
+      ...(coded && { coded }),
+      ...(source && { source }),
+    };
   }
 
   #row(record: readonly string[]): ShopRow {

@@ -93,6 +93,15 @@ export function ItemList(): JSX.Element {
   const { data: defaults } = useCurrent("defaults", async () =>
     may("stock") ? (await request<Partial<Item>>("GET", "item-defaults")).data : {},
   );
+  // A new variant ships like the others, whichever of them the list shows.
+  const { data: inherited } = useCurrent(`variants of ${product}`, async (): Promise<Partial<Item>> => {
+    if (!product) return {};
+    const { data } = await request<Item[]>("GET", withQuery("items", { product, limit: pageRows }));
+    return {
+      product,
+      ...(data.length > 0 && { requiresShipping: data.some((item) => item.requiresShipping) }),
+    };
+  });
   const add = async (values: Values): Promise<string> => {
     const given = Object.fromEntries(Object.entries(values).filter(([, text]) => text !== ""));
     const body = {
@@ -107,14 +116,14 @@ export function ItemList(): JSX.Element {
   return (
     <div class="stack">
       <Heading title={product ?? "Items"}>
-        {may("stock") && (
+        {may("stock") && inherited && (
           <DialogButton
             label={product ? "Add a variant" : "Add an item"}
             submit="Add it"
             kind="primary"
             run={add}
           >
-            <ItemFields item={{ ...defaults, ...(product && { product }) }} />
+            <ItemFields item={{ ...defaults, ...inherited }} />
           </DialogButton>
         )}
         {product ? (

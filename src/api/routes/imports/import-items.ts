@@ -141,7 +141,10 @@ export class ItemImports {
     if (at === undefined || locations === undefined) return respondProblem(exchange, readTimedOut);
     if (options.location !== undefined && locations.find(options.location) === undefined)
       return respondProblem(exchange, refusedFile([{ problem: locations.missing(options.location) }], 1));
+    const rules = this.#context.replicas.rules?.version ?? 1;
+    const hasIntegrityRules = rules >= integritySince;
     const reading = {
+      lacksShipping: !hasIntegrityRules,
       currency,
       decimals,
       namedColumns,
@@ -162,7 +165,6 @@ export class ItemImports {
     const plan = new ImportPlan(file, comparison, rulesOf(latestRules).itemsMax, locations);
     const find: FindItems = (keys) => this.#find("matching", keys, itemsTable.row, at);
     const findSources: FindSources = (keys) => this.#find("item-sources", keys, foundSource, at);
-    const hasIntegrityRules = (this.#context.replicas.rules?.version ?? 1) >= integritySince;
     if (!(await plan.compare(find, hasIntegrityRules ? findSources : undefined)))
       return respondProblem(exchange, readTimedOut);
     const early = plan.hasLinks

@@ -22,11 +22,13 @@ import {
   type ComparisonOptions,
   compareMatched,
   compareRow,
+  exponentWarning,
   type ItemDifference,
 } from "./item-comparison.ts";
 import { importLimits } from "./limits.ts";
 import { type ListedChange, listedChange } from "./listed-change.ts";
 import { quoted } from "./quoted.ts";
+import { missedOrdersWarning, saleNotes } from "./sale-warnings.ts";
 import { type Candidates, type FindItems, type FindSources, lookUpCandidates } from "./source-lookup.ts";
 import { SourceMatcher } from "./source-matcher.ts";
 import { asMove, quantitiesOf } from "./stock-comparison.ts";
@@ -79,11 +81,12 @@ export class ImportPlan {
 
   /** `itemsMax`: the most items that the market can have. */
   constructor(file: ItemFile, options: PlanOptions, itemsMax: number, locations = new ImportLocations()) {
-    const { shop, columns, hasMereIds, mayHaveTotals } = file;
+    const { shop, columns, hasMereIds, mayHaveTotals, meaningAt } = file;
     this.#file = file;
     this.#matcher = new SourceMatcher(file);
     this.#options = {
       ...{ ...options, columns: new Set(columns.keys()), hasMereIds, mayHaveTotals, aside: locations.aside },
+      meaningAt,
       ...(shop && {
         shopFile: shop.isInventory ? "inventory" : "catalog",
         listsAllStores: shop.listsAllStores === true,
@@ -192,6 +195,7 @@ export class ImportPlan {
   #compareRow(row: ItemFileRow, found: Candidates): PlannedRow | undefined {
     const { line } = row;
     this.hasQuantities ||= quantitiesOf(row).length > 0;
+    this.#warn(line, exponentWarning(row, found.items));
     const isOwn = row.exported?.isFrom(this.#options.market);
     this.hasForeignRows ||= isOwn === false;
     const [added] = this.#locations.added;
@@ -233,13 +237,11 @@ export class ImportPlan {
     if (compared.kind === "added") {
       if (quantitiesOf(row).length === 0 && !compared.item.hasNoStock) this.addedWithoutQuantity++;
     } else {
-      const { keptStock, warning } = compared;
-      if (warning !== undefined && ++this.warningCount <= importLimits.listed)
-        this.warnings.push({ line, warning });
-      if (keptStock) this.keptStocks++;
-      if (compared.edit.priceMinor === 0)
-        this.#file.notes.add(line, "The price falls to 0, so the item is given away.");
+      this.#warn(line, compared.warning);
+      if (compared.keptStock) this.keptStocks++;
     }
+    this.#warn(line, missedOrdersWarning(compared));
+    for (const note of saleNotes(compared)) this.#file.notes.add(line, note);
     if (compared.kind === "unchanged") return source && { line, source, change: compared };
     if (this.changes.length < importLimits.listed) this.changes.push(listedChange(line, compared));
     const product = compared.links.product && this.#links.join(compared.links.product);
@@ -294,6 +296,11 @@ export class ImportPlan {
   /** Adds a problem that the market has found. */
   refuse(problem: string): void {
     this.#report({ problem });
+  }
+
+  #warn(line: number, warning: string | undefined): void {
+    if (warning !== undefined && ++this.warningCount <= importLimits.listed)
+      this.warnings.push({ line, warning });
   }
 
   #report(found: FileProblem): void {

@@ -1,37 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  call,
-  fateOf,
-  type World,
-  worldFor,
-} from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { fateOf, type World, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { readRecords } from "../../spreadsheets/cells/table-records.ts";
-
-interface Outcome {
-  readonly added: number;
-  readonly changed: number;
-  readonly skipped: number;
-  readonly keptStocks: number;
-  readonly format: string;
-  readonly addedLocations: readonly object[];
-  readonly warnings: readonly { readonly warning: string }[];
-}
-
-const send = (world: World, body: string, query = "") =>
-  call(`${world.url}/stocks/import${query}`, { method: "POST", body });
-
-async function imported(world: World, file: string, query = ""): Promise<Outcome> {
-  const { body } = await send(world, file, query);
-  assert.equal(body.error?.message, undefined);
-  return body.data as unknown as Outcome;
-}
-
-const refusal = async (world: World, file: string, query = ""): Promise<string> =>
-  (await send(world, file, query)).body.error?.message ?? "none";
-
-const exportOf = async (world: World): Promise<string> =>
-  (await fetch(`${world.url}/stocks?format=csv`)).text();
+import { exportOf, imported, refusal, send } from "./import.test-support.ts";
 
 /** The cells of each item that are not empty, but for `as exported`. */
 async function itemsOf(world: World): Promise<Readonly<Record<string, Readonly<Record<string, string>>>>> {

@@ -16,7 +16,12 @@ import {
   textProblem,
 } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { isDateFrom, isSpoiledCode, mayComeFrom } from "../../spreadsheets/cells/spoiled-codes.ts";
+import {
+  exponentCodes,
+  isDateFrom,
+  isSpoiledCode,
+  mayComeFrom,
+} from "../../spreadsheets/cells/spoiled-codes.ts";
 import { comparableText, type TextField } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
@@ -144,6 +149,15 @@ export function compareMatched(
   const wrong = datesProblem(row, item?.terms);
   if (wrong !== undefined) return impossible(wrong);
   return item === undefined ? newItem(row, options) : compareItem(row, item, options);
+}
+
+/** Warns of a sku that a spreadsheet may have made of a known one. */
+export function exponentWarning({ sku = "" }: ItemFileRow, found: FoundItems): string | undefined {
+  const [item] = exponentCodes(sku).flatMap((code) => found.withSku(code) ?? []);
+  return (
+    item &&
+    `A spreadsheet may have made the sku ${quoted(sku)} of ${quoted(item.sku ?? "")}, which ${quoted(item.name)} keeps. If so, format the column as text, and enter the codes again.`
+  );
 }
 
 export const formerSkuQuestion = ({ name }: ItemRow): string =>

@@ -5,47 +5,15 @@ import { underKey } from "../../../app/fixture.test-support.ts";
 import { encodeCommand } from "../../../app/schema.ts";
 import { byDepth, longTest } from "../../../lib/depth.test-support.ts";
 import {
-  call,
   startWorld,
   type World,
   worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-
-interface Outcome {
-  readonly added: number;
-  readonly changed: number;
-  readonly problems: readonly { readonly problem: string }[];
-}
-
-interface Item {
-  readonly name: string;
-  readonly price: number;
-  readonly quantity: number;
-  readonly sku?: string;
-  readonly topic?: string;
-  readonly product?: string;
-}
-
-const send = (world: World, body: string, query = "") =>
-  call(`${world.url}/stocks/import${query}`, { method: "POST", body });
-
-async function imported(world: World, file: string, query = ""): Promise<Outcome> {
-  const { body } = await send(world, file, query);
-  assert.equal(body.error?.message, undefined);
-  return body.data as unknown as Outcome;
-}
-
-const refusal = async (world: World, file: string, query = ""): Promise<string> =>
-  (await send(world, file, query)).body.error?.message ?? "none";
-
-const exportOf = async (world: World, format: string): Promise<string> =>
-  (await fetch(`${world.url}/stocks?format=${format}`)).text();
+import { allItems, exportOf, type Item, imported, refusal, setStock } from "./import.test-support.ts";
 
 /** Only imported items have this topic. */
-async function itemsOf(world: World): Promise<readonly Item[]> {
-  const lines = (await exportOf(world, "jsonl")).trim().split("\n");
-  return lines.map((line) => JSON.parse(line) as Item).filter(({ topic }) => topic === "T");
-}
+const itemsOf = async (world: World): Promise<readonly Item[]> =>
+  (await allItems(world)).filter(({ topic }) => topic === "T");
 
 const listed = async (world: World): Promise<readonly string[]> =>
   (await itemsOf(world)).map(({ name, price, quantity }) => `${name}: ${quantity} at ${price}`);
@@ -58,7 +26,6 @@ const products = file("Handle,Title,Option1 Value,Variant SKU,Variant Price,Vari
 const inventory = file("Handle,Title,Option1 Value,SKU,Dock,HS Code,COO");
 /** Its items have no source, like those that version 0.3 imported. */
 const plain = file("name,price,quantity,topic");
-const setStock = "?setStock=true";
 const jugs = ["jug-1,Jug,,,5,1", "jug,Jug,,,7,1"];
 
 for (const isOld of [false, true])

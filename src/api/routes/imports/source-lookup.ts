@@ -1,6 +1,7 @@
 /** Reads the items that rows of a shop's file may be about, with their sources. */
 import type { FoundSource, ItemSource } from "../../../features/imports/sources.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
+import { exponentCodes } from "../../spreadsheets/cells/spoiled-codes.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { FoundItems } from "./item-comparison.ts";
@@ -44,7 +45,7 @@ export async function lookUpCandidates(
   const items = await find({
     ids: distinct([...rows.map(({ exported }) => exported?.id), ...sources.keys()]),
     names: distinct([...names.map((one) => one?.name), ...rows.map(({ baseName }) => baseName)]),
-    skus: distinct(rows.flatMap(({ sku, formerSku }) => [sku, formerSku])),
+    skus: distinct(rows.flatMap(({ sku, formerSku }) => [sku, formerSku, ...exponentCodes(sku ?? "")])),
   });
   if (items === undefined) return undefined;
   const ids = items.map(({ id }) => id).filter((id) => !sources.has(id));

@@ -11,13 +11,17 @@ import {
 import { requiresShipping } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
+import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { FileStock, ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
+import type { QuantityMeaning } from "../../spreadsheets/columns/quantity-meaning.ts";
 import { quoted } from "./quoted.ts";
 
 export interface StockOptions {
   /** Whether a quantity without the column `as exported` replaces the stock of an existing item. */
   readonly setStock: boolean;
+  /** What the quantities at a location mean. Default: `onHand`. */
+  readonly meaningAt?: (location: string) => QuantityMeaning;
   /** The most units that the market allows of one item. */
   readonly maxStock: number;
   /** The file's stores have all units of the shop, also those that another file has put at `default`. */
@@ -54,6 +58,11 @@ export function quantitiesOf({ quantity, stocks = [] }: ItemFileRow): readonly F
 const tooMany = (quantity: number, maxStock: number): string =>
   `A stock of ${quantity} is more than this market allows: ${maxStock} at most.`;
 
+const readAsOnHand =
+  'The quantity is read as the units on hand, so held and committed units are deducted. If it is what can be bought, name its column "available".';
+const readAsAvailable =
+  'The quantity is read as what can be bought, besides the held and committed units. If it includes them, name its column "on hand".';
+
 const tooLarge = "The quantity is too large.";
 const isTooLarge = ({ quantity }: FileStock): boolean => quantity > requestLimits.stockMax;
 
@@ -86,19 +95,18 @@ export function compareStocks(
     const place = stockAt(item, location);
     const about =
       quoted(item.name) + (location === defaultLocation && !item.places ? "" : ` at ${quoted(location)}`);
-    const delta = stockChange(
-      row,
-      quantity,
-      { ...place, supplied: adjustedUnits(item, location) },
-      about,
-      setStock,
-    );
+    const meaning = options.meaningAt?.(location) ?? "onHand";
+    const delta = isCount
+      ? countedChange(row, quantity, meaning, place, about)
+      : editedChange(row, quantity, { ...place, supplied: adjustedUnits(item, location) }, about);
     if (typeof delta === "string") return delta;
     keptStock ||= delta === undefined;
     if (delta === 0 && row.exported && quantity !== row.exported.stockAt(location).quantity)
       note =
         "The edit of the quantity counts as done, because the stock was changed by as much since the export.";
     if (!delta) continue;
+    if (isCount && onHand(place) > place.quantity && (delta < 0 || meaning !== "onHand"))
+      note ??= meaning === "onHand" ? readAsOnHand : readAsAvailable;
     if (item.links?.hasNoStock)
       return `${quoted(item.name)} has no stock of its own. Empty its quantity, and change that of the items that it uses.`;
     if (place.quantity + delta < 0)
@@ -159,28 +167,41 @@ function countedStocks(
   };
 }
 
+/** The units to add for a quantity that replaces the stock, or what is wrong, as sentences. */
+function countedChange(
+  row: ItemFileRow,
+  quantity: number,
+  meaning: QuantityMeaning,
+  place: Place,
+  about: string,
+): number | string {
+  const { held, committed = 0, location } = place;
+  const reserved = held + committed;
+  if (meaning === "exported" && reserved > 0 && quantity > place.quantity)
+    return `Of ${about}, ${reserved} units are held or sold and not yet shipped, and an export's quantity leaves them out. If your ${quantity} include them, replace "quantity" in the heading by "on hand", and otherwise by "available".`;
+  if (meaning !== "onHand") return quantity - place.quantity;
+  // Orders that both the shop and the market know must not be deducted twice.
+  const deducted = row.committed?.find((at) => nameKey(at.location) === nameKey(location))?.quantity ?? 0;
+  const counted = quantity + Math.min(deducted, committed);
+  if (counted < held)
+    return `Of ${about}, ${held} units are held for customers, so there cannot be only ${counted}. Count again, or release holds first.`;
+  if (counted < reserved)
+    return `Of ${about}, ${reserved} units are held or sold and not yet shipped, so there cannot be only ${counted}. Count these too, or record the parcels that have left.`;
+  return counted - onHand(place);
+}
+
 /**
  * The units to add. A quantity that was edited in an exported file means the difference, so that sales since the export
- * are kept. If the same difference is in the item's supply already, the file was imported before. Any other quantity
- * that replaces the stock was counted, and held and committed units are still on the shelf. Returns `undefined` if the quantity is
- * ignored, and a sentence if it is unclear.
+ * are kept. If the same difference is in the item's supply already, the file was imported before. Returns `undefined` if
+ * the quantity is ignored, and a sentence if it is unclear.
  */
-function stockChange(
+function editedChange(
   { exported }: ItemFileRow,
   quantity: number,
   place: Place,
   about: string,
-  setStock: boolean,
 ): number | undefined | string {
-  if (exported === undefined) {
-    if (!setStock) return quantity === place.quantity ? 0 : undefined;
-    const { held, committed = 0 } = place;
-    if (quantity < held)
-      return `Of ${about}, ${held} units are held for customers, so there cannot be only ${quantity}. Count again, or release holds first.`;
-    if (quantity < held + committed)
-      return `Of ${about}, ${held + committed} units are held or sold and not yet shipped, so there cannot be only ${quantity}. Count these too, or record the parcels that have left.`;
-    return quantity - onHand(place);
-  }
+  if (exported === undefined) return quantity === place.quantity ? 0 : undefined;
   const before = exported.stockAt(place.location);
   const difference = quantity - before.quantity;
   const since = place.supplied - before.supplied;

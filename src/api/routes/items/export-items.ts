@@ -11,6 +11,7 @@ import { type Cell, csvLine } from "../../spreadsheets/cells/csv-table.ts";
 import { describeExported } from "../../spreadsheets/columns/exported-item.ts";
 import { type ItemColumn, itemColumns } from "../../spreadsheets/columns/item-columns.ts";
 import { linkCell, linkColumns } from "../../spreadsheets/columns/link-columns.ts";
+import { shelfHeadings } from "../../spreadsheets/columns/quantity-meaning.ts";
 import { storeHeading } from "../../spreadsheets/columns/store-columns.ts";
 import { fixedTermColumns, flagColumns, termCell } from "../../spreadsheets/columns/term-columns.ts";
 
@@ -64,7 +65,7 @@ export async function* exportItems(
   const headings = [
     ...headingsOf(["name", "sku", "title", "topic", "price"]),
     ...(all.length > 1 ? all.map(storeHeading) : headingsOf(["quantity"])),
-    ...(requiresShipping ? ["committed read-only", "on hand read-only"] : []),
+    ...(requiresShipping ? shelfHeadings : []),
     ...headingsOf([...shownTerms, ...links, "exported"]),
   ];
   yield byteOrderMark + csvLine(headings, separator);

@@ -60,7 +60,7 @@ interface Cell {
 }
 
 /** Removes what only decorates a number: spaces and apostrophes between thousands, and a currency. */
-function undecorated(cell: string): Cell {
+export function undecorated(cell: string): Cell {
   const isPlain = /^[\x20-\x7e]*$/.test(cell);
   // Raised digits may be cents or a footnote, and would become ordinary ones.
   if (!isPlain && /\p{No}/u.test(cell)) return { number: cell, currency: undefined };

@@ -23,6 +23,12 @@ function asShown(code: string): string | undefined {
   return withoutNeedlessDecimals(whole.slice(0, digitsKept).padEnd(whole.length, "0") + decimals);
 }
 
+/** The codes that a spreadsheet reads as this integer in scientific notation: `12000` may have been `12E3`. */
+export function exponentCodes(text: string): readonly string[] {
+  const [, zeros = ""] = /^\d{0,20}[1-9](0{1,20})$/.exec(text) ?? [];
+  return Array.from(zeros, (_, i) => `${text.slice(0, -i - 1)}E${i + 1}`);
+}
+
 /** Spreadsheets write these words in capitals. */
 const truthValues = /^(?:TRUE|FALSE|WAHR|FALSCH|VRAI|FAUX|VERDADERO|FALSO|VERO|WAAR|ONWAAR)$/;
 
@@ -31,6 +37,7 @@ export function mayComeFrom(text: string, code: string): boolean {
   if (truthValues.test(text)) return text === code.toUpperCase();
   if (withoutNeedlessDecimals(text).replace(",", ".") === asShown(code)?.replace(",", ".")) return true;
   const asNumber = /^\d+(?:E\d+)?$/i.test(code) ? Number(code) : Number.NaN;
+  if (exponentCodes(text).includes(code.replace(/^0+|(?<=E)0+/gi, "").toUpperCase())) return true;
   const [, decimals = ""] = rounded.exec(text) ?? [];
   if (!Number.isFinite(asNumber) || !rounded.test(text)) return false;
   return Number(text.replace(",", ".")) === Number(asNumber.toExponential(decimals.length));

@@ -39,6 +39,8 @@ export interface RowCells {
   readonly source?: RowSource;
   readonly coded?: CodedNames;
   readonly cells: Readonly<ColumnCells>;
+  /** The committed units that the shop has deducted from the quantity. */
+  readonly committed?: number;
   /** The cells of the columns that have the quantities of one location. */
   readonly stores: readonly { readonly location: string; readonly cell: string }[];
 }
@@ -66,6 +68,8 @@ export interface ItemFileRow {
   readonly quantity?: number;
   /** At other locations. */
   readonly stocks?: readonly FileStock[];
+  /** The committed units that the shop has deducted from the quantities. */
+  readonly committed?: readonly FileStock[];
   readonly product?: string;
   readonly options?: readonly Pair[];
   readonly productTerms?: readonly Pair[];
@@ -196,6 +200,7 @@ export function readItemRow(
     ...(row.coded && { coded: row.coded }),
     ...(priceMinor !== undefined && { priceMinor }),
     ...stocks,
+    ...(row.committed !== undefined && { committed: [{ location, quantity: row.committed }] }),
     ...(isVariant && { product }),
     ...(pairs.length > 0 && { options: pairs }),
     ...(productTerms !== undefined && { productTerms: readPairs(productTerms) }),

@@ -26,7 +26,10 @@ test("a product's restrictions apply to all its variants", async () => {
   assert.deepEqual(await termsOf(shopify), [retired, retired]);
   const woo =
     "ID,Type,Name,Regular price,Parent,Sold individually?\n1,variable,Top,,,1\n2,variation,Top S,5,id:1,0\n3,simple,Hat,5,,0";
-  assert.deepEqual(await termsOf(woo), [{ maxPerOrder: "1" }, undefined]);
+  assert.deepEqual(await termsOf(woo), [
+    { maxPerOrder: "1", requiresShipping: "yes" },
+    { requiresShipping: "yes" },
+  ]);
 });
 
 test("a restriction that is not applied is warned of, in the rows that have it", async () => {

@@ -46,13 +46,15 @@ const rules: readonly Rule[] = [
     read: retires(new RegExp(`^(?:${offSale})$`, "i")),
   },
   {
-    heading: called("soldindividually|nureinzelnverkaufen|vendreindividuellement|vendutosingolarmente"),
+    heading: called(
+      "soldindividually|nureinzelnverkaufen|vendreindividuellement|vendutosingolarmente|vendidoindividualmente",
+    ),
     free: no,
     read: { cell: yes, column: "maxPerOrder", value: "1" },
   },
   {
     heading:
-      /visibilit|sichtbarkeit|availab(?:lefor|ility)|^(?:is)?(?:available|instock|enstock|vorrätig|stockstatus|online|activeonline)$/,
+      /visibili[td]|sichtbarkeit|availab(?:lefor|ility)|^(?:is)?(?:available|instock|enstock|eninventario|existencias|vorrätig|stockstatus|online|activeonline)$/,
     free: or(onSale, "[1-9][\\d.,]*"),
   },
   {

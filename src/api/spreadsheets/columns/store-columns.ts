@@ -12,6 +12,7 @@ export function storeHeading({ name, sells }: FileLocation): string {
 }
 
 export function storeOf(heading: string): FileLocation | undefined {
-  const [, aside, name] = /^(?:quantity|(not[ _]for[ _]sale))[ _]?@[ _]?(.+)$/is.exec(heading) ?? [];
+  const [, aside, name] =
+    /^(?:quantity|available|on[ _]?hand|(not[ _]for[ _]sale))[ _]?@[ _]?(.+)$/is.exec(heading) ?? [];
   return name === undefined ? undefined : { name: restoreFormulas(name), ...(aside && { sells: false }) };
 }

@@ -93,6 +93,7 @@ const files: readonly (readonly [format: string, lines: readonly string[], rows:
   ...[
     "ID,Typ,Artikelnummer,Name,Veröffentlicht,Bestand,Regulärer Preis,Übergeordnetes Produkt,Attribut 1 Name,Attribut 1 Wert(e)",
     "ID,Type,UGS,Nom,Publié,Stock,Tarif régulier,Parent,Nom de l'attribut 1,Valeur(s) de l’attribut 1",
+    "ID,Tipo,SKU,Nombre,Publicado,Inventario,Precio normal,Superior,Nombre del atributo 1,Valor(es) del atributo 1",
   ].map(
     (headings) =>
       [
@@ -128,4 +129,18 @@ test("handles match however their accents are composed, and a variant with anoth
   assert.deepEqual((await read("thé".normalize("NFD"))).rows, (await read("thé")).rows);
   for (const handle of ["thé.", "ｔｈé"])
     assert.match((await read(handle)).warnings.join(), /product is not in the file/);
+});
+
+test("a surcharge is added to a price with a sign, which must be that of the market's currency", async () => {
+  const priced = async (price: string, surcharge: string): Promise<string> => {
+    const headings = "handleId,fieldType,name,price,surcharge,productOptionName1,productOptionDescription1";
+    return (
+      await readFile(`${headings}\np,Product,Cap,${price},,Size,S\np,Variant,,,${surcharge},,S`)
+    ).rows.join();
+  };
+  for (const surcharge of ["2", "$2.00", "+$2"])
+    assert.match(await priced("$10.50", surcharge), /^Cap - S 1250/);
+  for (const surcharge of ["-$2", "$-2"]) assert.match(await priced("10.50", surcharge), /^Cap - S 850/);
+  assert.match(await priced("€10.50", "2"), /market's currency is USD/);
+  assert.match(await priced("$10.50", "€2"), /"\$10.50 plus €2"/);
 });

@@ -6,7 +6,7 @@
 import { no } from "../cells/yes-no.ts";
 import type { ItemColumn } from "../columns/item-columns.ts";
 import { LayoutReader, type RowLayout } from "./row-layout.ts";
-import type { ShopFormat } from "./shop-format.ts";
+import { type ShopFormat, shippingOfType } from "./shop-format.ts";
 
 interface ShopDescription extends RowLayout, Pick<ShopFormat, "name" | "signs" | "columns" | "translations"> {
   /** Captures the store in the heading of its quantities. */
@@ -21,9 +21,12 @@ function formatOf(description: ShopDescription): ShopFormat {
   const { tracking = [], stores, remark, dropped = {} } = description;
   return {
     ...description,
-    values: Object.fromEntries(
-      Object.entries(dropped).map(([column, part]) => [column, (cell: string) => cell.replace(part, "")]),
-    ),
+    values: {
+      ...(description.columns.requiresShipping && { requiresShipping: shippingOfType }),
+      ...Object.fromEntries(
+        Object.entries(dropped).map(([column, part]) => [column, (cell: string) => cell.replace(part, "")]),
+      ),
+    },
     ...(stores && { listsAllStores: true, storeOf: (heading) => stores.exec(heading)?.[1] }),
     ...(remark && { bareHeading: (heading) => heading.replace(remark, "") }),
     storeValue: (cell, _, row) => (no.test(row(...tracking)) ? "" : cell),
@@ -74,6 +77,7 @@ const descriptions: readonly ShopDescription[] = [
       title: ["Description"],
       topic: ["Categories"],
       price: ["Price"],
+      requiresShipping: ["Requires shipping", "Product Type [Non Editable]"],
     },
     dropped: { topic: /^\/|,.*/gs },
     handle: ["Product ID [Non Editable]"],
@@ -83,7 +87,12 @@ const descriptions: readonly ShopDescription[] = [
   {
     name: "bigcommerce",
     signs: ["Item", "ID", "Name", "Options", "Inventory Tracking"],
-    columns: { name: ["Name"], price: ["Price"], quantity: ["Current Stock"] },
+    columns: {
+      name: ["Name"],
+      price: ["Price"],
+      quantity: ["Current Stock"],
+      requiresShipping: ["Requires shipping", "Type"],
+    },
     handle: ["ID"],
     isChild: [/^variant$/i, "Item"],
     optionList: [/Name=([^|]*)\|Value=(.*?)(?=[:[]#|\[http|\|?Type=|$)/g, "Options"],
@@ -94,7 +103,12 @@ const descriptions: readonly ShopDescription[] = [
   {
     name: "bigcommerce",
     signs: ["Item Type", "Product Name", "Product Code/SKU"],
-    columns: { name: ["Product Name"], sku: ["Product Code/SKU"], price: ["Price"] },
+    columns: {
+      name: ["Product Name"],
+      sku: ["Product Code/SKU"],
+      price: ["Price"],
+      requiresShipping: ["Requires shipping", "Product Type"],
+    },
     dropped: { topic: /;.*/s, price: /^\[FIXED\]/ },
     handle: ["Product ID"],
     isChild: [/^sku$/i, "Item Type"],

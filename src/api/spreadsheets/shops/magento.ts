@@ -10,6 +10,7 @@ import {
   type ShopItem,
   type ShopReader,
   type ShopRow,
+  shippingOfType,
   wholeIn,
 } from "./shop-format.ts";
 
@@ -65,11 +66,13 @@ export const magentoCatalog: ShopFormat = {
     price: ["price"],
     quantity: ["qty"],
     retired: ["product_online"],
+    requiresShipping: ["requires shipping", "product_type"],
   },
   values: {
     topic: (cell) => (cell.split(/[,|]/, 1)[0] ?? "").replace(/^.*\//s, ""),
     quantity: unlessOut("is_in_stock"),
     retired: retiredBy([1], [0, 2]),
+    requiresShipping: shippingOfType,
   },
   applies: ["is_in_stock"],
   open,

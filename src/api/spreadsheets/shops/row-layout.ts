@@ -2,7 +2,7 @@
 
 import { foldName } from "../../../market/values/names.ts";
 import type { Note } from "../cells/file-notes.ts";
-import { decimalMarkIn, readNumber } from "../cells/numbers.ts";
+import { decimalMarkIn, readNumber, undecorated } from "../cells/numbers.ts";
 import type { Pair } from "../cells/pair-list.ts";
 import { no } from "../cells/yes-no.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
@@ -65,12 +65,19 @@ export function optionsOf(row: ShopRow, layout: RowLayout, names: readonly strin
 /** If either number is unclear, the result is a text that the import refuses. */
 function withSurcharge(price: string, surcharge: string): string {
   if (surcharge === "") return price;
-  const [base, extra] = [withoutNumberSign(price), surcharge.replace(/^[-−]/, "")].map((cell) =>
-    decimalMarkIn(cell) === "either" ? cell : readNumber(cell, { mark: ".", decimals: 6 }),
+  const minus = /(?<=^\D{0,5})[-−]/;
+  const amounts = [withoutNumberSign(price), surcharge.replace(minus, "").replace(/^\+/, "")].map(
+    undecorated,
   );
-  if (typeof base !== "number" || typeof extra !== "number")
+  const [base, extra] = amounts.map(({ number }) =>
+    decimalMarkIn(number) === "either" ? number : readNumber(number, { mark: ".", decimals: 6 }),
+  );
+  const [sign, otherSign] = new Set(
+    [shownAs(price), ...amounts.map(({ currency }) => currency)].filter(Boolean),
+  );
+  if (typeof base !== "number" || typeof extra !== "number" || otherSign !== undefined)
     return `${withoutNumberSign(price)} plus ${surcharge}`;
-  return numberCell(String((/^[-−]/.test(surcharge) ? base - extra : base + extra) / 1e6), shownAs(price));
+  return numberCell(String((minus.test(surcharge) ? base - extra : base + extra) / 1e6), sign);
 }
 
 interface Product {

@@ -4,6 +4,7 @@
  */
 import type { Note } from "../cells/file-notes.ts";
 import type { Pair } from "../cells/pair-list.ts";
+import { no, yes } from "../cells/yes-no.ts";
 import type { ColumnCells, ItemColumn } from "../columns/item-columns.ts";
 
 /** The cell under the first of these headings that the file has; otherwise empty. */
@@ -56,6 +57,8 @@ export interface ShopFormat {
   readonly isInventory?: true;
   /** The file's stores have all units of the shop, also those that another file has put at `default`. */
   readonly listsAllStores?: true;
+  /** The headings of the units that the shop has sold and not yet shipped, and that its quantities leave out. */
+  readonly committed?: readonly string[];
   /** Prices have more decimals than the shop shows. */
   readonly roundsPrices?: true;
   /** Removes from a heading what does not count. */
@@ -84,6 +87,12 @@ export const retiredBy =
     if ([...onSale, "true", "yes", "y"].includes(state)) return "no";
     return [...retired, "false", "no", "n"].includes(state) ? "yes" : `status ${cell}`;
   };
+
+/** For the column `requiresShipping`, from one with the types of a shop's goods. An unknown type sets nothing. */
+export function shippingOfType(cell: string): string {
+  if (no.test(cell) || /\b(?:virtual|digital|service)\b|^d(?:ownloadable)?$/i.test(cell)) return "no";
+  return yes.test(cell) || /\b(?:simple|variation|physical)\b|^p$/i.test(cell) ? "yes" : "";
+}
 
 /** Reads columns such as `Option1 Name` and `Option1 Value`, for the numbers from 1 to `count`. */
 export function numberedPairs(count: number, pairOf: (n: number) => Pair): readonly Pair[] {

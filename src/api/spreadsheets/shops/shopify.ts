@@ -75,6 +75,7 @@ export const shopifyProducts: ShopFormat = {
     price: ["Variant Price", "Price"],
     quantity: ["Variant Inventory Qty", "Inventory quantity"],
     retired: ["Status"],
+    requiresShipping: ["Requires shipping", "Variant Requires Shipping"],
   },
   values: { sku, retired: retiredBy(["active", "unlisted"], ["draft", "archived"]) },
   open,
@@ -86,11 +87,14 @@ function available(cell: string, row: ShopRow): string {
   const counted = row("On hand (new)") || row("On hand");
   if (counted === "") return state("Available") || stocked(cell);
   const before = row("On hand (current)");
-  const taken =
-    state("Committed") === "" && before !== "" && state("Available") !== ""
-      ? wholeIn(before) - wholeIn(state("Available"))
-      : wholeIn(state("Committed")) + wholeIn(state("Unavailable"));
-  return Number.isNaN(wholeIn(counted)) ? stocked(counted) : String(wholeIn(counted) - taken);
+  const isDifference = state("Committed") === "" && before !== "" && state("Available") !== "";
+  const [first, second] = isDifference
+    ? [before, state("Available")]
+    : [state("Committed"), state("Unavailable")];
+  const unclear = [counted, first, second].find((text) => Number.isNaN(wholeIn(text)));
+  if (unclear !== undefined) return stocked(unclear);
+  const taken = wholeIn(first) + (isDifference ? -wholeIn(second) : wholeIn(second));
+  return String(wholeIn(counted) - taken);
 }
 
 const quantities = ["Available (not editable)", "Available", "On hand (current)", "On hand", "On hand (new)"];
@@ -103,6 +107,7 @@ export const shopifyInventoryRows: ShopFormat = {
   signs: ["Handle", "Option1 Value|SKU", "Location", quantities.join("|")],
   columns: { ...identity, location: ["Location"], quantity: quantities },
   values: { sku, quantity: available },
+  committed: ["Committed (not editable)", "Committed"],
 };
 
 /** Each other heading is the name of a store. */

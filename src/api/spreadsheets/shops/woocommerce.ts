@@ -10,6 +10,7 @@ import {
   type ShopFormat,
   type ShopReader,
   type ShopRow,
+  shippingOfType,
 } from "./shop-format.ts";
 
 /** WooCommerce has no limit. */
@@ -86,27 +87,39 @@ export const wooCommerce: ShopFormat = {
     price: ["Regular price"],
     quantity: ["Stock"],
     retired: ["Published"],
+    requiresShipping: ["Requires shipping", "Type"],
   },
   translations: {
     Type: ["Typ", "Tipo"],
     SKU: ["Artikelnummer", "UGS"],
-    Name: ["Nom", "Nome"],
-    Published: ["Veröffentlicht", "Publié", "Pubblicato"],
-    Description: ["Beschreibung", "Descrizione"],
-    "Short description": ["Kurzbeschreibung", "Description courte", "Breve descrizione"],
-    Categories: ["Kategorien", "Catégories", "Categorie"],
-    "Regular price": ["Regulärer Preis", "Tarif régulier", "Prezzo di listino"],
-    "Sale price": ["Angebotspreis", "Tarif promo", "Prezzo in offerta"],
-    Stock: ["Bestand", "Lager", "Lagerbestand", "Magazzino"],
-    Parent: ["Übergeordnetes Produkt", "Genitore"],
-    "Attribute # name": ["Attribut # Name", "Nom de l’attribut #", "Nome dell’attributo #"],
-    "Attribute # value(s)": ["Attribut # Wert(e)", "Valeur(s) de l’attribut #", "Valore dell’attributo #"],
+    Name: ["Nom", "Nome", "Nombre"],
+    Published: ["Veröffentlicht", "Publié", "Pubblicato", "Publicado"],
+    Description: ["Beschreibung", "Descrizione", "Descripción"],
+    "Short description": ["Kurzbeschreibung", "Description courte", "Breve descrizione", "Descripción corta"],
+    Categories: ["Kategorien", "Catégories", "Categorie", "Categorías"],
+    "Regular price": ["Regulärer Preis", "Tarif régulier", "Prezzo di listino", "Precio normal"],
+    "Sale price": ["Angebotspreis", "Tarif promo", "Prezzo in offerta", "Precio rebajado"],
+    Stock: ["Bestand", "Lager", "Lagerbestand", "Magazzino", "Inventario"],
+    Parent: ["Übergeordnetes Produkt", "Genitore", "Superior"],
+    "Attribute # name": [
+      "Attribut # Name",
+      "Nom de l’attribut #",
+      "Nome dell’attributo #",
+      "Nombre del atributo #",
+    ],
+    "Attribute # value(s)": [
+      "Attribut # Wert(e)",
+      "Valeur(s) de l’attribut #",
+      "Valore dell’attributo #",
+      "Valor(es) del atributo #",
+    ],
   },
   values: {
     // The export writes line breaks as `\n`.
     title: (cell) => cell.replaceAll("\\n", " "),
     topic: (cell) => (cell.split(/(?<!\\),/, 1)[0] ?? "").replaceAll("\\,", ",").replace(/^.*>/s, "").trim(),
     retired: retiredBy([1], [0, -1, 2]),
+    requiresShipping: shippingOfType,
   },
   open,
 };

@@ -3,6 +3,7 @@ import { currenciesOf } from "../cells/numbers.ts";
 
 export interface CellFormat {
   readonly isDate?: true;
+  readonly isScientific?: true;
   /** The width to which an integer is filled with zeros. */
   readonly digits?: number;
   /** The sign or code that is shown beside it. */
@@ -18,8 +19,12 @@ const builtInDates = [
   [71, 81],
 ] as const;
 
+const builtInScientific = 11;
+
 /** `code`: absent for built-in formats, whose currency is that of whoever opens the file. */
 export function cellFormat(id: number, code: string | undefined): CellFormat {
+  if (code === undefined ? id === builtInScientific : /^0\.0+E\+0+$/i.test(code))
+    return { isScientific: true };
   if (code === undefined)
     return builtInDates.some(([from, to]) => id >= from && id <= to) ? { isDate: true } : {};
   if (/^0{2,15}$/.test(code)) return { digits: code.length };

@@ -26,6 +26,9 @@ export function numberCell(stored: string, currency = ""): string {
   return currency === "" && Number.isInteger(number) ? String(number) : `${number}${numberSign}${currency}`;
 }
 
+export const scientificCell = (stored: string): string =>
+  Number(stored).toExponential().toUpperCase() + numberSign;
+
 export const withoutNumberSign = (cell: string): string =>
   cell.includes(numberSign) ? cell.replace(/\uffff.{0,4}$/, "") : cell;
 

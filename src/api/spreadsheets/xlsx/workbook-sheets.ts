@@ -1,7 +1,7 @@
 /** Turns the sheets of a workbook into text with commas, cell by cell. It takes seconds, so it runs in a thread. */
 import { type FileProblem, saveAsCsv } from "../cells/file-problem.ts";
 import { openArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
-import { csvCell, dateCell, numberCell, serialTime, uncomputed } from "./workbook-cells.ts";
+import { csvCell, dateCell, numberCell, scientificCell, serialTime, uncomputed } from "./workbook-cells.ts";
 import { readContents, valuesOf, type WorkbookContents } from "./workbook-contents.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 
@@ -65,8 +65,10 @@ function cellText(value: string, { type, style, isFormula }: StoredCell, content
   if (type === "b") return value === "1" || value === "true" ? "TRUE" : "FALSE";
   if (type === "d") return dateCell(Date.parse(value.replace(/T[\d:.]+$/, "$&Z")));
   if (type !== "n") return value;
-  const { isDate, digits = 0, currency } = contents.formats[style] ?? {};
+  const { isDate, isScientific, digits = 0, currency } = contents.formats[style] ?? {};
   if (isDate) return dateCell(serialTime(Number(value), contents.countsFrom1904));
+  // A code such as `12E3` is stored as 12000, and only this format shows it. Longer codes have kept their digits.
+  if (isScientific && /^\d{1,6}0+$/.test(value)) return scientificCell(value);
   return numberCell(/^\d+$/.test(value) ? value.padStart(digits, "0") : value, currency);
 }
 

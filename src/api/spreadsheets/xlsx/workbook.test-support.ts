@@ -20,7 +20,7 @@ export function sheetXml(rows: readonly (readonly Cell[])[]): string {
   return `<worksheet><sheetData>${xml.join("")}</sheetData></worksheet>`;
 }
 
-/** Style 1 fills numbers with zeros, style 2 shows them as dates, and style 3 as yen. */
+/** Style 1 fills numbers with zeros, style 2 shows them as dates, style 3 as yen, and style 4 with an exponent. */
 export function workbook(sheets: Readonly<Record<string, string>>, settings = "", strings = ""): Uint8Array {
   const each = (xml: (name: string, n: number) => string): string =>
     Object.keys(sheets)
@@ -31,7 +31,7 @@ export function workbook(sheets: Readonly<Record<string, string>>, settings = ""
     "xl/_rels/workbook.xml.rels": `<Relationships><Relationship Id="f" Type="${relations}/styles" Target="styles.xml"/>${each((_, n) => `<Relationship Id="s${n}" Type="${relations}/worksheet" Target="worksheets/${n}.xml"/>`)}</Relationships>`,
     "xl/sharedStrings.xml": `<sst>${strings}</sst>`,
     "xl/styles.xml":
-      '<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/><numFmt numFmtId="165" formatCode="[$¥-411]#,##0"/></numFmts><cellXfs><xf numFmtId="0"/><xf numFmtId="164"/><xf numFmtId="14"/><xf numFmtId="165"/></cellXfs></styleSheet>',
+      '<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/><numFmt numFmtId="165" formatCode="[$¥-411]#,##0"/></numFmts><cellXfs><xf numFmtId="0"/><xf numFmtId="164"/><xf numFmtId="14"/><xf numFmtId="165"/><xf numFmtId="11"/></cellXfs></styleSheet>',
     ...Object.fromEntries(Object.values(sheets).map((xml, i) => [`xl/worksheets/${i + 1}.xml`, xml])),
   };
   return zipSync(Object.fromEntries(Object.entries(parts).map(([name, xml]) => [name, Buffer.from(xml)])));

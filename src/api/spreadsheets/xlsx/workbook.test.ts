@@ -75,6 +75,11 @@ async function textOf(sheet: string): Promise<string> {
   return "problem" in sheets ? sheets.problem : new TextDecoder().decode(sheets[0]?.bytes);
 }
 
+test("a code that became a power of ten keeps its exponent, by which an import recognises it", async () => {
+  const text = await textOf(sheetXml([[['s="4"', "12000"], ['s="4"', "4006381333930"], number("12000")]]));
+  assert.match(text, /^1\.2E\+4.,4006381333930,12000\n$/);
+});
+
 test("a formula without a saved value is an error, but one whose value is an empty text is not", async () => {
   const cells = [
     '<c r="A1"><f>2+3</f><v>5</v></c><c r="B1"><f>2+3</f><v></v></c><c r="C1" t="str"><f>""</f><v/></c>',

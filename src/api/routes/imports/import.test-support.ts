@@ -1,0 +1,50 @@
+/** Imports files into a market in this process, and reads its items back. */
+import assert from "node:assert/strict";
+import { call, type World } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+
+interface Outcome {
+  readonly added: number;
+  readonly changed: number;
+  readonly skipped: number;
+  readonly keptStocks: number;
+  readonly format: string;
+  readonly addedLocations: readonly object[];
+  readonly problems: readonly { readonly problem: string }[];
+  readonly warnings: readonly { readonly warning: string }[];
+}
+
+export interface Item {
+  readonly id: number;
+  readonly name: string;
+  readonly price: number;
+  readonly quantity: number;
+  readonly sku?: string;
+  readonly topic?: string;
+  readonly product?: string;
+  readonly requiresShipping?: true;
+}
+
+export const setStock = "?setStock=true";
+
+export const send = (world: World, body: string, query = "") =>
+  call(`${world.url}/stocks/import${query}`, { method: "POST", body });
+
+export async function imported(world: World, file: string, query = ""): Promise<Outcome> {
+  const { body } = await send(world, file, query);
+  assert.equal(body.error?.message, undefined);
+  return body.data as unknown as Outcome;
+}
+
+export const warningsOf = async (world: World, file: string, query = ""): Promise<string> =>
+  (await imported(world, file, query)).warnings.map(({ warning }) => warning).join("\n");
+
+export const refusal = async (world: World, file: string, query = ""): Promise<string> =>
+  (await send(world, file, query)).body.error?.message ?? "none";
+
+export const exportOf = async (world: World, format = "csv"): Promise<string> =>
+  (await fetch(`${world.url}/stocks?format=${format}`)).text();
+
+export async function allItems(world: World): Promise<readonly Item[]> {
+  const lines = (await exportOf(world, "jsonl")).trim().split("\n");
+  return lines.map((line) => JSON.parse(line) as Item);
+}

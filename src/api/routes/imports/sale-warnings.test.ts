@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { allItems, exportOf, imported, warningsOf } from "./import.test-support.ts";
+
+test("an import warns of a new item that is free, and of one that it revives or reveals", async (t) => {
+  const world = await worldFor(t);
+  assert.match(await warningsOf(world, "name,price,quantity\nPin,0,4"), /new item has the price 0/);
+  assert.equal(await warningsOf(world, "name,price,quantity,retired,hidden\nCap,0,4,yes,yes"), "");
+  assert.match(
+    await warningsOf(world, "Handle,Title,Variant Price,Status\ncap,Cap,5,active"),
+    /on sale again/,
+  );
+  assert.match(await warningsOf(world, "name,hidden\nCap,no"), /becomes visible/);
+});
+
+test("an unread column of yes and no is warned of, whatever its heading", async (t) => {
+  const world = await worldFor(t);
+  const warnings = (heading: string, on: string, off: string) =>
+    warningsOf(world, `name,price,quantity,${heading}\nA,1,5,${on}\nB,1,5,${off}`, "?dryRun=true");
+  for (const [heading, on, off] of [
+    ["sale_ok", "True", "False"],
+    ["Actief", "ja", "nee"],
+    ["Активен", "да", "нет"],
+    ["Myynnissä", "1", "0"],
+    ["Uitverkocht", "", "x"],
+  ] as const)
+    assert.match(await warnings(heading, on, off), new RegExp(`were not read: "${heading}"`));
+  assert.equal(await warnings("Weight", "1", "2"), "");
+});
+
+test("a sku that a spreadsheet read as a power of ten is kept, with a warning", async (t) => {
+  const world = await worldFor(t);
+  await imported(world, "name,sku,price\nBolt,12E3,1");
+  for (const file of [
+    (await exportOf(world)).replace("12E3", "12000"),
+    "name,sku\nBolt,12000",
+    "name,sku,price\nNut,12000,1",
+  ])
+    assert.match(await warningsOf(world, file), /made the sku "12000" of "12E3"/);
+  assert.equal((await world.get("/stocks/Bolt")).body.data.sku, "12E3");
+});
+
+const shipping = [
+  "Handle,Title,Variant Price,Variant Requires Shipping\nlp,LP,5,TRUE\nmp3,MP3,5,FALSE",
+  'ID,Type,Name,Regular price,Parent\n1,"simple, downloadable",LP,5,\n2,"simple, downloadable, virtual",MP3,5,',
+  "sku,product_type,name,price,product_online\nL,simple,LP,5,1\nM,downloadable,MP3,5,1",
+  "Product ID [Non Editable],Product Type [Non Editable],Title,SKU,Price\na,PHYSICAL,LP,L,5\nb,SERVICE,MP3,M,5",
+  "Item,ID,Name,Type,Price,Options,Inventory Tracking\nProduct,1,LP,physical,5,,\nProduct,2,MP3,digital,5,,",
+  "Item Type,Product Name,Product Type,Product Code/SKU,Price\nProduct,LP,P,L,5\nProduct,MP3,D,M,5",
+] as const;
+
+test("a shop's file says which items require shipping", async (t) => {
+  const world = await worldFor(t);
+  for (const file of shipping) {
+    await imported(world, "name,price,requires shipping\nLP,5,no\nMP3,5,yes");
+    assert.match(await warningsOf(world, file), /no longer requires shipping/);
+    const shipped = (await allItems(world)).filter((item) => item.requiresShipping);
+    assert.deepEqual(
+      shipped.map(({ name }) => name),
+      ["LP"],
+      file,
+    );
+  }
+  assert.equal((await imported(await worldFor(t, { rules: 8 }), shipping[0])).added, 2);
+});
+
+test("turning shipping on points to the earlier orders, also those of bundles", async (t) => {
+  const world = await worldFor(t);
+  await imported(world, "name,price,quantity,uses\nLP,5,9,\nCD,5,9,\nBox,9,,LP=1");
+  await world.post("/orders", { lines: [{ name: "Box", quantity: 1 }] });
+  const warnings = await warningsOf(world, "name,requires shipping\nLP,yes\nCD,yes");
+  assert.match(warnings, /^"LP" now requires shipping.* GET \/orders\?uses=\d+&shippingMissed=true\.$/);
+});

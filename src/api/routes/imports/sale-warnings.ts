@@ -1,0 +1,31 @@
+/** Finds what a row puts on sale, or changes about shipping, that its user may not expect. */
+import { onHand } from "../../../market/items/item-stock.ts";
+import { requiresShipping } from "../../../market/items/item-table.ts";
+import type { ItemDifference } from "./item-comparison.ts";
+import { quoted } from "./quoted.ts";
+
+/** Each sentence is the same for all rows with its cause. */
+export function saleNotes(change: ItemDifference): readonly string[] {
+  if (change.kind === "added") {
+    const { priceMinor, terms } = change.item;
+    return priceMinor === 0 && !terms?.retired ? ["The new item has the price 0, so it is given away."] : [];
+  }
+  const { priceMinor, terms = {} } = change.edit;
+  return [
+    priceMinor === 0 && "The price falls to 0, so the item is given away.",
+    terms.retired === null && "The item was retired, and goes on sale again.",
+    terms.hidden === null && "The item was hidden, and becomes visible to buyers.",
+    terms.requiresShipping === null &&
+      "The item no longer requires shipping, so its later orders are not listed as orders to ship.",
+  ].filter((note) => note !== false);
+}
+
+/** The setting `requiresShipping` applies only to later orders. */
+export function missedOrdersWarning(change: ItemDifference): string | undefined {
+  if (change.kind === "added" || !change.edit.terms?.requiresShipping) return undefined;
+  const { item } = change;
+  // Units that were sold in bundles are missing from the item's volume.
+  const wasSold = item.volume > 0 || item.supplied > onHand(item);
+  if (!wasSold || requiresShipping(item)) return undefined;
+  return `${quoted(item.name)} now requires shipping, but its earlier orders are not listed as orders to ship. Find them with GET /orders?uses=${item.id}&shippingMissed=true.`;
+}

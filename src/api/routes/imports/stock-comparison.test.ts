@@ -1,0 +1,49 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { exportOf, imported, refusal, setStock, warningsOf } from "./import.test-support.ts";
+
+/** Ten mugs are on hand, and three of them are sold or held. */
+async function shelf(t: TestContext, heading = "quantity", path = "/orders") {
+  const world = await worldFor(t);
+  await imported(world, `name,sku,price,${heading},requires shipping\nMug,M,5,10,${path === "/orders"}`);
+  await world.post(path, { lines: [{ name: "Mug", quantity: 3 }] });
+  const count = async (file: string, query = ""): Promise<unknown> => {
+    await imported(world, file, setStock + query);
+    return (await world.get("/stocks/Mug")).body.data.quantity;
+  };
+  return { world, count, sheet: (await exportOf(world)).replace(/,[^,]*\r\n/g, "\n") };
+}
+
+test("a true count changes nothing, whether its column has the available units or those on hand", async (t) => {
+  const { world, count, sheet } = await shelf(t);
+  for (const heading of ["Available", "Qty available", "Stock disponible", "available @ default"])
+    assert.equal(await count(`sku,${heading}\nM,7`), 7, heading);
+  for (const heading of ["quantity", "On hand", "Bestand", "on hand @ default"])
+    assert.equal(await count(`sku,${heading}\nM,10`), 7, heading);
+  assert.equal(await count(sheet, "&column=quantity=on hand read-only"), 7);
+  assert.match(await warningsOf(world, "sku,stock\nM,7", setStock), /read as the units on hand/);
+  assert.match(await warningsOf(world, "sku,available\nM,7", setStock), /read as what can be bought/);
+});
+
+for (const [heading, path] of [
+  ["quantity", "/orders"],
+  ["quantity @ north", "/orders"],
+  ["quantity", "/holds"],
+] as const)
+  test(`an export is a count sheet, and asks before it offers units again: ${heading}, ${path}`, async (t) => {
+    const { world, count, sheet } = await shelf(t, heading, path);
+    const counted = (units: number): string => sheet.replace(/^(Mug,.*?),7,/m, `$1,${units},`);
+    assert.equal(await count(sheet), 7);
+    assert.match(await refusal(world, counted(10), setStock), /3 units are held or sold.* by "on hand"/);
+    assert.equal(await count(counted(10).replaceAll("quantity", "on hand")), 7);
+    assert.equal(await count(counted(6)), 6);
+  });
+
+test("committed units are deducted once, whether or not Shopify's inventory knows them", async (t) => {
+  const { world, count } = await shelf(t, "quantity @ Dock");
+  const inventory = "Handle,SKU,Location,Committed,Available,On hand\nmug,M,Mall,1,0,1\nmug,M,Dock,";
+  for (const cells of ["3,7,10", "0,10,10", "1,9,10"]) assert.equal(await count(inventory + cells), 7);
+  assert.equal(await count("Handle,SKU,Location,Available\nmug,M,Dock,7"), 7);
+  assert.match(await refusal(world, `${inventory}n/a,7,10`), /"n\/a" at "Dock" is not a number/);
+});

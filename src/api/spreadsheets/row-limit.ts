@@ -1,0 +1,38 @@
+/** Refuses a file with more items than a market can have, before any row is kept or compared. */
+import { requestLimits } from "../../market/values/request-limits.ts";
+import type { FileProblem } from "./cells/file-problem.ts";
+import type { TableRecord } from "./cells/table-records.ts";
+import { endOfTurn, type InTurns } from "./data-records.ts";
+import type { TableHeader } from "./table-header.ts";
+
+const { itemsMax } = requestLimits;
+const lineEnds = [0x0a, 0x0d];
+
+function hasTooMany(byte: number, bytes: Uint8Array): boolean {
+  let count = 0;
+  for (let at = bytes.indexOf(byte); at >= 0 && count < itemsMax; at = bytes.indexOf(byte, at + 1)) count++;
+  return count === itemsMax;
+}
+
+/** The rows that an item has for its locations count as one. */
+export async function rowLimitProblem(
+  bytes: Uint8Array,
+  records: InTurns<TableRecord>,
+  { columns }: TableHeader,
+  pause: () => Promise<void>,
+): Promise<FileProblem | undefined> {
+  if (!lineEnds.some((byte) => hasTooMany(byte, bytes))) return undefined;
+  const places = (["sku", "name", "product"] as const).flatMap((column) => columns.get(column) ?? []);
+  const items = new Set<string>();
+  let count = 0;
+  for (const record of records) {
+    if (record === endOfTurn) await pause();
+    else if (columns.has("location")) count = items.add(places.map((i) => record.cells[i]).join("\n")).size;
+    else count++;
+    if (count > itemsMax)
+      return {
+        problem: `The file has more than ${itemsMax} rows, and a market cannot have as many items. Delete the rows that you do not need, or split the file if many of them are not items.`,
+      };
+  }
+  return undefined;
+}
