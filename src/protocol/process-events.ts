@@ -59,7 +59,7 @@ function failedOrdersText({ unavailable, unknown }: { unavailable: number; unkno
 }
 
 function recoveryText({ what, reason }: Recovery & { reason: string }): string {
-  return `recovers its ${database[what]} from the other replicas: ${reason}`;
+  return `recovers its ${database[what]}${what === "log" ? " from the other replicas" : ""}: ${reason}`;
 }
 
 export const processEvents = {
@@ -114,7 +114,7 @@ export const processEvents = {
     return `invalidated the caches of ${count(holders, "front-end")} for ${count(entries, "entry", "entries")}`;
   }),
   "tail-cut": notable<{ bytes: number }>("recovery", ({ bytes }) => {
-    return `removed an incomplete write of ${bytes} bytes from the end of its log`;
+    return `removed an incomplete or damaged write of ${bytes} bytes from the end of its log`;
   }),
   /** The replica's log or store was lost or is damaged, and its remains were quarantined. */
   "recovery-started": bad("recovery", recoveryText, "warn"),

@@ -131,7 +131,7 @@ async function openLog(options: StartOptions): Promise<Omit<Started, "lost">> {
  * the peers have. Returns whether it had to change the log.
  */
 async function completeLog(
-  { directory, applied, copying }: StartOptions,
+  { directory, applied, copying, hasNoPeers }: StartOptions,
   wal: WriteAheadLog,
   recovered: Recovered,
 ): Promise<boolean> {
@@ -148,6 +148,11 @@ async function completeLog(
     // after it may be, as with a torn tail.
     if (recovered.cut === undefined) await wal.recordCut();
     await new Promise<void>((resolve) => wal.write({ hardState: voted, entries: [] }, resolve));
+    return true;
+  }
+  if (hasNoPeers && recovered.cut !== undefined && applied.index > lastIndex) {
+    // The store has the entries that were cut, and no peer can send them again. New entries must not take their indexes.
+    await wal.reset(applied, hardState, recovered.memberships.at(-1)?.members);
     return true;
   }
   if (containsApplied(recovered, applied)) {

@@ -28,6 +28,9 @@ export interface BaseRecord extends LogBase {
   readonly members: Membership | undefined;
 }
 
+/** Where a reset log continues. Without `members`, the replica learns them from its leader. */
+export type ResetBase = LogBase & Partial<Pick<BaseRecord, "members">>;
+
 /** The base of a log from which nothing was ever removed. */
 const original: BaseRecord = { ...zeroBase, segment: 1, sequence: 0, members: undefined };
 

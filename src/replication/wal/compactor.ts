@@ -9,7 +9,7 @@
  */
 import { type LogIndex, logIndex } from "../../lib/units.ts";
 import type { LogBase } from "../raft/log-view.ts";
-import { writeBase } from "./base-record.ts";
+import { type ResetBase, writeBase } from "./base-record.ts";
 import { type DiskSpaceWaiter, isDiskFull } from "./disk-full.ts";
 import type { LogDirectory } from "./log-directory.ts";
 import type { LogState } from "./log-state.ts";
@@ -58,11 +58,11 @@ export class Compactor {
    * them are durable and hold the newest term and vote. Waits while the disk is full. Returns false if the
    * log is closed before that.
    */
-  reset(base: LogBase, sequence: number): Promise<boolean> {
+  reset(base: ResetBase, sequence: number): Promise<boolean> {
     return this.#exclusively(async () => {
       const log = this.#log;
       const segment = log.segments.withLastTwoGroups ?? log.base.segment;
-      const record = { ...base, segment, sequence, members: undefined };
+      const record = { ...base, segment, sequence, members: base.members };
       if (!(await this.#space.retry(() => writeBase(this.#directory, record)))) return false;
       log.base = record;
       log.index.clear(logIndex(base.index + 1));

@@ -15,9 +15,7 @@ export class WalDamaged extends Error {
   constructor(segment: string, offset: number, found: string) {
     super(
       `The write-ahead log is damaged in ${segment} at byte ${offset}: ${found}. ` +
-        "Committed entries may be lost here, so nothing was changed. The log is set aside, and the replica recovers " +
-        "from its peers; it does not vote until it has. A replica without peers cannot recover and does " +
-        "not start: restore its directory from a copy that was made after this replica last ran. Check the disk.",
+        "Committed entries may be lost here. Check the disk.",
     );
     this.segment = segment;
     this.offset = offset;

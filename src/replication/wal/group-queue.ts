@@ -2,7 +2,7 @@
 import { assert } from "../../lib/assert.ts";
 import type { LogIndex } from "../../lib/units.ts";
 import type { HardState } from "../raft/effect.ts";
-import type { LogBase } from "../raft/log-view.ts";
+import type { ResetBase } from "./base-record.ts";
 import { Group } from "./group.ts";
 import { type WalWrite, walLimits } from "./wal-types.ts";
 
@@ -57,7 +57,7 @@ export class GroupQueue {
   }
 
   /** Add the groups of a reset. The second one carries the new base, and calls `done` when it is durable. */
-  addReset(base: LogBase, hardState: HardState, done: () => void): void {
+  addReset(base: ResetBase, hardState: HardState, done: () => void): void {
     const group = this.#groupBehindHardState(hardState, false);
     group.base = base;
     group.done.push(done);

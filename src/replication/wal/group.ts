@@ -7,8 +7,8 @@ import { crc32 } from "node:zlib";
 import { assert } from "../../lib/assert.ts";
 import { type LogIndex, logIndex, term } from "../../lib/units.ts";
 import type { HardState } from "../raft/effect.ts";
-import type { LogBase } from "../raft/log-view.ts";
 import type { Entry } from "../raft/message.ts";
+import type { ResetBase } from "./base-record.ts";
 import {
   type ChainPoint,
   entryHeaderBytes,
@@ -38,7 +38,7 @@ export class Group {
   /**
    * Set for the last group of a reset: once it is durable, the log is emptied and continues after this entry.
    */
-  base: LogBase | undefined;
+  base: ResetBase | undefined;
   /** As of the last write that was added. */
   hardState: HardState = { term: term(0), votedFor: undefined };
   /** Called in this order when the group is durable. */

@@ -200,14 +200,14 @@ export class WriteAheadLog {
 
   /**
    * Empty the log, so that it continues after `base`, and store `hardState`, or the base's term without a
-   * vote if that term is later. Resolves when this is durable.
+   * vote if that term is later. `members`: as of `base`, if no leader will send them. Resolves when this is durable.
    *
    * A reset takes its turn among the writes: earlier writes are completed first, and writes after this call
    * continue at `base.index` + 1, whether it has resolved or not. After a crash the log is either the old or
    * the new one. The old one may already have the new term and vote; the new one always has. Waits while the
    * disk is full. Never resolves after a failure.
    */
-  reset(base: LogBase, hardState: HardState): Promise<void> {
+  reset(base: LogBase, hardState: HardState, members?: Membership): Promise<void> {
     return new Promise((resolve) => {
       if (this.#state === "failed") return;
       assert(this.#state === "open", "the log must be open for a reset");
@@ -219,10 +219,11 @@ export class WriteAheadLog {
       this.#lastIndex = base.index;
       this.#log.index.truncate(this.#log.index.firstIndex);
       this.#log.memberships.clear();
+      if (members !== undefined) this.#log.memberships.add({ from: base.index, members });
       // A replica that installs a snapshot of a later term has thereby seen that term.
       const { term } = base;
       const newest = hardState.term < term ? { term, votedFor: undefined } : hardState;
-      this.#queue.addReset({ index: base.index, term }, newest, resolve);
+      this.#queue.addReset({ index: base.index, term, members }, newest, resolve);
       this.#writer.schedule();
     });
   }
