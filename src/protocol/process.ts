@@ -40,6 +40,8 @@ export interface OrderConfig {
   readonly segmentBytes: number;
   /** Whether the other replicas are starting now too. */
   readonly isCommonStart?: boolean;
+  /** Whether a failure of the replica ends the whole market. */
+  readonly isStandalone?: boolean;
   /** The address of the external engine that keeps the log (replication/external/port/engine-url.ts); absent: the log is embedded. */
   readonly engine?: string;
   readonly archive?: ArchiveConfig;
@@ -173,6 +175,8 @@ export interface ProcessStatus {
   readonly membersCommitted?: boolean;
   /** For a `recovering` replica, a text that says what it waits for. */
   readonly recovering?: string;
+  /** What a recovering replica needs from its peers. */
+  readonly awaits?: "log" | "state";
   /** The end of its log was damaged at the start: until it has caught up, its vote counts only if all replicas agree. */
   readonly inDoubt?: boolean;
   /** Its disk has only the reserved space left: it accepts no new entries until there is more. */

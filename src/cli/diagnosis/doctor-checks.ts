@@ -329,11 +329,14 @@ function uncheckedOf(facts: Facts): Report["unchecked"] {
   const unmeasured = [...processes, ...silentHosts.map((host) => ({ host }))].find(
     ({ host }) => !disks.some((disk) => disk.host === host),
   );
+  const reports = processes.some(({ role, life, silent }) => role === "order" && life === "ready" && !silent);
   const reasons = [
     ["access", facts.keys],
     ["tls", withoutMetrics],
     ["disks", unmeasured && `The free space of ${hostText(unmeasured)} is unknown.`],
     ["limits", withoutMetrics],
+    ["archive", !reports && "No order replica reports on it."],
+    ["sales", facts.cluster.leader === null && "Only a leader knows whether sales are paused."],
     ["webhooks", facts.webhooks],
   ] as const;
   return reasons.flatMap(([topic, reason]) => (typeof reason === "string" ? [{ topic, reason }] : []));
@@ -351,6 +354,8 @@ export function diagnose(facts: Facts): Report {
   const findings = [...distinct.values()].sort(bySeverity).map(asFinding);
   const unchecked = uncheckedOf(facts);
   const named = new Set([...findings, ...unchecked].map(({ topic }) => topic));
+  // An archive that gets no full copy has not passed, even if the cause is elsewhere.
+  if (facts.cluster.processes.some(({ archive }) => archive?.problem !== undefined)) named.add("archive");
   return {
     findings,
     unchecked,

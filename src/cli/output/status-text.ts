@@ -14,6 +14,7 @@ import {
   engineProblems,
   failedRenewals,
   pausedIn,
+  stalledRecovery,
 } from "../../ui/model/problems.ts";
 
 const hashDigitsShown = 8;
@@ -77,7 +78,7 @@ function table({ processes, leader }: ClusterStatus): string {
 }
 
 /** Problems of a process, as lines below the table. */
-function notes(row: ProcessRow): readonly string[] {
+function notes(row: ProcessRow, cluster: ClusterStatus): readonly string[] {
   const { name, host, failure, state, recovering, inDoubt, diskFull, diskHangsMs } = row;
   const lines: string[] = [];
   if (failure !== undefined)
@@ -93,7 +94,7 @@ function notes(row: ProcessRow): readonly string[] {
   if (diskHangsMs !== undefined) {
     const seconds = Math.floor(diskHangsMs / 1_000);
     const now =
-      state === "leader"
+      state === "leader" || cluster.leader === null
         ? "no other replica can lead, so orders wait"
         : "the other replicas continue without it";
     lines.push(
@@ -186,6 +187,7 @@ export function statusText(cluster: ClusterStatus): string {
   const term = cluster.engine === "course" ? " (log course: UNSAFE)" : ` in term ${cluster.term}`;
   const headline = `market ${cluster.market}, ${leadership}${term}`;
   const links = linkNotes(cluster.links ?? noLinkRules);
+  const stalled = stalledRecovery(cluster);
   const below = [
     cluster.standalone
       ? "standalone: both roles share one process and its memory; there is no failover\n"
@@ -195,7 +197,8 @@ export function statusText(cluster: ClusterStatus): string {
     ...(cluster.disks ?? []).map(diskNote),
     ...archiveNotes(cluster),
     ...hostNotes(cluster),
-    ...cluster.processes.flatMap(notes),
+    ...cluster.processes.flatMap((row) => notes(row, cluster)),
+    stalled === undefined ? "" : `${stalled}\n`,
     ...links,
     rulesNote(cluster),
   ].join("");

@@ -22,7 +22,7 @@ function recovering(log: OperatedLog, { copying }: Replica, refilling: boolean):
   if (log.recovering !== undefined) {
     return `its log was lost; it does not vote yet and waits for ${log.recovering}`;
   }
-  if (copying) return "it is copying the state of another replica";
+  if (copying) return "it needs a copy of the state of another replica";
   return refilling ? "its database was set aside and is being rebuilt from the log" : undefined;
 }
 
@@ -48,6 +48,8 @@ export function orderStatus(log: OperatedLog, replica: Replica, refilling: boole
     orders: orderCount(replica.market),
     rules: replica.market.rules.version,
     ...(lacking !== undefined && { recovering: lacking }),
+    ...(replica.copying && { awaits: "state" }),
+    ...(log.recovering !== undefined && { awaits: "log" }),
     ...(paused.length > 0 && { paused }),
     ...(log.inDoubt && { inDoubt: true }),
     members: groupMembers(log.members),

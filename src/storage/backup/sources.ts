@@ -7,6 +7,7 @@ import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/
 import type { ServiceAddress } from "../../lib/net/address.ts";
 import { logIndex } from "../../lib/units.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
+import { sourceFailures } from "../../protocol/recovery-advice.ts";
 import type { Sources } from "./take-backup.ts";
 
 type Row = ClusterStatus["processes"][number];
@@ -64,6 +65,13 @@ export async function sourcesOf(status: () => Promise<ClusterStatus>): Promise<S
           replicas.find(({ name, silent }) => name === leader && silent !== true)?.lastIndex;
     // Other hosts do not serve the internal connections of this one.
     const sources = replicas.filter((row) => isCopyable(row) && row.host === undefined);
+    if (sources.length > 0 && sources.every(({ diskFull }) => diskFull)) {
+      throw new CommandFailure(
+        exitCodes.failure,
+        `${sourceFailures.unavailable}, because the disk is full.`,
+        ["Free some space, or back up a single replica with --from NAME."],
+      );
+    }
     if (through !== undefined && sources.length > 0) {
       const leading = sources.find(({ name }) => name === leader);
       return {
@@ -75,7 +83,7 @@ export async function sourcesOf(status: () => Promise<ClusterStatus>): Promise<S
     if (performance.now() >= untilMs) {
       throw new CommandFailure(
         exitCodes.failure,
-        "Fewer than a majority of the order replicas respond, or none on this host, so it is unknown which orders were acknowledged.",
+        `${sourceFailures.unavailable}. Fewer than a majority of the order replicas respond, or none on this host, so it is unknown which orders were acknowledged.`,
         [
           "Start the replicas that are down. If they are lost for good, back up a single replica with --from NAME.",
         ],

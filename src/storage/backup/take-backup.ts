@@ -7,6 +7,7 @@ import type { ServiceAddress } from "../../lib/net/address.ts";
 import type { Random } from "../../lib/random.ts";
 import { type LogIndex, logIndex } from "../../lib/units.ts";
 import type { Hello } from "../../protocol/hello.ts";
+import { sourceFailures } from "../../protocol/recovery-advice.ts";
 import { type CopyEvent, copyState } from "../state-copy/copy-state.ts";
 import { type BackupOutput, BackupWriter, RowsOfOtherState } from "./backup-writer.ts";
 import type { Contents, Origin } from "./metadata.ts";
@@ -68,7 +69,7 @@ export async function takeBackup(options: TakeBackupOptions): Promise<Contents> 
     if (silentMs() >= times.allSourcesMs) {
       throw new OperatingFailure(
         "unavailable",
-        "No order replica could be copied. `status` shows their condition.",
+        `${sourceFailures.unavailable}. \`status\` shows their condition.`,
       );
     }
     const sources = followersDamaged ? [] : followers;
@@ -79,7 +80,11 @@ export async function takeBackup(options: TakeBackupOptions): Promise<Contents> 
       await copyFrom(peers, atLeast, writer, options, () => limitMs - silentMs());
     } catch (error) {
       const isWrongData = error instanceof OperatingFailure && error.code === "wrong-data";
-      if (!isWrongData || includesLeader) throw error;
+      if (!isWrongData) throw error;
+      if (includesLeader) {
+        const message = `${sourceFailures.damaged}. \`bazaar check --deep\` says how to rebuild it.`;
+        throw new OperatingFailure("wrong-data", message, { cause: error });
+      }
       followersDamaged = true;
       const message =
         "The rows of every follower fail to match its state's hash (see `check --deep`). The leader is copied instead.";

@@ -2,6 +2,7 @@
 import { isoTime } from "../../lib/iso-time.ts";
 import { type ArchiveStatus, combinedStatus, lagMaxMs } from "../../protocol/archive.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
+import { isSourceFailure } from "../../protocol/recovery-advice.ts";
 
 export interface ArchiveNote {
   readonly title: string;
@@ -9,6 +10,8 @@ export interface ArchiveNote {
   readonly advice: string;
   /** Absent: a warning. */
   readonly severity?: "notice";
+  /** Set if the cause is not in the archive. */
+  readonly topic?: "processes";
 }
 
 /** A gap or a damaged file cannot be undone, so it is only a notice once the operator knows of it. */
@@ -23,10 +26,26 @@ function lossAdvice(advice: string, isAcknowledged = false): Pick<ArchiveNote, "
 
 const thenAcknowledge = (advice: string): string => `${advice} Then run \`bazaar archive acknowledge\`.`;
 
-function notesOf(
-  name: string,
-  { lagMs, problem, isRestorable, damaged, gaps = [], warnings = [], acknowledged }: ArchiveStatus,
-): ArchiveNote[] {
+/** The lag counts only what a replica has waited to write. It says what the archive lacks only if the rest is there. */
+function lackText({ isRestorable, fullCopyAtMs, lagMs, problem }: ArchiveStatus): string {
+  if (isRestorable === false)
+    return fullCopyAtMs === undefined
+      ? "It has no full copy, so nothing can be restored from it."
+      : "The newest state cannot be restored from it.";
+  const seconds = Math.round(lagMs / 1_000);
+  if (isRestorable && (problem === undefined || isSourceFailure(problem)))
+    return seconds === 0 ? "Its log is up to date." : `It lacks the last ${seconds} s.`;
+  return `What can be restored from it is unknown${seconds === 0 ? "" : `; commands have waited ${seconds} s for it`}.`;
+}
+
+function lagText({ isRestorable, lagMs, problem }: ArchiveStatus): string {
+  if (isRestorable === false) return "not restorable";
+  if (problem !== undefined && !isSourceFailure(problem)) return "not written";
+  return isRestorable ? `${(lagMs / 1_000).toFixed(1)} s behind` : "not examined yet";
+}
+
+function notesOf(name: string, status: ArchiveStatus): ArchiveNote[] {
+  const { lagMs, problem, isRestorable, damaged, gaps = [], warnings = [], acknowledged } = status;
   const notes: ArchiveNote[] = gaps.map(({ fromMs, toMs }) => ({
     title: `${name} has a gap`,
     meaning: `Moments between ${isoTime(fromMs)} and ${isoTime(toMs)} cannot be restored.`,
@@ -53,10 +72,17 @@ function notesOf(
       ),
     });
   }
-  const lack = `It lacks the last ${Math.round(lagMs / 1_000)} s. Orders do not wait for it.`;
-  if (problem !== undefined) {
+  const lack = `${lackText(status)} Orders do not wait for it.`;
+  if (problem !== undefined && isSourceFailure(problem)) {
+    notes.push({
+      topic: "processes",
+      title: "No database can be copied",
+      meaning: `${name} gets no new full copy. ${lackText(status)}`,
+      advice: problem.replace(/^bazaar: /, "").replaceAll(/ +/g, " "),
+    });
+  } else if (problem !== undefined) {
     const meaning = `${problem.replace(/\.$/, "")}. ${lack}`;
-    notes.push({ title: `${name} is not written`, meaning, advice: "It catches up once that is fixed." });
+    notes.push({ title: `${name} is not written`, meaning, advice: "Fix the cause." });
   } else if (lagMs > lagMaxMs)
     notes.push({ title: `${name} is behind`, meaning: lack, advice: "Check the speed of its storage." });
   else if (isRestorable === undefined) {
@@ -65,7 +91,7 @@ function notesOf(
   } else if (!isRestorable) {
     notes.push({
       title: `${name} cannot be restored yet`,
-      meaning: "It needs a full copy, which is being taken.",
+      meaning: "It needs a full copy, which the market takes by itself.",
       advice: "Wait until this message is gone.",
     });
   }
@@ -90,10 +116,11 @@ export function archiveStatus({ processes, leader }: ClusterStatus): {
     return status === undefined ? [] : [{ of, status }];
   });
   return {
-    lines: archives.map(({ of, status: { location, lagMs, fullCopyAtMs } }) => {
+    lines: archives.map(({ of, status }) => {
+      const { location, fullCopyAtMs } = status;
       const copy =
         fullCopyAtMs === undefined ? "no full copy known yet" : `full copy of ${isoTime(fullCopyAtMs)}`;
-      return `archive${of}: ${location}, ${(lagMs / 1_000).toFixed(1)} s behind, ${copy}`;
+      return `archive${of}: ${location}, ${lagText(status)}, ${copy}`;
     }),
     notes: archives.flatMap(({ of, status }) => notesOf(`The archive${of}`, status)),
   };

@@ -10,6 +10,29 @@ test("a healthy cluster has no problems", () => {
   assert.deepEqual(problemsOf(clusterOf()), []);
 });
 
+test("without a majority, orders are called safe only if every replica has reported an intact log", () => {
+  const majority = (row: object) =>
+    problemsOf(clusterOf({ "order-1": row, "order-2": row }, { leader: null }))[0];
+  assert.match(majority({ life: "paused" })?.meaning ?? "", /are safe/);
+  for (const row of [{ life: "failed", state: undefined }, { state: "recovering" }])
+    assert.match(majority(row)?.meaning ?? "", /continue once 2 do\.$/);
+  assert.match(majority({ state: "recovering", awaits: "log" })?.remedy?.advice ?? "", /restore the market/);
+});
+
+test("an archive's lag counts as its loss only if the rest is known to be restorable", () => {
+  const meaningOf = (status: object): string => {
+    const archive = { location: "/archive", lagMs: 0, ...status };
+    return problemsOf(clusterOf({ [`${clusterOf().leader}`]: { archive } }))[0]?.meaning ?? "";
+  };
+  assert.match(meaningOf({ problem: "403" }), /What can be restored from it is unknown\./);
+  assert.match(meaningOf({ problem: "403", isRestorable: false }), /nothing can be restored/);
+  assert.match(
+    meaningOf({ problem: "403", isRestorable: true, lagMs: 9_000 }),
+    /unknown; commands have waited 9 s/,
+  );
+  assert.match(meaningOf({ isRestorable: true, lagMs: 9_000 }), /lacks the last 9 s/);
+});
+
 test("a pause is a warning, unless the operator may have intended it", () => {
   const note = { feature: "sales", title: "", meaning: "", advice: "" };
   const paused = [note, { ...note, severity: "notice" }] as const;

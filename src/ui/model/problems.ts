@@ -39,15 +39,41 @@ const normalLag = 10_000;
 
 const isOrder = ({ role }: ProcessRow): boolean => role === "order";
 
+/** Nothing is known of the files of a replica that does not run, and any replica may be one of the few that have an order. */
+const areLogsIntact = ({ processes }: ClusterStatus): boolean =>
+  processes
+    .filter(isOrder)
+    .every(({ state, inDoubt }) => state !== undefined && state !== "recovering" && !inDoubt);
+
+/** Whether the replicas that still have their logs are no majority, so that the others can never recover theirs. */
+export function hasLostLog(cluster: ClusterStatus): boolean {
+  const { replicas, needed } = strengthOf(cluster);
+  return (
+    cluster.leader === null &&
+    cluster.processes.filter(({ awaits }) => awaits === "log").length > replicas - needed &&
+    replicas > 0
+  );
+}
+
+/** What to do if recovering replicas wait for data that no running peer has. */
+export function stalledRecovery(cluster: ClusterStatus): string | undefined {
+  if (hasLostLog(cluster))
+    return "Too many replicas have lost their logs to recover them. `bazaar status` prints the commands that restore the market.";
+  if (cluster.processes.some(({ awaits }) => awaits === "state") && strengthOf(cluster).connected === 0)
+    return "A replica waits for a copy of the state. If no replica on any host has an intact database, stop the market, and run `bazaar restore SOURCE --keep-log` with its archive or a backup.";
+  return undefined;
+}
+
 function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
   const { spare, connected, replicas, needed } = strengthOf(cluster);
-  if (spare < 0 && !keepsLog(cluster)) {
+  const remedy = { advice: stalledRecovery(cluster) ?? "End the faults listed below." };
+  if (spare < 0 && (!keepsLog(cluster) || replicas === 1)) {
     return [
       {
         severity: "critical",
         title: "Orders wait: no order replica works",
         meaning: "Orders continue once one does.",
-        remedy: { advice: "End the faults listed below." },
+        remedy,
       },
     ];
   }
@@ -56,8 +82,8 @@ function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
       {
         severity: "critical",
         title: "Orders wait: there is no majority",
-        meaning: `${connected} of ${replicas} order replicas work and reach each other. Orders continue once ${needed} do. Acknowledged orders are safe.`,
-        remedy: { advice: "End the faults listed below." },
+        meaning: `${connected} of ${replicas} order replicas work and reach each other. Orders continue once ${needed} do.${areLogsIntact(cluster) ? " Acknowledged orders are safe." : ""}`,
+        remedy,
       },
     ];
   }
@@ -209,9 +235,10 @@ function effectOf({ role, name, life }: ProcessRow, cluster: ClusterStatus): str
     case "order": {
       const isStuck = life === "failed" || others.some(({ failedEntry }) => failedEntry !== undefined);
       const outlook = isStuck ? "" : " It catches up by itself when it is back.";
-      return strengthOf(cluster).spare < 0 && keepsLog(cluster)
+      if (strengthOf(cluster).spare >= 0) return `The other replicas continue without it.${outlook}`;
+      return keepsLog(cluster) && others.length > 0
         ? `It is missing for a majority.${outlook}`
-        : `The other replicas continue without it.${outlook}`;
+        : "No other replica works.";
     }
     case "catalog":
       return "Other processes answer its queries.";
@@ -226,7 +253,7 @@ function effectOf({ role, name, life }: ProcessRow, cluster: ClusterStatus): str
 const outages = {
   paused: ["is paused", "Let it continue.", "resume"],
   down: ["is down", "Start it.", "start"],
-  failed: ["has failed", "The command `status` says why. Mend the cause, then start it.", "start"],
+  failed: ["has failed", "The command `status` says why. Fix the cause, then start it.", "start"],
 } as const;
 
 function lifeProblem(row: ProcessRow, cluster: ClusterStatus): readonly Problem[] {
@@ -294,7 +321,7 @@ function replicaProblem(row: ProcessRow, leaderPosition: number): readonly Probl
     problems.push({
       severity: "notice",
       title: `${name} is recovering`,
-      meaning: `${recovering ?? "It gets its data from the other replicas"}. Until it has finished it does not vote.`,
+      meaning: `${recovering ?? "It gets its data from the other replicas"}.`,
     });
   } else if (inDoubt) {
     problems.push({

@@ -6,6 +6,7 @@ import {
   type ArchiveWarning,
   lagMaxMs,
 } from "../../../protocol/archive.ts";
+import { isSourceFailure } from "../../../protocol/recovery-advice.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { isCopyRequested } from "./copy-request.ts";
 import { readFork } from "./fork-note.ts";
@@ -84,7 +85,9 @@ export class Archiver {
     const { log, warn } = this.#host;
     const { problem, damaged, fullCopyAtMs } = this.status;
     if (problem !== undefined && !this.#wasFailing)
-      warn(`The archive ${this.#location} is not written: ${problem}`);
+      warn(
+        `The archive ${this.#location} ${isSourceFailure(problem) ? "gets no full copy" : "is not written"}: ${problem}`,
+      );
     this.#wasFailing = problem !== undefined;
     if (damaged !== undefined && damaged !== this.#knownDamage)
       warn(`The archive ${this.#location} has a damaged file: ${damaged}.`);
