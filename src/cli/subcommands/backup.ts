@@ -1,19 +1,29 @@
 /** `backup FILE`: copies a running market into one file, without stopping orders, or the files of a stopped replica. */
 import { randomBytes } from "node:crypto";
-import { constants, setPriority } from "node:os";
-import { resolve } from "node:path";
+import { existsSync } from "node:fs";
+import { constants, setPriority, tmpdir } from "node:os";
+import { basename, dirname, resolve } from "node:path";
 import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { seededRandom } from "../../lib/random.ts";
-import { filesOf, type ReplicaFiles, runningReplica } from "../../processes/inspection/replica-files.ts";
+import {
+  allReplicaFiles,
+  filesOf,
+  keepsOwnLog,
+  type ReplicaFiles,
+  runningReplica,
+} from "../../processes/inspection/replica-files.ts";
+import { type ReplicaLog, replicaLogs } from "../../processes/inspection/replica-logs.ts";
 import { askStatus, NotRunning } from "../../processes/supervisor/control/control-client.ts";
 import { holdsCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { readHighestPosition } from "../../processes/supervisor/data-directory/highest-position.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { backUpFiles } from "../../storage/backup/back-up-files.ts";
+import { backUpWithLog } from "../../storage/backup/back-up-with-log.ts";
 import type { Contents } from "../../storage/backup/metadata.ts";
 import { openFileOutput, openStandardOutput } from "../../storage/backup/output.ts";
 import { namedSource, sourcesOf } from "../../storage/backup/sources.ts";
 import { takeBackup } from "../../storage/backup/take-backup.ts";
+import { lacksSpace } from "../../storage/sqlite/file/file-failure.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { killedCode, onStopSignals } from "../output/stop-signals.ts";
 import { readOrigin } from "../restore/backup-origin.ts";
@@ -34,7 +44,18 @@ function describe({ orders, position }: Contents, bytes: number): string {
 /** The files of the named replica, unless it runs and can be copied as usual. */
 async function stoppedReplica(data: string, name: string): Promise<ReplicaFiles | undefined> {
   const running = await runningReplica(data, name);
-  return running === undefined || running.silent === true ? filesOf(data, name) : undefined;
+  return running === undefined || running.silent || running.diskFull ? filesOf(data, name) : undefined;
+}
+
+/** The replica with the newest log, or the named one, if full disks leave no replica that can be copied as usual. */
+async function replicaOnFullDisk(data: string, from: string | undefined): Promise<ReplicaLog | undefined> {
+  if (!keepsOwnLog(data)) return undefined;
+  const isMeant = ({ directory }: ReplicaFiles): boolean =>
+    existsSync(directory) && (from === undefined || basename(directory) === from);
+  for (const { directory } of allReplicaFiles(data).filter(isMeant))
+    if (!lacksSpace(directory) && !(await runningReplica(data, basename(directory)))?.diskFull)
+      return undefined;
+  return (await replicaLogs(data)).find(isMeant);
 }
 
 /** Throws `NotRunning` if the market does not run, with the other way to a backup. */
@@ -54,7 +75,8 @@ export async function run(flags: FlagsOf<"backup">, operands: readonly string[])
   const { data, from, force } = flags;
   const status = (): Promise<ClusterStatus> => askStatus(data);
   // These throw before anything is created.
-  if (from === undefined) await requireRunning(data);
+  const onFullDisk = await replicaOnFullDisk(data, from);
+  if (from === undefined && onFullDisk === undefined) await requireRunning(data);
   const files = from === undefined ? undefined : await stoppedReplica(data, from);
   const highest = readHighestPosition(resolve(data));
   const origin = readOrigin(resolve(data));
@@ -66,24 +88,31 @@ export async function run(flags: FlagsOf<"backup">, operands: readonly string[])
     );
   const output = file === "-" ? openStandardOutput() : await openFileOutput(file, force);
   onStopSignals({ stop, kill: () => process.exit(killedCode) });
+  const take = (): Promise<Contents> => {
+    if (onFullDisk !== undefined) {
+      process.stderr.write(
+        `The disk of ${onFullDisk.directory} is full: copying its database and its log.\n`,
+      );
+      const parent = file === "-" ? tmpdir() : dirname(resolve(file));
+      return backUpWithLog(onFullDisk, parent, origin, output, stopped.signal);
+    }
+    if (files !== undefined) return backUpFiles(files, origin, output, stopped.signal);
+    return takeBackup({
+      origin,
+      output,
+      sources: async () => (from === undefined ? await sourcesOf(status) : namedSource(await status(), from)),
+      onEvent: (event) => {
+        if (event.kind === "warning") process.stderr.write(`${event.message}\n`);
+      },
+      signal: stopped.signal,
+      random: seededRandom(randomBytes(6).readUIntLE(0, 6)),
+    });
+  };
   try {
-    const contents =
-      files !== undefined
-        ? await backUpFiles(files, origin, output, stopped.signal)
-        : await takeBackup({
-            origin,
-            output,
-            sources: async () =>
-              from === undefined ? await sourcesOf(status) : namedSource(await status(), from),
-            onEvent: (event) => {
-              if (event.kind === "warning") process.stderr.write(`${event.message}\n`);
-            },
-            signal: stopped.signal,
-            random: seededRandom(randomBytes(6).readUIntLE(0, 6)),
-          });
+    const contents = await take();
     const bytes = await output.finish();
     process.stderr.write(`${file === "-" ? "written" : file}: ${describe(contents, bytes)}\n`);
-    if (from !== undefined && contents.position < highest) {
+    if ((from ?? onFullDisk) !== undefined && contents.position < highest) {
       process.stderr.write(
         `Warning: the market had reached position ${highest}, so the newest orders may be missing. Prefer a replica with a higher position, if there is one.\n`,
       );

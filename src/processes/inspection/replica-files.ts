@@ -58,6 +58,22 @@ export function filesOf(data: string, name: string): ReplicaFiles {
   return { directory: join(directory, name), identity: { cluster, replica: replicaId(replica.id) } };
 }
 
+/** The files of all replicas of this host; none if `data` has no valid market. */
+export function allReplicaFiles(data: string): readonly ReplicaFiles[] {
+  const parsed = readClusterFile(resolve(data));
+  if (parsed?.kind !== "valid") return [];
+  return replicasOf(parsed.file).map(({ id }) => ({
+    directory: resolve(data, orderName(id)),
+    identity: { cluster: parsed.file.cluster, replica: replicaId(id) },
+  }));
+}
+
+/** Whether `data` has a market with the embedded log, and therefore all of that market's replicas. */
+export function keepsOwnLog(data: string): boolean {
+  const parsed = readClusterFile(resolve(data));
+  return parsed?.kind === "valid" && parsed.file.engine === "embedded";
+}
+
 /** The status of the replica; `undefined` if it or the supervisor does not run. */
 export async function runningReplica(
   data: string,

@@ -1,10 +1,31 @@
-/** Copies a closed store for another replica of the same cluster. This is much faster than filling a second store. */
+/** Copies a store's file, which is much faster than filling a second store. */
+import { existsSync } from "node:fs";
 import { constants, copyFile, open } from "node:fs/promises";
 import Database from "better-sqlite3";
 import { makeDirectory, syncDirectory } from "../../../lib/files/sync-directory.ts";
 import { storeFile } from "./damage.ts";
 
-/** `to` is created if missing, and must not contain a store. Durable when the promise resolves. */
+/** SQLite begins a backup again if the source is written between two steps, so one step copies everything. */
+const allPages = 2 ** 31 - 1;
+
+/** Copies a store that may be in use, or on a full disk, into the empty directory `to`. The copy is not durable. */
+export async function copyStore(from: string, to: string): Promise<void> {
+  const [source, target] = [storeFile(from), storeFile(to)];
+  try {
+    const database = new Database(source, { readonly: true, fileMustExist: true });
+    await database.backup(target, { progress: () => allPages }).finally(() => database.close());
+  } catch (error) {
+    if (!(error instanceof Database.SqliteError)) throw error;
+    // The first connection to a file needs space for SQLite's shared memory. Nothing writes the file in that case.
+    for (const suffix of ["", "-wal"])
+      if (existsSync(source + suffix)) await copyFile(source + suffix, target + suffix);
+  }
+}
+
+/**
+ * Copies a closed store for another replica of the same cluster. `to` is created if missing, and must not contain a store.
+ * Durable when the promise resolves.
+ */
 export async function duplicateStore(from: string, to: string, replica: number): Promise<void> {
   makeDirectory(to);
   const file = storeFile(to);

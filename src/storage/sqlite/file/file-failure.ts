@@ -42,7 +42,12 @@ export function isDiskFull(file: string, error: unknown): boolean {
   if (!(error instanceof Database.SqliteError)) return false;
   if (error.code === "SQLITE_FULL") return true;
   if (!error.code.startsWith("SQLITE_IOERR") || error.code.endsWith("FSYNC")) return false;
-  const { bavail, bsize } = statfsSync(dirname(file));
+  return lacksSpace(dirname(file));
+}
+
+/** Whether the file system of an existing directory is practically full. */
+export function lacksSpace(directory: string): boolean {
+  const { bavail, bsize } = statfsSync(directory);
   return bavail * bsize < freeBytesMin;
 }
 

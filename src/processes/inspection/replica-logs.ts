@@ -1,0 +1,27 @@
+/** Where the logs of a host's replicas begin and end. */
+import type { EntryId } from "../../replication/log/port.ts";
+import type { ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
+import { allReplicaFiles, type ReplicaFiles } from "./replica-files.ts";
+import { logInFiles, logOnEngine } from "./stored-log.ts";
+
+export interface ReplicaLog extends ReplicaFiles {
+  readonly read: ReadStoredLog;
+  /** The last entry that was compacted. */
+  readonly base: EntryId;
+  readonly last: EntryId;
+}
+
+/** The most up-to-date log is first. Unless logs were damaged, it has every committed entry (Raft, section 5.4.1). */
+export async function replicaLogs(data: string, engineUrl?: string): Promise<readonly ReplicaLog[]> {
+  const logs: ReplicaLog[] = [];
+  for (const files of allReplicaFiles(data)) {
+    const read = engineUrl === undefined ? logInFiles(files) : logOnEngine(engineUrl);
+    let last: EntryId | undefined;
+    const base = await read(0, ({ index, term }) => {
+      last = { index, term };
+      return true;
+    });
+    logs.push({ ...files, read, base, last: last ?? base });
+  }
+  return logs.sort((a, b) => b.last.term - a.last.term || b.last.index - a.last.index);
+}

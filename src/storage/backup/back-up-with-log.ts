@@ -1,0 +1,81 @@
+/**
+ * Takes a backup of a replica whose disk is full. Its database lacks the newest entries of its log, and cannot take them. So
+ * they are applied to a copy of the database on another disk.
+ */
+import { mkdtemp, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { apply } from "../../app/schema.ts";
+import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
+import type { LogEntry } from "../../replication/log/port.ts";
+import type { Identity } from "../sqlite/file/database.ts";
+import { copyStore } from "../sqlite/file/duplicate-store.ts";
+import { type LoadedStore, openSqliteStore } from "../sqlite/open-sqlite-store.ts";
+import { loadKnownRows, readBatch } from "../store/entry-input.ts";
+import { backUpFiles } from "./back-up-files.ts";
+import type { BackupOutput } from "./backup-writer.ts";
+import type { Contents, Origin } from "./metadata.ts";
+
+interface LoggedReplica {
+  readonly directory: string;
+  readonly identity: Identity;
+  /** Calls `each` with the log's entries from an index on. Resolves to the last entry that was compacted. */
+  read(from: number, each: (entry: LogEntry) => boolean): Promise<{ readonly index: number }>;
+}
+
+/** `parent`: a directory with room for the copy. Rejects as `backUpFiles` does. */
+export async function backUpWithLog(
+  replica: LoggedReplica,
+  parent: string,
+  origin: Origin,
+  output: BackupOutput,
+  signal: AbortSignal,
+): Promise<Contents> {
+  const { identity } = replica;
+  const directory = await mkdtemp(join(parent, "bazaar-backup-"));
+  try {
+    await copyStore(replica.directory, directory);
+    const failed = Promise.withResolvers<never>();
+    const noRoom = new CommandFailure(
+      exitCodes.failure,
+      `${parent} has no room for a copy of the database.`,
+      ["Write the backup to a disk with more free space."],
+    );
+    // The disk may be full before the race begins.
+    failed.promise.catch(() => {});
+    const loaded = await openSqliteStore({
+      dir: directory,
+      identity,
+      create: false,
+      onFatal: failed.reject,
+      onFull: () => failed.reject(noRoom),
+    });
+    await Promise.race([applyLog(replica, loaded, signal), failed.promise]).finally(() =>
+      loaded.store.close(),
+    );
+    return await backUpFiles({ directory, identity }, origin, output, signal);
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}
+
+async function applyLog(replica: LoggedReplica, loaded: LoadedStore, signal: AbortSignal): Promise<void> {
+  const { store, stored, market } = loaded;
+  const entries: LogEntry[] = [];
+  const base = await replica.read(stored.index + 1, (entry) => {
+    if (entry.payload.length > 0) entries.push({ ...entry, payload: Uint8Array.from(entry.payload) });
+    return true;
+  });
+  if (stored.copying || base.index > stored.index)
+    throw new CommandFailure(
+      exitCodes.failure,
+      `The database in ${replica.directory} is damaged, or ends before its log begins.`,
+      ["Name another replica with --from, or free some space and start the market."],
+    );
+  for (const { index, term, payload } of entries) {
+    signal.throwIfAborted();
+    const batch = readBatch(payload, index);
+    store.append(index, term, apply(market, batch, await loadKnownRows(loaded, [{ batch }])).rows);
+    await store.waitForCapacity();
+  }
+  await store.flush();
+}
