@@ -2,6 +2,7 @@
 import { unreachable } from "../lib/assert.ts";
 import { CommandFailure, type ExitCode, exitCodes } from "../lib/command-line/command-failure.ts";
 import { ask } from "../processes/supervisor/control/control-client.ts";
+import { isDiskFull } from "../replication/wal/disk-full.ts";
 import { asInvoked, bannerNote } from "./arguments/invocation.ts";
 import { helpText, parseCommandLine, type Run, requireFlagsPassedOn, specOf } from "./arguments/parse.ts";
 import { misspeltVariables, type Resolved, resolveFlags, withOrigins } from "./arguments/settings.ts";
@@ -43,8 +44,10 @@ async function run(words: readonly string[]): Promise<ExitCode> {
         for (const warning of misspeltVariables(process.env)) process.stderr.write(`${warning}\n`);
       const resolved = await resolveFlags(parsed, process.env);
       warnOfBanner(parsed);
-      return await runSubcommand(parsed, resolved).catch((error: unknown) => {
-        throw withOrigins(classify(error), resolved.settings);
+      return await runSubcommand(parsed, resolved).catch(async (error: unknown) => {
+        throw (
+          (await whyNotRunning(error, parsed, resolved)) ?? withOrigins(classify(error), resolved.settings)
+        );
       });
     }
     default:
@@ -52,9 +55,29 @@ async function run(words: readonly string[]): Promise<ExitCode> {
   }
 }
 
+/** The subcommands that diagnose a market also say why it cannot be started, if its files show that. */
+async function whyNotRunning(
+  error: unknown,
+  { subcommand }: Run,
+  { flags }: Resolved,
+): Promise<CommandFailure | undefined> {
+  const diagnoses = ["status", "doctor", "check"].includes(subcommand);
+  if (!diagnoses || !(error instanceof Error) || error.name !== "NotRunning") return undefined;
+  const advice = await (await import("./diagnosis/stopped-market.ts")).damageOfStopped(String(flags.data));
+  return advice === undefined
+    ? undefined
+    : new CommandFailure(exitCodes.unreachable, `${error.message}\n${advice}`);
+}
+
 /** Errors are told apart by their names, because a bundle and a program outside it have their own copies of the classes. */
 function classify(error: unknown): CommandFailure {
   if (!(error instanceof Error)) return new CommandFailure(exitCodes.failure, String(error));
+  if (isDiskFull(error)) {
+    return new CommandFailure(exitCodes.failure, `The disk is full (${error.message}).`, [
+      "Free some space or enlarge the disk, and try again. In a data directory, delete only logs/ and *.set-aside-*.",
+      "Meanwhile `bazaar backup FILE` can copy the market to another disk.",
+    ]);
+  }
   switch (error.name) {
     case "CommandFailure":
       return error as CommandFailure;

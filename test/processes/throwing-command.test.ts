@@ -51,7 +51,10 @@ test("after repeated crashes at one entry, up, status and doctor show it, and ev
   const steps = Array.from(doctor.stdout.matchAll(/^ +(bazaar .*)$/gm), ([, line = ""]) => typed(line));
   for (const step of steps.slice(0, 3)) await terminal.run(step);
   assert.notEqual((await unanswered)?.status, 200);
-  const { said } = terminal.type(`${steps[3]} --port 0 --catalogs 0 --console off`);
+  // The old directory is started again below, which is refused if the archive has sales of its successor.
+  const up = steps[3]?.replace(` --archive ${archive}`, "");
+  assert.notEqual(up, steps[3]);
+  const { said } = terminal.type(`${up} --port 0 --catalogs 0 --console off`);
   const url = await eventually(
     "the restored market",
     () => /^ready in .*: (\S+)/m.exec(said.stdout)?.[1],

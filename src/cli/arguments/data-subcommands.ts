@@ -77,6 +77,9 @@ export const dataSubcommands = {
         "WHAT",
         "do not carry these later changes over: cancellations, returns, refunds, fulfillments, those of the order with this number, or those of the archived market with this id; may be repeated",
       ),
+      "keep-log": toggle(
+        "rebuild only the databases of the stopped market in --data, which keeps its log and the orders in it",
+      ),
       orders: choice(
         replicaCounts,
         "number of order replicas (default: as many as the market was created with)",
@@ -85,7 +88,10 @@ export const dataSubcommands = {
       "host-name": text("NAME", "name of this host, as for `up`"),
       data,
     },
-    notes: ["Start the new market with `up --data DIR`, and the same --log if you gave one."],
+    notes: [
+      "Start the new market with `up --data DIR`, and the same --log if you gave one.",
+      "With --keep-log, the source may also be a replica's log that was never compacted, such as data/order-1/log.",
+    ],
   }),
   archive: subcommand({
     summary: "take a full copy for the archive now, or acknowledge its warnings",

@@ -103,7 +103,7 @@ export const marketSubcommands = {
       "log-segment": number("MIB", [0.0625, 1_024], "maximum size of a log file", 64),
       ...archiveFlags,
       "auto-restore": toggle(
-        "if the data directory has no market, restore it from --archive; never create one",
+        "if the data directory has no market or no usable database, restore it from --archive; never create a market",
       ),
       "ignore-archived": texts(
         "ID",

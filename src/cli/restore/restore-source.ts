@@ -25,7 +25,7 @@ import {
 import { readAccepted } from "../../storage/archive/shipping/accepted.ts";
 import { BackupDamaged } from "../../storage/backup/chunks.ts";
 import type { Origin } from "../../storage/backup/metadata.ts";
-import { checkBackup, fillStore } from "../../storage/backup/restore.ts";
+import { type CheckedBackup, checkBackup, fillStore } from "../../storage/backup/restore.ts";
 import type { Filled } from "../../storage/backup/restored-replicas.ts";
 import { restorationOf } from "../../storage/backup/restored-state.ts";
 import type { Store } from "../../storage/store/port.ts";
@@ -73,7 +73,7 @@ export function openSource(path: string, flags: SourceFlags, output: RestoreOutp
   );
 }
 
-function isDirectory(path: string): boolean {
+export function isDirectory(path: string): boolean {
   try {
     return statSync(path).isDirectory();
   } catch {
@@ -82,7 +82,11 @@ function isDirectory(path: string): boolean {
   }
 }
 
-async function fileSource(path: string, { print, progress }: RestoreOutput): Promise<RestoreSource> {
+/** Opens and verifies a backup. The caller closes `file`. Throws `CommandFailure` if it is unreadable or damaged. */
+export async function openBackupFile(
+  path: string,
+  progress: RestoreProgress,
+): Promise<{ readonly file: FileHandle; readonly backup: CheckedBackup }> {
   let file: FileHandle;
   try {
     file = await open(path, "r");
@@ -97,6 +101,11 @@ async function fileSource(path: string, { print, progress }: RestoreOutput): Pro
       "Nothing was changed. Restore an earlier backup, or another copy of this one.",
     ]);
   });
+  return { file, backup };
+}
+
+async function fileSource(path: string, { print, progress }: RestoreOutput): Promise<RestoreSource> {
+  const { file, backup } = await openBackupFile(path, progress);
   const { origin, contents, state } = backup;
   print(describeState(origin, state, `begun       ${origin.begun}\n`, contents.cancellations));
   return {

@@ -15,6 +15,7 @@ import type { NamedDigest } from "../../processes/supervisor/control/control.ts"
 import { ask, askStatus } from "../../processes/supervisor/control/control-client.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { repairAdvice } from "../diagnosis/repair-advice.ts";
 
 const commonWithinMs = 5_000;
 const pollMs = 50;
@@ -22,6 +23,7 @@ const pollMs = 50;
 type Row = ClusterStatus["processes"][number];
 
 interface Observed {
+  readonly cluster: ClusterStatus;
   readonly live: readonly string[];
   readonly down: readonly string[];
   readonly sightings: readonly StateSighting[];
@@ -36,7 +38,8 @@ async function observe(data: string, known: readonly StateSighting[]): Promise<O
     sightings.set(`${sighting.name} ${sighting.position} ${sighting.hash}`, sighting);
   known.forEach(add);
   for (;;) {
-    const replicas = (await askStatus(data)).processes.filter(({ role }) => role === "order");
+    const cluster = await askStatus(data);
+    const replicas = cluster.processes.filter(({ role }) => role === "order");
     const isLive = ({ up, state }: Row): boolean => up && state !== "recovering";
     const live = replicas.filter(isLive).map(({ name }) => name);
     const down = replicas
@@ -46,7 +49,7 @@ async function observe(data: string, known: readonly StateSighting[]): Promise<O
     const seen = [...sightings.values()];
     const comparison = compareStates(live, seen);
     if (live.length === 0 || comparison.kind !== "no-common-position" || performance.now() > until) {
-      return { live, down, sightings: seen, comparison };
+      return { cluster, live, down, sightings: seen, comparison };
     }
     await sleep(pollMs);
   }
@@ -106,11 +109,13 @@ function describe({ comparison, live, down }: Observed, deep: DigestFindings | u
   } else if (isAlone({ live, down })) {
     lines.push(`nothing to compare: only ${live.join()} is up`);
   } else if (comparison.kind === "equal") {
-    lines.push(`equal at position ${comparison.position}: ${comparison.hash} (${live.join(", ")})`);
+    const what = deep?.problems.length ? "the hashes in memory are equal" : "equal";
+    lines.push(`${what} at position ${comparison.position}: ${comparison.hash} (${live.join(", ")})`);
   } else {
     lines.push("no position was found at which all replicas have published a state hash");
   }
-  if (deep !== undefined) lines.push(...distrusted({ comparison }, deep).map(repairAdvice));
+  if (live.length + down.length === 1 && deep === undefined)
+    lines.push("there is only one replica, so nothing was compared; --deep checks its database");
   const recomputed = deep?.sightings.map(({ name, position }) => `${name} at ${position}`) ?? [];
   if (recomputed.length > 0) lines.push(`recomputed from the databases: ${recomputed.join(", ")}`);
   return `${lines.join("\n")}\n`;
@@ -122,13 +127,23 @@ function distrusted({ comparison }: Pick<Observed, "comparison">, deep: DigestFi
   return [...new Set([...deep.wrong, ...others])].sort();
 }
 
-function repairAdvice(name: string): string {
-  return `${name} differs: \`repair ${name}\` sets its database aside and rebuilds it from the log and the other replicas`;
-}
-
 /** Whether only one of several replicas is up, so that there is nothing to compare. */
 function isAlone({ live, down }: Pick<Observed, "live" | "down">): boolean {
   return live.length === 1 && down.length > 0;
+}
+
+/** A replica that meets a damaged page exits instead of returning a digest. */
+function endedMeanwhile(
+  before: ClusterStatus,
+  after: ClusterStatus,
+  deep: DigestFindings,
+): readonly string[] {
+  return before.processes
+    .filter(
+      ({ name, role, up }) => role === "order" && up && !deep.sightings.some((each) => each.name === name),
+    )
+    .filter(({ name, pid }) => after.processes.some((row) => row.name === name && row.pid !== pid))
+    .map(({ name }) => name);
 }
 
 function exitCodeOf(observed: Observed, deep: DigestFindings | undefined): ExitCode {
@@ -143,22 +158,32 @@ function exitCodeOf(observed: Observed, deep: DigestFindings | undefined): ExitC
 }
 
 export async function run(flags: FlagsOf<"check">): Promise<ExitCode> {
+  const before = await askStatus(flags.data);
   const deep = flags.deep ? await recomputeDigests(flags.data) : undefined;
   const observed = await observe(flags.data, deep?.sightings ?? []);
   if (observed.live.length === 0) {
     throw new CommandFailure(
       exitCodes.unreachable,
       `No order replica can be compared: ${observed.down.join(", ")}.`,
+      ["`bazaar status` says why."],
     );
   }
-  const code = exitCodeOf(observed, deep);
+  const ended = deep === undefined ? [] : endedMeanwhile(before, observed.cluster, deep);
+  const code = exitCodeOf(observed, deep) || (ended.length > 0 ? exitCodes.unreachable : exitCodes.ok);
   if (flags.json) {
     const { live, down, comparison } = observed;
     const details = deep && { deep: { ...deep, distrusted: distrusted(observed, deep) } };
     const result = { ok: code === exitCodes.ok, live, down, comparison, ...details };
     process.stdout.write(`${JSON.stringify(result, undefined, 2)}\n`);
   } else {
-    process.stdout.write(describe(observed, deep));
+    const advice = [
+      ...ended.map(
+        (name) =>
+          `${name} exited while it read its database, which may be damaged; see its log, and check again`,
+      ),
+      ...(await repairAdvice(flags.data, observed.cluster, deep ? distrusted(observed, deep) : [])),
+    ];
+    process.stdout.write(describe(observed, deep) + advice.map((line) => `${line}\n`).join(""));
   }
   return code;
 }

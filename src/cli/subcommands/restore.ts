@@ -1,13 +1,16 @@
-/** `restore`: checks a backup or an archive, and creates a new market from it in an empty data directory. */
+/** `restore`: checks a backup or an archive, and creates a new market from it in an empty data directory, or a new database. */
 import { resolve } from "node:path";
-import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
-import { prepareForRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { shellWord } from "../../lib/shell-word.ts";
+import { keepsOwnLog } from "../../processes/inspection/replica-files.ts";
+import { holdsCluster, prepareForRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { FirstStart } from "../../processes/supervisor/hosts/host-setup.ts";
 import { despitePruning } from "../../storage/archive/maintenance/pruned.ts";
 import { forgetNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { lockDirectory } from "../../storage/sqlite/file/directory-lock.ts";
 import { asInvoked } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { rebuildDatabases } from "../restore/rebuild-database.ts";
 import { restoreInto } from "../restore/restore-market.ts";
 import { RestoreProgress } from "../restore/restore-progress.ts";
 import { openSource, type RestoreOutput, type RestoreSource } from "../restore/restore-source.ts";
@@ -21,6 +24,7 @@ export async function run(flags: FlagsOf<"restore">, [path = ""]: readonly strin
   };
   let source: RestoreSource | undefined;
   try {
+    if (flags["keep-log"]) return await keepLog(path, flags, output);
     await despitePruning(async () => {
       source = await openSource(path, flags, output);
       await (flags.check ? source.check() : createMarket(source, flags, output));
@@ -30,6 +34,31 @@ export async function run(flags: FlagsOf<"restore">, [path = ""]: readonly strin
     output.progress.close();
     await source?.close?.();
   }
+}
+
+async function keepLog(path: string, flags: FlagsOf<"restore">, output: RestoreOutput): Promise<ExitCode> {
+  const [data, engineUrl] = [resolve(flags.data), flags.log?.url];
+  if (flags.check || flags.until !== undefined || flags.undo.length > 0)
+    throw usageFailure(
+      "--keep-log rebuilds the market's newest state, so it does not go with --check, --until or --undo.",
+      "Leave one of the flags out.",
+    );
+  if (!holdsCluster(data))
+    throw usageFailure(
+      `${data} has no market whose log could be kept.`,
+      "Correct --data, or leave --keep-log out.",
+    );
+  if (keepsOwnLog(data) !== (engineUrl === undefined))
+    throw usageFailure(`The market in ${data} has another kind of log.`, "Give --log as you do for `up`.");
+  const lock = lockDirectory(data);
+  await rebuildDatabases(path, { data, engineUrl }, output).finally(() => lock.release());
+  output.print(
+    asInvoked(
+      `Start it with \`bazaar up --data ${shellWord(flags.data)}\` and its usual flags.\n`,
+      process.env,
+    ),
+  );
+  return exitCodes.ok;
 }
 
 async function createMarket(

@@ -4,12 +4,14 @@ import { join, resolve } from "node:path";
 import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { askStatus } from "../../processes/supervisor/control/control-client.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { lostLogAdvice } from "../diagnosis/repair-advice.ts";
 import { statusText } from "../output/status-text.ts";
 
 export async function run(flags: FlagsOf<"status">): Promise<ExitCode> {
   const cluster = await askStatus(flags.data);
   const logs = join(resolve(flags.data), "logs", "NAME.log");
-  const text = `${statusText(cluster)}\nlogs: ${logs} (one JSON object per line)\n`;
+  const advice = lostLogAdvice(flags.data, cluster).map((line) => `${line}\n`);
+  const text = `${statusText(cluster)}${advice.join("")}\nlogs: ${logs} (one JSON object per line)\n`;
   process.stdout.write(flags.json ? `${JSON.stringify(cluster, undefined, 2)}\n` : text);
   return exitCodes.ok;
 }

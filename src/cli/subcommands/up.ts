@@ -30,6 +30,7 @@ import {
 } from "../output/stop-signals.ts";
 import { loadStandalone } from "../programs/load-standalone.ts";
 import { archiveOf } from "../startup/archive-flags.ts";
+import { lostDatabaseAdvice, requireDatabase } from "../startup/database-guard.ts";
 import { chooseMarket } from "../startup/market-choice.ts";
 import { withStandalone } from "../startup/standalone-flags.ts";
 import {
@@ -64,6 +65,7 @@ function describe(
   directory: string,
   flags: FlagsOf<"up">,
   output: UpOutput,
+  isNew: boolean,
 ): void {
   const { market } = cluster.file;
   const count = market.itemCount ?? market.items.length;
@@ -75,7 +77,7 @@ function describe(
   // The published protocol's front-end has no such limit.
   const connectionsMax = flags.log.engine === "course" ? undefined : servedConnectionsMax(openFilesMax());
   const text =
-    `market      ${market.name}: ${market.sides.join(" and ")}, created with ${items}\n` +
+    `market      ${market.name}: ${market.sides.join(" and ")}${isNew ? `, created with ${items}` : ""}\n` +
     (flags.dialect === undefined ? "" : `dialect     ${flags.dialect}; Bazaar's own API is under /api\n`) +
     `data        ${directory}\n` +
     (flags.standalone ? "standalone  one process and one copy of the data: no failover\n" : "") +
@@ -124,7 +126,11 @@ async function leaderKnown({ supervisor }: RunningSystem, output: UpOutput): Pro
     (cluster) => cluster.leader !== null,
   );
   if (leader === null)
-    output.say("warn", "warning", "There is no leader yet; orders are refused until there is one.");
+    output.say(
+      "warn",
+      "warning",
+      "There is no leader yet; orders are refused until there is one. See `status`.",
+    );
 }
 
 /** The market stores its kind of access, so that is known only once a front-end of this host runs. */
@@ -169,7 +175,7 @@ async function announceReady(system: RunningSystem, flags: FlagsOf<"up">, output
     output.say(
       "warn",
       "warning",
-      `Still waiting for ${waiting}; see their logs in the folder logs/ of the data directory.`,
+      `Still waiting for ${waiting}; see \`status\`, and their logs in the folder logs/ of the data directory.`,
     );
   }, slowStartMs);
   await supervisor.started;
@@ -302,6 +308,17 @@ export async function run(
     })();
     return stopped;
   };
+  let isNew = true;
+  const deployment = { data: directory, archive: shape.archive?.location, isStandalone: flags.standalone };
+  /** `printed`: the failure of a replica, which may have the same advice. */
+  const stopWithoutDatabase = async (printed?: string): Promise<void> => {
+    // The replicas report files that cannot be read.
+    const advice = await lostDatabaseAdvice(deployment).catch(() => undefined);
+    if (advice === undefined || isStopping()) return;
+    if (advice !== printed) output.say("error", "failed", advice);
+    process.exitCode = exitCodes.failure;
+    await stop();
+  };
   const starting = startSystem(
     {
       directory,
@@ -325,7 +342,11 @@ export async function run(
         isReadingArchive = false;
       },
       beforeStart: async (cluster) => {
+        isNew = false;
         isReadingArchive = true;
+        await requireDatabase(deployment, flags["auto-restore"], (line) =>
+          output.say("warn", "warning", line),
+        );
         await consultArchive(flags, { name: cluster.file.market.name, cluster }, output);
         isReadingArchive = false;
       },
@@ -343,7 +364,12 @@ export async function run(
       writeBootstrapFile: (path, market) => writeDurably(path, encodeBootstrapFile(market)),
       settings,
       forgetsToken: flags["no-token"],
-      timeline: (event, isOwn) => output.event(event, isOwn),
+      timeline: (happened, isOwn) => {
+        output.event(happened, isOwn);
+        const { event } = happened;
+        if (event.kind === "process-failed") void stopWithoutDatabase(event.message);
+        if (event.kind === "recovery-started") void stopWithoutDatabase();
+      },
       output,
       hosts: engineUrl === undefined ? undefined : await hostSetup(flags, engineUrl, output, isStopping),
     },
@@ -395,7 +421,7 @@ export async function run(
       `Other machines can reach this market, so whoever changes items, or cancels or lists orders, needs the token in ${tokenFile} (or set BAZAAR_TOKEN).`,
     );
   }
-  describe(system, directory, flags, output);
+  describe(system, directory, flags, output, isNew);
   for (const warning of warningsFor(system.cluster, directory, flags)) output.say("warn", "warning", warning);
   void announceReady(system, flags, output)
     .then(() => announceConsole(directory, flags, output))

@@ -38,7 +38,7 @@ import type { BootstrapCommands } from "./bootstrapper.ts";
 import { commitEvents, diskSpaceEvents, storeRecovery } from "./events.ts";
 import { openLog } from "./open-log.ts";
 import { Replica } from "./replica.ts";
-import { crashAdvice, rescueAdvice } from "./rescue-advice.ts";
+import { crashAdvice, damageAdvice, deploymentOf, isOnlyCopy, rescueAdvice } from "./rescue-advice.ts";
 import { divergedAt, isConfirmed } from "./state-comparison.ts";
 import { orderSamples, orderStatus } from "./status.ts";
 
@@ -51,6 +51,9 @@ const lastFlushMs = 10_000;
  * the replicated log, within these bounds. A checkpoint of 16 MiB delayed the log's writes to the same disk by up to 90 ms.
  */
 const checkpointPages = { least: 32, most: 512, bytes: 4_096 } as const;
+
+/** Only a replica that has no peers and has lost its database needs this. It reads real files, which the simulator lacks. */
+const loadLostDatabase = () => import("../../storage/backup/lost-database.ts");
 
 /** Resolves once the replica listens and takes part in its group. */
 export async function startOrder(config: OrderConfig, host: ProcessHost): Promise<RunningProcess> {
@@ -102,6 +105,10 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
     : undefined;
   const copier: Hello = { cluster, role: "copier", name, id: config.id, incarnation: log.incarnation };
   const copy = async (atLeast: LogIndex, signal: AbortSignal): Promise<CopiedState> => {
+    if (isOnlyCopy({ ...config, orders })) {
+      const { lossAdvice, shortDatabase } = await loadLostDatabase();
+      host.fail?.(lossAdvice([shortDatabase(directory, stored.index)], deploymentOf(config)));
+    }
     try {
       const copied = await copyState({
         // Hosts may return with other addresses meanwhile.
@@ -266,14 +273,27 @@ async function openStore(
   host: ProcessHost,
   onFull: (full: boolean) => void,
 ): Promise<LoadedStore & { readonly begunAnew: boolean }> {
+  const { directory } = config;
   const { least, most, bytes } = checkpointPages;
   const { setAside, ...loaded } = await openSqliteStore({
-    dir: config.directory,
+    dir: directory,
     identity: { cluster: config.cluster, replica: config.id },
     create: false,
-    onFatal: (error) => host.fatal(error),
+    ...(isOnlyCopy(config) && {
+      canRefill: async () => (await (await loadLostDatabase()).compactedThrough(directory)) === 0,
+    }),
+    onFatal: (error) => {
+      // Other markets restart the replica at once, and that start deals with the damage.
+      if (config.isStandalone && error instanceof StoreDamage) host.fatal(damageAdvice(error, config));
+      else host.fatal(error);
+    },
     onFull,
     checkpointPages: Math.min(most, Math.max(least, Math.floor(config.segmentBytes / bytes))),
+  }).catch(async (error: unknown) => {
+    if (!(error instanceof StoreDamage)) throw error;
+    const { lossAdvice } = await loadLostDatabase();
+    const advice = lossAdvice([{ directory, cause: error.message, isDamaged: true }], deploymentOf(config));
+    throw new OperatingFailure("wrong-data", advice, { cause: error });
   });
   if (setAside !== undefined) {
     const { reason: found, file = "another file" } = setAside;

@@ -1,10 +1,30 @@
-/** What an operator is told when the market's log is lost, or cannot be applied: the commands that lead to a running market. */
+/** What an operator is told when a replica cannot go on: the commands that lead to a running market. */
 
 import { dirname, join } from "node:path";
 import { shellWord } from "../../lib/shell-word.ts";
 import type { Market } from "../../market/state/market.ts";
 import { orderCount } from "../../market/state/order-numbers.ts";
 import type { OrderConfig } from "../../protocol/process.ts";
+import { type Deployment, rebuildSteps, rescueSteps } from "../../protocol/recovery-advice.ts";
+
+export const deploymentOf = ({ directory, archive, isStandalone }: OrderConfig): Deployment => ({
+  data: dirname(directory),
+  archive: archive?.location,
+  isStandalone,
+});
+
+/** Whether no other replica has the market's data. On an external engine, there may be hosts that this one does not know. */
+export const isOnlyCopy = ({ engine, orders }: Pick<OrderConfig, "engine" | "orders">): boolean =>
+  engine === undefined && orders.length === 1;
+
+/** For a standalone market that finds damage while it runs. It must exit at once, so it does not read its log first. */
+export function damageAdvice({ message }: Error, config: OrderConfig): string {
+  return [
+    `${message}.`,
+    "The next start rebuilds the database by itself if the log was never compacted, or with --auto-restore. Otherwise:",
+    ...rebuildSteps({ ...deploymentOf(config), readable: config.name }),
+  ].join("\n");
+}
 
 /** Tells the operator how to rescue a market whose log is lost. `found` says what is wrong with the log. */
 export function rescueAdvice(found: string, config: OrderConfig, market: Market): string {
@@ -21,40 +41,51 @@ export function crashAdvice(
 ): string {
   const { name, directory } = config;
   const found = `It crashed repeatedly, because ${error}\nIts log in ${join(dirname(directory), "logs")} has the stack.`;
-  const repair = `install the version that applied it and run \`bazaar start ${name}\`, or rebuild its database with \`bazaar repair ${name}\`.`;
+  const repair =
+    config.orders.length === 1
+      ? "install the version that applied it, and restart the market."
+      : `install the version that applied it and run \`bazaar start ${name}\`, or rebuild its database with \`bazaar repair ${name}\`.`;
   if (highestPosition > market.position)
     return `${found}\nThe market has applied that entry before, so a restore from ${name} could lose orders. Instead, ${repair}`;
   return [
     found,
-    `If other replicas have got beyond position ${market.position}, do not restore: ${repair}`,
-    "Otherwise this is a bug in Bazaar, and there are two ways back. Both keep every acknowledged order.",
+    `${config.isStandalone ? "This" : `If other replicas have got beyond position ${market.position}, do not restore: ${repair}\nOtherwise this`} is a bug in Bazaar, and there are two ways back. Both keep every acknowledged order.`,
     "1. Install a fixed version, and restart the market. It continues with that entry.",
     "2. Restore the state before that entry, and never start the old data directory again. The same command would crash the restored market too, so stop its sender first.",
     restoreSteps(config, market),
   ].join("\n");
 }
 
-/** The steps of a restore, as text. They omit the engine's address, which may contain a password. */
-function restoreSteps({ name, directory, engine }: OrderConfig, market: Market): string {
+/** The steps of a restore, as text. */
+function restoreSteps(config: OrderConfig, market: Market): string {
+  const { name, engine, cluster, archive, isStandalone } = config;
   const [position, orders] = [market.position, orderCount(market)];
-  const data = shellWord(dirname(directory));
-  // A service may write only there, and in a container nothing else lasts.
-  const restored = shellWord(join(dirname(directory), "restored"));
-  const file = shellWord(join(dirname(directory), "rescue.backup"));
-  const log = engine === undefined ? "" : ' --log "$NEW_LOG"';
+  const deployment = { ...deploymentOf(config), isOnEngine: engine !== undefined, isRunning: !isStandalone };
   const onEngine = [
     "Run the first command on every host. NEW_LOG is the engine's address with a new name, as in etcd://HOSTS/second or",
     "postgres://HOSTS/DATABASE?name=second. Give `restore` the --host-name, if you chose one.",
     "The other hosts then use --join with that address, and an empty data directory. See docs/several-machines.md.",
   ];
-  if (position === 0) return `${name} has no data. Restore the market from another replica.`;
+  const folder = archive && shellWord(`${archive.location.replace(/\/+$/, "")}/${cluster}`);
+  if (position === 0 && !isOnlyCopy(config))
+    return `${name} has no data. Restore the market from another replica.`;
+  if (position === 0) {
+    const source =
+      folder === undefined ? "Set BACKUP to your newest backup, and restore it" : "Restore the archive";
+    return [
+      `${name} has no data. ${source}. Later orders are lost.`,
+      ...rescueSteps(deployment, { source: folder ?? '"$BACKUP"' }),
+    ].join("\n");
+  }
+  const choice = isOnlyCopy(config)
+    ? "its database"
+    : "the failed replica with the highest position. If that is this one";
   return [
-    `${name} has ${orders} ${orders === 1 ? "order" : "orders"}, up to position ${position}. Restore the market from the failed replica with the highest position. If that is this one:`,
-    `    bazaar down --data ${data}`,
-    `    bazaar backup ${file} --from ${name} --data ${data}`,
-    `    bazaar restore ${file} --data ${restored}${log}`,
-    `    bazaar up --data ${restored}${log}`,
-    "Run them as the market's user, and give `up` its other flags and BAZAAR_TOKEN as before.",
+    `${name} has ${orders} ${orders === 1 ? "order" : "orders"}, up to position ${position}. Restore the market from ${choice}:`,
+    ...rescueSteps(deployment, { replica: name }),
+    ...(folder === undefined
+      ? []
+      : ["If the archive has later sales, that start is refused, and says how to restore them."]),
     ...(engine === undefined ? [] : onEngine),
   ].join("\n");
 }

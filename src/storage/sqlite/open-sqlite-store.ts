@@ -11,6 +11,7 @@ import type { LoadedState } from "../store/port.ts";
 import { decodeRange } from "../store/row-ranges.ts";
 import {
   damageFoundEarlier,
+  markDamaged,
   readRefillNote,
   renameAside,
   type SetAside,
@@ -29,6 +30,8 @@ export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "p
   readonly identity: Identity;
   /** The cluster is being created: a file that already has a state, or is damaged, is refused. */
   readonly create: boolean;
+  /** Asked if the file is damaged. If it resolves to false, the file is marked and stays, and `StoreDamage` is thrown. */
+  readonly canRefill?: () => Promise<boolean>;
   /**
    * The size of the write-ahead log, in pages of 4 KiB, at which a transaction also checkpoints it into the
    * database. The log file may grow to twice that, and further while a reader holds an old state. The default is
@@ -68,6 +71,10 @@ export async function openSqliteStore(options: SqliteStoreOptions): Promise<Open
     const opened = left === undefined ? await openUnlessDamaged(options, lock) : new StoreDamage(left);
     if (!(opened instanceof StoreDamage)) return { ...opened, setAside: readRefillNote(dir) };
     if (create) throw opened;
+    if (options.canRefill !== undefined && !(await options.canRefill())) {
+      if (left === undefined) markDamaged(dir, opened);
+      throw opened;
+    }
     const setAside = renameAside(dir, opened);
     return { ...(await openFile(options, lock)), setAside: setAside ?? readRefillNote(dir) };
   } catch (error) {

@@ -204,7 +204,7 @@ export async function layOutReplica(
 }
 
 function orderConfig(
-  { directory, engineUrl, shape: { keptLogBytes, segmentBytes, archive } }: LayoutOptions,
+  { directory, engineUrl, startInline, shape: { keptLogBytes, segmentBytes, archive } }: LayoutOptions,
   { file: { cluster, market }, bootstrapFile }: ConfiguredCluster,
   orders: readonly ServiceAddress[],
   { id, name }: ServiceAddress,
@@ -216,7 +216,17 @@ function orderConfig(
     ...(engineUrl !== undefined && { engine: engineUrl }),
     ...(outside !== undefined && { outside }),
   };
-  return { role: "order", name, id, cluster, orders, ...own, ...bootstrap, ...log };
+  return {
+    role: "order",
+    name,
+    id,
+    cluster,
+    orders,
+    ...own,
+    ...bootstrap,
+    ...log,
+    ...(startInline && { isStandalone: true }),
+  };
 }
 
 /** The configurations of all processes. `elsewhere`: the order replicas of other hosts. */

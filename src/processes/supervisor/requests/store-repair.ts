@@ -9,6 +9,9 @@ import { type ControlReply, done, refused } from "../control/control.ts";
 
 type Row = ClusterStatus["processes"][number];
 
+/** With fewer replicas, the others are no majority while one is repaired. */
+export const repairedFromReplicas = 3;
+
 function isWhole({ up, state }: Row): boolean {
   return up && state !== undefined && state !== "recovering";
 }
@@ -27,8 +30,8 @@ export function repairRefusal({ processes }: ClusterStatus, name: string): strin
   if (others.length === orders.length) {
     return `${name} is not an order replica, and only those have a database. There are ${orders.map((row) => row.name).join(", ")}.`;
   }
-  if (others.length * 2 <= orders.length) {
-    return `Without ${name} there is no majority of ${orders.length}, and no replica to rebuild its database from.`;
+  if (orders.length < repairedFromReplicas) {
+    return `Without ${name} there is no majority of ${orders.length}. Stop the market, and rebuild the database with \`bazaar restore SOURCE --keep-log\`.`;
   }
   const missing = others.filter((row) => !isWhole(row));
   if (missing.length === 0) return undefined;

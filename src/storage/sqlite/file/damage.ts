@@ -1,7 +1,7 @@
 /**
- * Handles damaged database files. Damage must not stop a replica, because the log and the other replicas have all
- * of the data. So the file is *set aside* under another name for inspection, and a new, empty file takes its place.
- * The log or a copy refills it. A damaged file is never repaired and never deleted.
+ * Handles damaged database files. If the log or another replica has all of the data, the file is *set aside* under
+ * another name for inspection, and a new, empty file takes its place. The log or a copy refills it. Otherwise the file
+ * stays until `restore --keep-log` replaces it. A damaged file is never repaired and never deleted.
  *
  * If damage is found while the store is in use, the file cannot be set aside at once, because threads have it open.
  * Instead the process leaves a *mark* beside the file and stops. The next process sets the file aside before it
@@ -33,7 +33,7 @@ export interface SetAside {
 /** The database file of the store in `dir`. */
 export const storeFile = (dir: string): string => join(dir, "orders.sqlite");
 
-const markFile = (dir: string): string => `${storeFile(dir)}.damaged`;
+export const markFile = (dir: string): string => `${storeFile(dir)}.damaged`;
 const noteFile = (dir: string): string => `${storeFile(dir)}.refilling`;
 
 /** Suffixes of the database, its write-ahead log, and SQLite's index of that log. */

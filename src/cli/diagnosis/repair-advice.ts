@@ -1,0 +1,66 @@
+/** The commands that `check` and `status` print for damage that a running market cannot repair by itself. */
+import { join, resolve } from "node:path";
+import { shellWord } from "../../lib/shell-word.ts";
+import { repairedFromReplicas, repairRefusal } from "../../processes/supervisor/requests/store-repair.ts";
+import type { ClusterStatus } from "../../protocol/process.ts";
+import { type Deployment, rebuildSteps, rescueSteps } from "../../protocol/recovery-advice.ts";
+import { compactedThrough } from "../../storage/backup/lost-database.ts";
+import { keepsLog } from "../../ui/model/majority.ts";
+import { hasLostLog } from "../../ui/model/problems.ts";
+
+const deploymentOf = (data: string, cluster: ClusterStatus): Deployment => ({
+  data: resolve(data),
+  archive: cluster.processes.find(({ host, archive }) => host === undefined && archive)?.archive?.location,
+  isStandalone: cluster.standalone,
+  isOnEngine: !keepsLog(cluster),
+  isRunning: true,
+});
+
+/** Returns lines if too few replicas still have the log. */
+export function lostLogAdvice(data: string, cluster: ClusterStatus): readonly string[] {
+  if (!hasLostLog(cluster)) return [];
+  const [best] = cluster.processes
+    .filter(({ role, position = 0 }) => role === "order" && position > 0)
+    .toSorted((a, b) => (b.position ?? 0) - (a.position ?? 0));
+  if (best === undefined)
+    return ["No running replica has data. Restore the archive or a backup (docs/backups.md)."];
+  return [
+    `Restore the market from ${best.name}, which has the highest position of the running replicas. The newest orders may be missing.`,
+    ...rescueSteps(deploymentOf(data, cluster), { replica: best.name }),
+  ];
+}
+
+/** Returns lines for the replicas whose databases are `wrong`. It names `repair` only where another replica is intact. */
+export async function repairAdvice(
+  directory: string,
+  cluster: ClusterStatus,
+  wrong: readonly string[],
+): Promise<readonly string[]> {
+  if (wrong.length === 0) return [];
+  const data = resolve(directory);
+  const replicas = cluster.processes.filter(({ role }) => role === "order");
+  if (replicas.length >= repairedFromReplicas && wrong.length < replicas.length) {
+    return wrong.flatMap((name, i) => [
+      `${name} differs: \`repair ${name}\` sets its database aside and rebuilds it from the log and the other replicas`,
+      ...[repairRefusal(cluster, name) ?? (i > 0 ? `Wait until ${wrong[i - 1]} has recovered.` : [])].flat(),
+      `    bazaar repair ${name} --data ${shellWord(data)}`,
+    ]);
+  }
+  const own = replicas.filter(({ host }) => host === undefined);
+  const elsewhere = replicas
+    .filter(({ name, host }) => host !== undefined && wrong.includes(name))
+    .map(
+      ({ name, host }) =>
+        `The database of ${name} is damaged. Run this check on the host ${host} to see the commands.`,
+    );
+  const here = own.map(({ name }) => name).filter((name) => wrong.includes(name));
+  const [first] = here;
+  if (first === undefined) return elsewhere;
+  const bases = await Promise.all(here.map((name) => compactedThrough(join(data, name))));
+  const steps = rebuildSteps({
+    ...deploymentOf(data, cluster),
+    wholeLog: keepsLog(cluster) && Math.max(...bases) === 0 ? join(data, first, "log") : undefined,
+    readable: own.find(({ name }) => !wrong.includes(name))?.name,
+  });
+  return [...here.map((name) => `The database of ${name} is damaged.`), ...steps, ...elsewhere];
+}

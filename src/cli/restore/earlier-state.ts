@@ -1,0 +1,122 @@
+/** The sources of `restore --keep-log`: each has an earlier state of this very market, which the log then continues. */
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { shellWord } from "../../lib/shell-word.ts";
+import { compareLog, type ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
+import { takeInventory } from "../../storage/archive/maintenance/inventory.ts";
+import { isUrl, openArchive, patiently } from "../../storage/archive/objects/location.ts";
+import { marketFolders } from "../../storage/archive/restore/market-summary.ts";
+import { noUsableCopy } from "../../storage/archive/restore/newest-state.ts";
+import { replay, soundCopy } from "../../storage/archive/restore/replay.ts";
+import type { Origin } from "../../storage/backup/metadata.ts";
+import { fillStore } from "../../storage/backup/restore.ts";
+import type { Store } from "../../storage/store/port.ts";
+import { isDirectory, openBackupFile, type RestoreOutput } from "./restore-source.ts";
+
+/** The last log entry that a state includes, and the market's time in it. */
+export interface EarlierState {
+  readonly index: number;
+  readonly term: number;
+  readonly time: number;
+}
+
+export interface KeptMarket {
+  readonly data: string;
+  readonly origin: Origin;
+  /** The newest log of its replicas. */
+  readonly readLog: ReadStoredLog;
+  /** Later entries are in the logs, so the source need not have them. */
+  readonly neededThrough: number;
+}
+
+/** For a source that the log does not continue. `loss`: what an ordinary restore would lack. */
+export function misfit(source: string, data: string, why: string, loss?: string): CommandFailure {
+  return new CommandFailure(exitCodes.verification, `${source} ${why}. Nothing was changed.`, [
+    `Name another backup or archive, or create a new market from this one with \`bazaar restore ${shellWord(source)} --data ${shellWord(`${data}/restored`)}\`.`,
+    ...(loss === undefined ? [] : [loss]),
+  ]);
+}
+
+const otherMarket = (source: string, { data, origin }: KeptMarket): CommandFailure =>
+  usageFailure(
+    `${source} has no copy of the market in ${data}, whose id is ${origin.cluster}. Nothing was changed.`,
+    "Name a backup or the archive of this market. A restored market has a new id.",
+  );
+
+/** Fills an empty store from a backup file or an archive. Throws `CommandFailure` if that has no usable state of the market. */
+export function fillEarlierState(
+  source: string,
+  market: KeptMarket,
+  store: Store,
+  output: RestoreOutput,
+): Promise<EarlierState> {
+  return (isUrl(source) || isDirectory(source) ? fromArchive : fromFile)(source, market, store, output);
+}
+
+async function fromFile(
+  path: string,
+  market: KeptMarket,
+  store: Store,
+  { progress }: RestoreOutput,
+): Promise<EarlierState> {
+  const { file, backup } = await openBackupFile(path, progress);
+  try {
+    const { origin, contents } = backup;
+    const { cluster, secret, restorations } = market.origin;
+    const isOwn = origin.cluster === cluster;
+    // The file that a market was restored from gives its first state again. Only a restore from an archive accepts folders.
+    const restoration = restorations.at(-1);
+    const isFirstState =
+      origin.secret === secret &&
+      restoration?.backupPosition === contents.position &&
+      Object.keys(restoration.accepted ?? {}).length === 0;
+    if (!isOwn && !isFirstState) throw otherMarket(path, market);
+    const state = await fillStore(
+      progress.ofFile(file, "restoring"),
+      backup,
+      isOwn ? undefined : restoration,
+      store,
+    );
+    return { index: contents.index, term: contents.term, time: state.counters.time };
+  } finally {
+    await file.close();
+  }
+}
+
+async function fromArchive(
+  location: string,
+  market: KeptMarket,
+  store: Store,
+  { say, progress }: RestoreOutput,
+): Promise<EarlierState> {
+  const { data, origin, readLog, neededThrough } = market;
+  const folders = await marketFolders(openArchive(location, process.env, patiently), location);
+  // A copy of the market's folder may have any name.
+  const folder =
+    folders.find(({ id }) => id === origin.cluster) ?? folders.find((each) => each.location === location);
+  if (folder === undefined) throw otherMarket(location, market);
+  const { objects, inventory } = progress.ofArchive({
+    objects: folder.objects,
+    inventory: await takeInventory(folder.objects),
+  });
+  const copy = await soundCopy({ objects, inventory }, Number.POSITIVE_INFINITY, (line) =>
+    say(`Warning: ${line}`),
+  );
+  if (copy === undefined) throw noUsableCopy();
+  if (copy.backup.origin.cluster !== origin.cluster) throw otherMarket(location, market);
+  const comparison = await compareLog(inventory, readLog);
+  if (comparison === "ahead" || comparison === "forked")
+    throw misfit(folder.location, data, "has entries that the log lacks");
+  const segments = inventory.segments.filter(
+    ({ first }) => first <= neededThrough && copy.copy.index < neededThrough,
+  );
+  const needed = { objects, inventory: { ...inventory, copies: [copy.copy], segments } };
+  const { last, market: replayed, problem } = await replay(needed, copy, Number.POSITIVE_INFINITY, store);
+  if (problem !== undefined)
+    throw misfit(
+      folder.location,
+      data,
+      `cannot be replayed up to the beginning of the log: ${problem}`,
+      "That market would lack all later orders.",
+    );
+  return { ...last, time: replayed.time };
+}

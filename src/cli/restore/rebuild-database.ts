@@ -1,0 +1,150 @@
+/**
+ * `restore --keep-log`: replaces the databases of a stopped market by an earlier state. The replicas apply the rest of their
+ * logs at the next start, so the market keeps its identity and its orders.
+ *
+ * No log is written. A crash leaves each replica with its old database, none, or the new one, and the command can be repeated.
+ */
+import { renameSync, rmSync } from "node:fs";
+import { basename, join, resolve } from "node:path";
+import { present } from "../../lib/assert.ts";
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { syncDirectory } from "../../lib/files/sync-directory.ts";
+import { shellWord } from "../../lib/shell-word.ts";
+import { type ReplicaLog, replicaLogs } from "../../processes/inspection/replica-logs.ts";
+import { isForeign } from "../../replication/external/check-history.ts";
+import { despitePruning } from "../../storage/archive/maintenance/pruned.ts";
+import { withNewStore } from "../../storage/backup/new-store.ts";
+import { renameAside, StoreDamage, storeFile } from "../../storage/sqlite/file/damage.ts";
+import { lockDirectory } from "../../storage/sqlite/file/directory-lock.ts";
+import { duplicateStore } from "../../storage/sqlite/file/duplicate-store.ts";
+import { storedIndex } from "../../storage/sqlite/file/stored-index.ts";
+import { readBatch } from "../../storage/store/entry-input.ts";
+import { readOrigin } from "./backup-origin.ts";
+import { type EarlierState, fillEarlierState, misfit } from "./earlier-state.ts";
+import { fullDiskNotice, type RestoreOutput } from "./restore-source.ts";
+
+const emptyState: EarlierState = { index: 0, term: 0, time: 0 };
+
+/** It is in the replica's directory, which may be a volume of its own. */
+const scratchOf = ({ directory }: ReplicaLog): string => join(directory, "rebuild.tmp");
+const removeScratch = (log: ReplicaLog): void => rmSync(scratchOf(log), { recursive: true, force: true });
+
+/**
+ * `source`: a backup file, an archive, or a replica's log that was never compacted. The caller holds the lock of `data`.
+ * Throws `CommandFailure`, and changes nothing, unless the newest log continues the source.
+ */
+export async function rebuildDatabases(
+  source: string,
+  { data, engineUrl }: { readonly data: string; readonly engineUrl?: string | undefined },
+  output: RestoreOutput,
+): Promise<void> {
+  const origin = readOrigin(data);
+  if (engineUrl !== undefined) await requireOwnLog(engineUrl, origin.cluster);
+  output.progress.begin("reading the log");
+  const logs = await replicaLogs(data, engineUrl);
+  const wholeLog = logs.find(({ directory }) => resolve(source) === join(directory, "log"));
+  const first = wholeLog ?? present(logs[0], "a replica");
+  if (wholeLog !== undefined && wholeLog.base.index > 0)
+    throw usageFailure(
+      `${source} begins after entry ${wholeLog.base.index}.`,
+      "Name a backup or the archive.",
+    );
+  if (hasLostEnd(first))
+    throw new CommandFailure(
+      exitCodes.verification,
+      `The log of ${first.directory} is lost or damaged, so it cannot be kept. Nothing was changed.`,
+      [
+        "Start the market to see how to rescue its database, or restore into an empty directory without --keep-log.",
+      ],
+    );
+  const neededThrough = Math.max(...logs.map(({ base }) => base.index));
+  const market = { data, origin, readLog: first.read, neededThrough };
+  try {
+    const state = await despitePruning(() => {
+      logs.forEach(removeScratch);
+      return withNewStore(scratchOf(first), first.identity, fullDiskNotice(data), async (store) =>
+        wholeLog === undefined ? await fillEarlierState(source, market, store, output) : emptyState,
+      );
+    }, output.say);
+    const why = await whyNotContinued(state, first);
+    if (why !== undefined) throw misfit(source, data, why, lossOf(state, first, data));
+    for (const log of logs) {
+      // A replica that is left out copies the state of a peer if it needs to.
+      if (log === first || hasLostEnd(log) || (await whyNotContinued(state, log)) !== undefined) continue;
+      await duplicateStore(scratchOf(first), scratchOf(log), log.identity.replica);
+      output.print(install(log, state));
+    }
+    output.print(install(first, state));
+  } finally {
+    logs.forEach(removeScratch);
+  }
+}
+
+async function requireOwnLog(url: string, cluster: string): Promise<void> {
+  const { withEngine } = await import("../../processes/supervisor/hosts/shared-market.ts");
+  const record = await withEngine(url, (engine) => engine.read());
+  if (record === undefined || isForeign(record, cluster))
+    throw usageFailure(
+      "The engine does not have the log of this market.",
+      "Give --log the same address as for `up`.",
+    );
+}
+
+/** The database of such a log may be the only place that has the newest orders. */
+function hasLostEnd({ directory, last }: ReplicaLog): boolean {
+  try {
+    return last.index === 0 || last.index < storedIndex(directory);
+  } catch (error) {
+    if (error instanceof OperatingFailure) return false;
+    throw error;
+  }
+}
+
+async function whyNotContinued(state: EarlierState, log: ReplicaLog): Promise<string | undefined> {
+  const ends = `ends at entry ${state.index}`;
+  if (state.index < log.base.index) return `${ends}, but the log begins only at entry ${log.base.index + 1}`;
+  if (state.index > log.last.index) return `${ends}, but the log ends at entry ${log.last.index} already`;
+  return (await sharesHistory(state, log)) ? undefined : "is from a copy of this market with another history";
+}
+
+/** A copy of a data directory uses the same indexes and terms again, but at other times. */
+async function sharesHistory(
+  { index, term, time }: EarlierState,
+  { base, read }: ReplicaLog,
+): Promise<boolean> {
+  if (index === base.index) return term === base.term;
+  // The first rules keep no time.
+  let [hasTerm, hasTime] = [false, time === 0];
+  // After the clock was set back, the market's time is that of an earlier entry.
+  for (const from of [index, 0]) {
+    await read(from, (entry) => {
+      const isLast = entry.index === index;
+      hasTerm ||= isLast && entry.term === term;
+      hasTime ||= entry.payload.length === 0 ? isLast : readBatch(entry.payload, entry.index).at === time;
+      return !isLast;
+    });
+    if (hasTerm && hasTime) return true;
+  }
+  return false;
+}
+
+function lossOf({ index }: EarlierState, { directory, last }: ReplicaLog, data: string): string | undefined {
+  if (index > last.index) return undefined;
+  return `That market would lack all later orders. \`bazaar log show ${basename(directory)} --uncommitted --data ${shellWord(data)}\` lists the commands that the log still has.`;
+}
+
+/** Puts the database of the scratch directory in place, and returns a line that says so. */
+function install(log: ReplicaLog, { index }: EarlierState): string {
+  const { directory, last } = log;
+  const lock = lockDirectory(directory);
+  try {
+    const aside = renameAside(directory, new StoreDamage("the old one was replaced by an earlier state"));
+    renameSync(storeFile(scratchOf(log)), storeFile(directory));
+    syncDirectory(directory);
+    const kept = aside === undefined ? "" : ` The old one is kept as ${aside.file}.`;
+    return `${basename(directory)} has a new database as of entry ${index}, and its log continues to entry ${last.index}.${kept}\n`;
+  } finally {
+    lock.release();
+  }
+}

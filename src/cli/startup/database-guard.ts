@@ -1,0 +1,82 @@
+/** A market whose replicas have all lost their databases would wait for ever, so `up` ends instead, or rebuilds them. */
+import { present } from "../../lib/assert.ts";
+import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { allReplicaFiles, keepsOwnLog, type ReplicaFiles } from "../../processes/inspection/replica-files.ts";
+import type { Deployment } from "../../protocol/recovery-advice.ts";
+import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
+import {
+  causesOf,
+  compactedThrough,
+  type DatabaseLoss,
+  databaseLoss,
+  lossAdvice,
+  totalLoss,
+} from "../../storage/backup/lost-database.ts";
+import { StoreDamage } from "../../storage/sqlite/file/damage.ts";
+
+type Warn = (message: string) => void;
+
+/** On an external engine, a host that is absent may still have a database. */
+const replicasIn = (data: string): readonly ReplicaFiles[] =>
+  keepsOwnLog(data) ? allReplicaFiles(data) : [];
+
+/** The cause and the commands, if the market has no usable database. It may be running. */
+export async function lostDatabaseAdvice(market: Deployment): Promise<string | undefined> {
+  const losses = await totalLoss(replicasIn(market.data), ({ directory }) => databaseLoss(directory));
+  return losses && lossAdvice(losses, market);
+}
+
+/** Call this under the lock, before any replica runs. Throws `CommandFailure` if the market has no usable database. */
+export async function requireDatabase(market: Deployment, autoRestores: boolean, warn: Warn): Promise<void> {
+  const losses = await totalLoss(
+    replicasIn(market.data),
+    async (files) =>
+      (await databaseLoss(files.directory)) ?? (autoRestores ? await lossAtOpening(files, warn) : undefined),
+  );
+  if (losses === undefined) return;
+  if (!autoRestores) throw new CommandFailure(exitCodes.failure, lossAdvice(losses, market));
+  const archive = present(market.archive, "the archive of --auto-restore");
+  warn(`${causesOf(losses)}\nRebuilding the database from ${archive} and the log. Check the disk.`);
+  await rebuild(archive, market, warn);
+}
+
+/** Finds the damage that the replica's start would find, so that the same start can repair it. */
+async function lossAtOpening(
+  { directory, identity }: ReplicaFiles,
+  warn: Warn,
+): Promise<DatabaseLoss | undefined> {
+  if ((await compactedThrough(directory)) === 0) return undefined;
+  const { openSqliteStore } = await import("../../storage/sqlite/open-sqlite-store.ts");
+  try {
+    const { store } = await openSqliteStore({
+      dir: directory,
+      identity,
+      create: false,
+      canRefill: () => Promise.resolve(false),
+      onFatal: ({ message }) => warn(message),
+      onFull: (full) => full && warn(`The disk of ${directory} is full: waiting for space.`),
+    });
+    await store.close();
+    return undefined;
+  } catch (error) {
+    // The replica reports other failures, which need not stop its peers.
+    return error instanceof StoreDamage ? { directory, cause: error.message, isDamaged: true } : undefined;
+  }
+}
+
+async function rebuild(archive: string, market: Deployment, say: Warn): Promise<void> {
+  const { rebuildDatabases } = await import("../restore/rebuild-database.ts");
+  const progress = new (await import("../restore/restore-progress.ts")).RestoreProgress(say);
+  try {
+    await rebuildDatabases(archive, market, { say, print: (text) => say(text.trimEnd()), progress });
+  } catch (error) {
+    if (!(error instanceof ArchiveFailure)) throw error;
+    throw new CommandFailure(
+      exitCodes.failure,
+      `--auto-restore cannot read the archive ${archive}: ${error.message}`,
+      ["Start again when it can be read."],
+    );
+  } finally {
+    progress.close();
+  }
+}
