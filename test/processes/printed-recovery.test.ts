@@ -1,0 +1,327 @@
+/**
+ * Each kind of damage, with one copy and with three. The commands that the messages print must lead to a working market with
+ * every acknowledged order, including one that is in no backup and no archive. Most combinations run only at full depth.
+ */
+import assert from "node:assert/strict";
+import {
+  closeSync,
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import Database from "better-sqlite3";
+import { eventually } from "../../lab/harness/wait.ts";
+import { segmentsOf } from "../../lab/torture/log-damage.ts";
+import { cannotMount, ResizableDisk } from "../../lab/torture/resizable-disk.ts";
+import { present } from "../../src/lib/assert.ts";
+import { fullTest } from "../../src/lib/depth.test-support.ts";
+import { hasEtcd, startEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
+import { markFile, setStoreAside, storeFile } from "../../src/storage/sqlite/file/damage.ts";
+import { alterDatabase } from "./database-damage.test-support.ts";
+import { cleanUp, isFullDepth, temporaryDirectory } from "./market.test-support.ts";
+import { archive, backups, Operator } from "./printed-recovery.test-support.ts";
+
+/** Overwrites the root page of a table or an index. */
+function spoilPage(replica: string, name: string): void {
+  const file = storeFile(replica);
+  const database = new Database(file);
+  const page = database
+    .prepare("SELECT rootpage FROM sqlite_schema WHERE name = ?")
+    .pluck()
+    .get(name) as number;
+  database.close();
+  writeFileSync(file, readFileSync(file).fill(0x5a, (page - 1) * 4_096, page * 4_096));
+}
+
+/** Overwrites an old page of a running replica. Its start may have read that page, but only a deep check reads it again. */
+function spoilJournal(replica: string): void {
+  const file = storeFile(replica);
+  const database = new Database(file, { readonly: true });
+  const offset = database
+    .prepare(
+      "SELECT pgoffset FROM dbstat WHERE name = 'journal' AND pagetype = 'leaf' ORDER BY path LIMIT 1, 1",
+    )
+    .pluck()
+    .get() as number;
+  database.close();
+  const descriptor = openSync(file, "r+");
+  writeSync(descriptor, Buffer.alloc(4_096, 0x5a), { position: offset });
+  closeSync(descriptor);
+}
+
+const damages = {
+  "a bad page": (replica) => spoilPage(replica, "items"),
+  "a missing database": (replica) => {
+    for (const file of globSync(`${storeFile(replica)}*`)) rmSync(file);
+  },
+  "an altered row": (replica) =>
+    alterDatabase(storeFile(replica), "UPDATE orders SET at = at - 1 WHERE number = 0"),
+  "a damaged log": (replica) => {
+    const { path, bytes } = present(segmentsOf(replica)[0], "a segment");
+    writeFileSync(path, bytes.fill(0x5a, 100, 110));
+  },
+  "a missing log": (replica) => rmSync(join(replica, "log"), { recursive: true }),
+  "a damaged last record": (replica) => {
+    const { path, bytes, end } = present(segmentsOf(replica).at(-1), "a segment");
+    writeFileSync(path, bytes.fill(0x5a, end - 8, end));
+  },
+} satisfies Record<string, (replica: string) => void>;
+
+const archived = `--archive ${archive}`;
+const markets = {
+  "a standalone market": { copies: 1, flags: `--standalone ${archived}`, victims: [1] },
+  "the only replica": { copies: 1, flags: archived, victims: [1] },
+  "one of three replicas": { copies: 3, flags: archived, victims: [3] },
+  "all three replicas": { copies: 3, flags: archived, victims: [1, 2, 3] },
+} as const;
+
+/** Where the operator finds the commands, and which they are. Without them the market must recover by itself. */
+type Row = readonly [
+  keyof typeof damages,
+  keyof typeof markets,
+  "compacted" | "whole",
+  from?: "up" | "status" | "check",
+  commands?: string,
+];
+
+const rows: readonly Row[] = [
+  ["a bad page", "a standalone market", "compacted", "up", "restore up"],
+  ["an altered row", "a standalone market", "compacted", "check", "down restore up"],
+  ["a damaged last record", "a standalone market", "compacted"],
+  ["a bad page", "a standalone market", "whole"],
+  ["a bad page", "the only replica", "compacted", "up", "restore up"],
+  ["a bad page", "one of three replicas", "compacted"],
+  ["a bad page", "all three replicas", "compacted", "up", "restore up"],
+  ["a bad page", "all three replicas", "whole"],
+  ["a missing database", "a standalone market", "compacted", "up", "restore up"],
+  ["a missing database", "a standalone market", "whole"],
+  ["a missing database", "one of three replicas", "compacted"],
+  ["a missing database", "all three replicas", "compacted", "up", "restore up"],
+  ["an altered row", "a standalone market", "whole", "check", "down restore up"],
+  ["an altered row", "the only replica", "compacted", "check", "down restore up"],
+  ["an altered row", "one of three replicas", "compacted", "check", "repair"],
+  ["an altered row", "all three replicas", "compacted", "check", "down restore up"],
+  ["a damaged log", "a standalone market", "compacted", "up", "backup restore up"],
+  ["a damaged log", "the only replica", "compacted", "status", "down backup restore up"],
+  ["a damaged log", "one of three replicas", "compacted"],
+  ["a missing log", "a standalone market", "compacted", "up", "backup restore up"],
+  ["a missing log", "one of three replicas", "compacted"],
+  ["a missing log", "all three replicas", "compacted", "status", "down backup restore up"],
+  ["a damaged last record", "one of three replicas", "compacted"],
+];
+
+for (const [damage, market, log, from, commands = ""] of isFullDepth ? rows : rows.slice(0, 3)) {
+  test(`${damage} in ${market} with a ${log} log needs ${commands || "no command"}`, async (t) => {
+    const { copies, flags, victims } = markets[market];
+    const operator = await Operator.of(t, { copies, isCompacted: log === "compacted" });
+    for (const id of victims) damages[damage](join(operator.data, `order-${id}`));
+    await operator.up(flags, from === "status" ? /^front-ends/m : undefined);
+    if (from === "up") await operator.follow(await operator.failure());
+    if (from === "status") await operator.follow(await operator.status(/^ {4}bazaar/m));
+    if (from === "check") await operator.follow((await operator.run("check", "--deep")).stdout);
+    assert.equal(operator.followed.join(" "), commands);
+    await operator.assertWorks();
+    assert.doesNotMatch(operator.said, /created with/);
+    const warns = /the last acknowledged changes may be lost/.test(operator.said);
+    assert.equal(warns, damage === "a damaged last record" && copies === 1);
+  });
+}
+
+const single = { copies: 1, isCompacted: true } as const;
+const standalone = markets["a standalone market"].flags;
+const replicaOf = ({ data }: Operator): string => join(data, "order-1");
+
+test("--auto-restore rebuilds a damaged database in the same start", async (t) => {
+  const operator = await Operator.of(t, single);
+  damages["a bad page"](replicaOf(operator));
+  await operator.up(`${standalone} --auto-restore`);
+  assert.match(operator.said, /orders\.sqlite is damaged.*\nRebuilding the database/);
+  await operator.assertWorks();
+});
+
+fullTest(
+  "damage that a running market finds ends it, and `check` and `doctor` print the commands",
+  async (t) => {
+    const operator = await Operator.of(t, single);
+    await operator.up(standalone);
+    spoilJournal(replicaOf(operator));
+    assert.match((await operator.run("check", "--deep")).stderr, /is damaged.*--keep-log/s);
+    assert.match(await operator.failure(), /is damaged.*--keep-log/s);
+    await operator.follow((await operator.run("doctor")).stderr);
+    await operator.assertWorks();
+  },
+);
+
+fullTest("`check --deep` does not pass if a bad page ends one of three replicas", async (t) => {
+  const operator = await Operator.of(t, { copies: 3, isCompacted: true });
+  await operator.up("");
+  await operator.assertWorks();
+  spoilJournal(replicaOf(operator));
+  const { code, stdout } = await operator.run("check", "--deep");
+  assert.equal(code, 4, stdout + operator.said);
+  assert.match(stdout, /order-1 exited while it read its database/);
+  await operator.assertWorks();
+});
+
+fullTest("`doctor` blames the database for a full copy that fails on it", async (t) => {
+  const operator = await Operator.of(t, single);
+  damages["an altered row"](replicaOf(operator));
+  await operator.up(`--standalone --archive ${temporaryDirectory(t)}`);
+  await eventually("the full copy to fail", () => /database is damaged/.test(operator.said), 60_000);
+  const { stdout } = await operator.run("doctor");
+  assert.match(stdout, /processes: No database can be copied\n.*nothing can be restored.*\n.*check --deep/);
+  assert.doesNotMatch(stdout + operator.said, /is not written|lacks the last/);
+});
+
+fullTest(
+  "without an archive, a damaged index is rebuilt from the rows, and a lost database from a backup",
+  async (t) => {
+    const operator = await Operator.of(t, single);
+    spoilPage(replicaOf(operator), "order_runs");
+    await operator.up("--standalone");
+    await operator.follow(await operator.failure());
+    await operator.assertWorks();
+    await operator.stop();
+    damages["a missing database"](replicaOf(operator));
+    await operator.up("--standalone");
+    await operator.follow(await operator.failure());
+    await operator.assertWorks();
+    assert.equal(operator.followed.join(" "), "backup restore up restore up");
+  },
+);
+
+fullTest("an emptied directory of the only replica is restored from a backup", async (t) => {
+  const operator = await Operator.of(t, single);
+  rmSync(replicaOf(operator), { recursive: true });
+  await operator.up("--standalone");
+  await operator.follow(await operator.failure());
+  operator.orders = operator.orders.slice(1);
+  await operator.assertWorks();
+});
+
+fullTest("a restored market is rebuilt from the file that it was restored from", async (t) => {
+  const operator = await Operator.of(t, single);
+  operator.data = join(temporaryDirectory(t), "data");
+  await operator.run("restore", backups.recent);
+  await operator.up("--standalone");
+  assert.ok(await operator.buy());
+  await operator.stop();
+  damages["a missing database"](replicaOf(operator));
+  for (const source of [archive, backups.early])
+    assert.match((await operator.run("restore", source, "--keep-log")).stderr, /has no copy of the market/);
+  await operator.up("--standalone");
+  await operator.follow(await operator.failure());
+  await operator.assertWorks();
+});
+
+fullTest("a source that the log does not continue changes nothing", async (t) => {
+  const operator = await Operator.of(t, single);
+  const [snapshot, ofFork] = [
+    join(temporaryDirectory(t), "data"),
+    join(temporaryDirectory(t), "fork.backup"),
+  ];
+  const refuses = async (why: RegExp, ...words: string[]): Promise<void> => {
+    const { code, stderr } = await operator.run("restore", ...words, "--keep-log");
+    assert.match(stderr, why);
+    assert.notEqual(code, 0);
+    assert.deepEqual(globSync("{*.set-aside-*,*.tmp}", { cwd: replicaOf(operator) }), []);
+  };
+  await refuses(/the log begins only at entry/, backups.early);
+  await refuses(/begins after entry/, join(replicaOf(operator), "log"));
+  await refuses(/does not go with/, archive, "--until", "2020-01-01");
+  cpSync(operator.data, snapshot, { recursive: true });
+  await operator.up(standalone);
+  await operator.buy();
+  await operator.run("backup", ofFork);
+  await refuses(/is in use/, archive);
+  await operator.stop();
+  operator.data = snapshot;
+  await refuses(/the log ends at entry \d+ already/, ofFork);
+  await operator.up("--standalone");
+  await operator.buy(100);
+  await operator.stop();
+  await refuses(/another history/, ofFork);
+  await refuses(/has entries that the log lacks/, archive);
+  damages["a damaged log"](replicaOf(operator));
+  await refuses(/is lost or damaged, so it cannot be kept/, backups.recent);
+});
+
+fullTest("on an external engine, `status` names the command that rebuilds the last database", async (t) => {
+  if (!hasEtcd) return t.skip("etcd is not installed");
+  const url = (await startEtcd(t, 1)).url();
+  const operator = await Operator.of(t, single);
+  operator.data = join(temporaryDirectory(t), "data");
+  await operator.run("restore", backups.recent, "--log", url);
+  await operator.up(`--log ${url}`);
+  assert.ok(await operator.buy());
+  await operator.stop();
+  damages["a bad page"](replicaOf(operator));
+  await operator.up(`--log ${url}`, /^front-ends/m);
+  await operator.status(/--keep-log/);
+  await operator.stop();
+  assert.match((await operator.run("restore", backups.recent, "--keep-log")).stderr, /Give --log/);
+  await operator.run("restore", backups.recent, "--keep-log", "--log", url);
+  await operator.up(`--log ${url}`);
+  await operator.assertWorks();
+});
+
+const interruptions: Record<string, (replica: string) => unknown> = {
+  "it marked the old database": (replica) => writeFileSync(markFile(replica), "replaced"),
+  "it renamed the old database, but not SQLite's log": (replica) => {
+    renameSync(storeFile(replica), `${storeFile(replica)}.set-aside-1`);
+    writeFileSync(`${storeFile(replica)}-wal`, "frames");
+  },
+  "it set the old database aside": setStoreAside,
+};
+
+for (const [step, leave] of Object.entries(interruptions)) {
+  fullTest(`a rebuild that was interrupted after ${step} is repeated`, async (t) => {
+    const operator = await Operator.of(t, single);
+    const scratch = join(replicaOf(operator), "rebuild.tmp");
+    mkdirSync(scratch);
+    cpSync(storeFile(replicaOf(operator)), storeFile(scratch));
+    leave(replicaOf(operator));
+    await operator.up(`${standalone} --auto-restore`);
+    await operator.assertWorks();
+    assert.equal(existsSync(scratch), false);
+  });
+}
+
+for (const copies of isFullDepth ? ([1, 3] as const) : ([1] as const)) {
+  test(`on a full disk, a backup of ${copies === 1 ? "one copy" : "three copies"} has every order, and a start says what to do`, {
+    skip: cannotMount,
+  }, async (t) => {
+    const disk = new ResizableDisk(64);
+    cleanUp(t, disk.unmount);
+    const elsewhere = temporaryDirectory(t);
+    const operator = await Operator.of(t, { copies, isCompacted: true });
+    const flags = copies === 1 ? "--standalone" : "";
+    cpSync(operator.data, join(disk.path, "data"), { recursive: true });
+    operator.data = join(disk.path, "data");
+    await operator.up(flags);
+    assert.ok(await operator.buy());
+    disk.fill(0);
+    // The log has reserved its space, so it takes orders that the database cannot store.
+    await operator.buy(20);
+    const count = new RegExp(`: ${operator.orders.length} orders`);
+    assert.match((await operator.run("backup", join(elsewhere, "running.backup"))).stderr, count);
+    await operator.stop();
+    disk.fill(0);
+    await operator.up(flags);
+    assert.match(await operator.failure(), /The disk is full.*`bazaar backup FILE`/s);
+    assert.match((await operator.run("backup", join(elsewhere, "stopped.backup"))).stderr, count);
+    operator.data = join(elsewhere, "data");
+    await operator.run("restore", join(elsewhere, "stopped.backup"));
+    await operator.up(flags);
+    await operator.assertWorks();
+  });
+}
