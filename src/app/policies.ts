@@ -28,6 +28,7 @@ import {
 import { hiddenItem, hiddenLines } from "../features/access/hidden-items.ts";
 import { beforeRetake } from "../features/holds/payments.ts";
 import { importLock } from "../features/imports/import-lock.ts";
+import { endErasedOffers } from "../features/waiting-lists/erasure.ts";
 import {
   dropRefundedEntry,
   offerDeadline,
@@ -125,7 +126,7 @@ export const policies = {
     admit: [],
 
     // Customers and access
-    "forget-customer": [],
+    "forget-customer": [endErasedOffers],
     "add-key": [],
     "change-key": [],
     "set-access": [],

@@ -7,6 +7,7 @@ import { callAsOperator } from "../../processes/supervisor/control/running-marke
 
 interface Erased {
   readonly orders: number;
+  readonly unshipped?: readonly number[];
   readonly next?: string;
 }
 
@@ -15,6 +16,7 @@ export async function run(
   [customer = ""]: readonly string[],
 ): Promise<ExitCode> {
   let orders = 0;
+  const unshipped: number[] = [];
   let after: string | undefined = "0";
   while (after !== undefined) {
     const request = { method: "POST", path: "customers/forget", body: { customer, after } };
@@ -24,13 +26,18 @@ export async function run(
       "Run the command again to erase the rest.",
     );
     orders += data.orders;
+    unshipped.push(...(data.unshipped ?? []));
     after = data.next;
   }
   process.stdout.write(
     flags.json
-      ? `${JSON.stringify({ orders })}\n`
+      ? `${JSON.stringify({ orders, ...(unshipped.length > 0 && { unshipped }) })}\n`
       : `${customer} is erased from ${orders} ${orders === 1 ? "order" : "orders"}, and from their holds\n`,
   );
+  if (unshipped.length > 0 && !flags.json)
+    console.error(
+      `Paid and not yet shipped: #${unshipped.join(", #")}. Their metadata is erased. Cancel and refund these orders, unless you have the address elsewhere.`,
+    );
   if (orders === 0 && !flags.json)
     console.error(
       "No order named this customer. Their holds and entries of waiting lists, if any, are erased. The case of letters counts, except in e-mail addresses.",

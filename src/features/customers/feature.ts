@@ -32,7 +32,10 @@ const forget = command({
     changes: list(varint<Position>(), 0, requestLimits.erasedRows, "a number of changes"),
   },
   loads: ({ orders, changes }) => ({ orders, journal: changes }),
-  affects: noItems,
+  affects(_, writeSet) {
+    // A policy releases the customer's offers, of which some may not be made yet.
+    writeSet.all = true;
+  },
   work: workPerTurn,
   replies: [],
   refusals: [],

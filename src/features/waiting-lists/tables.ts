@@ -14,7 +14,7 @@ import {
   itemName,
   orderFields,
 } from "../../market/values/field-codecs.ts";
-import { integritySince, salesSince } from "../../market/versions.ts";
+import { correctionsSince, integritySince, salesSince } from "../../market/versions.ts";
 import { holdRequestLimits } from "../holds/requests.ts";
 
 export const listLimits = {
@@ -37,6 +37,7 @@ export const listRules = ruleSet(
     offersStoreEntries: false,
     /** Whether a place counts the entries for other items that need the same stock. */
     placesSpanItems: false,
+    erasureEndsOffers: false,
   },
   {
     [integritySince]: {
@@ -46,6 +47,7 @@ export const listRules = ruleSet(
       offersStoreEntries: true,
       placesSpanItems: true,
     },
+    [correctionsSince]: { erasureEndsOffers: true },
   },
 );
 

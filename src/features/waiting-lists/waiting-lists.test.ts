@@ -5,7 +5,7 @@ import { goods, inSession, openShop, tick } from "../../app/fixture.test-support
 import { schema } from "../../app/schema.ts";
 import { itemId } from "../../lib/units.ts";
 import { rowsOf } from "../../market/state/market.ts";
-import { integritySince, salesSince } from "../../market/versions.ts";
+import { correctionsSince, integritySince, salesSince } from "../../market/versions.ts";
 import { holdsTable } from "../holds/tables.ts";
 import { entriesTable } from "./tables.ts";
 
@@ -108,6 +108,18 @@ test("an erased customer does not return to a list, in either order of erasure a
     shop.run(isErasedFirst ? [erase, release, tick] : [release, erase, tick]);
     assert.deepEqual(entries(), []);
   }
+});
+
+test("an erased customer's offer goes to the next entry at once", () => {
+  const { shop, id, join } = soldOut();
+  shop.runOne({ kind: "adopt-rules", version: correctionsSince });
+  for (const customer of ["ann", "bob"]) join(1, customer);
+  shop.run([{ kind: "edit-item", id: id(), item: byId(1), delta: 1 }]);
+  shop.run([{ kind: "forget-customer", customer: "ann", orders: [], changes: [] }]);
+  const offers = rowsOf(shop.market, holdsTable).all(({ marks }) => marks?.isOffer === true);
+  const outcomes = offers.map(({ customer = "nobody", end }) => `${customer} ${end?.how ?? "active"}`);
+  assert.deepEqual(outcomes.sort(), ["bob active", "nobody released"]);
+  assert.doesNotMatch(JSON.stringify(shop.journal.at(-1)), /"ann"/);
 });
 
 test("an erasure's next request erases what a write-off has recorded since its search", () => {

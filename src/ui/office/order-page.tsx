@@ -1,9 +1,10 @@
 /** One order: its lines, its history, and what can be done with it. */
 import type { JSX } from "preact";
-import { formatInteger, plural } from "../shared/format.ts";
+import { formatInteger } from "../shared/format.ts";
 import { ActionButton, Section } from "../shared/parts.tsx";
 import { saveFile } from "../shared/save-file.ts";
 import { when } from "./days.ts";
+import { EraseCustomer } from "./erase-customer.tsx";
 import { noteOf, restockOf, type Values } from "./form-values.ts";
 import { DialogButton, Field, NoteField, WriteOffField } from "./forms.tsx";
 import { asOriginal, type FeedChange } from "./item-history.ts";
@@ -138,15 +139,6 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
     });
     return `Order #${number} is cancelled. ${order.type === "buy" ? toRefund(money(data.refundMinor ?? 0)) : `Reclaim ${money(data.totalMinor)}.`}`;
   };
-  const erase = async (): Promise<string> => {
-    let [orders, after]: [number, string | undefined] = [0, undefined];
-    do {
-      const body: object = { customer, after };
-      const { data } = await request<{ orders: number; next?: string }>("POST", "customers/forget", body);
-      [orders, after] = [orders + data.orders, data.next];
-    } while (after !== undefined);
-    return `The customer is erased from ${plural(orders, "order")}.`;
-  };
   const save = async (): Promise<void> => {
     const { data: history } = await request("GET", `orders/${number}/history`);
     saveFile(`order-${number}.json`, new Blob([JSON.stringify({ order, history }, undefined, 2)]));
@@ -164,14 +156,7 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
         </DialogButton>
       )}
       <ActionButton label="Export as JSON" run={save} />
-      {may("admin") && customer !== undefined && (
-        <DialogButton label="Erase the customer" submit="Erase for good" kind="danger" run={erase}>
-          <p>
-            “{customer}” and their references and metadata are removed from this and every other order of
-            theirs, and from their holds. The orders and their sums stay. This cannot be undone.
-          </p>
-        </DialogButton>
-      )}
+      {may("admin") && customer !== undefined && <EraseCustomer customer={customer} />}
     </Heading>
   );
 }

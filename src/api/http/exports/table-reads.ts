@@ -123,13 +123,13 @@ export class TableReads {
     const { time: period = {} } = conditions;
     const { rowsPerPage } = exportLimits;
     const end = ((await this.#newestOrder(period, before))?.number ?? -1) + 1;
-    // These conditions have no index, and a range must not take more than seconds.
-    const isScan = (conditions.search?.q ?? conditions.time?.status) !== undefined;
+    // These conditions need a scan, and a range must not take more than seconds.
+    const isScan = (conditions.search?.q ?? conditions.uses ?? conditions.time?.status) !== undefined;
     const spanMax = isScan ? 128 * rowsPerPage : Number.POSITIVE_INFINITY;
     let span: number = rowsPerPage;
     for (let from = Math.max(after + 1, await this.#firstOrder(period, end)); from < end; ) {
       const to = Math.min(end, from + span);
-      const orders = await this.#ordersBetween(conditions, from, to);
+      const orders = await this.ordersBetween(conditions, from, to);
       if (orders.length >= rowsPerPage && span > rowsPerPage) {
         span /= 2;
         continue;
@@ -158,8 +158,8 @@ export class TableReads {
     return undefined;
   }
 
-  /** Stops when it has `rowsPerPage` orders. Pages have the newest order first, and may end early. */
-  async #ordersBetween(conditions: OrderSelection, from: number, to: number): Promise<readonly OrderState[]> {
+  /** The orders from `from` up to just before `to`, oldest first. It reads backwards, and stops when it has `rowsPerPage`. */
+  async ordersBetween(conditions: OrderSelection, from: number, to: number): Promise<readonly OrderState[]> {
     const found: OrderState[] = [];
     for (
       let before: number | undefined = to;

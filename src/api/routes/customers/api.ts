@@ -37,6 +37,8 @@ interface Request {
 
 interface Found {
   readonly orders: ReadonlySet<OrderNumber>;
+  /** Those of the orders that still have units to ship. */
+  readonly unshipped: readonly OrderNumber[];
   /** Positions of the other changes that name the customer. */
   readonly changes: ReadonlySet<Position>;
   /** Where the search continues; undefined: it is complete. */
@@ -62,11 +64,22 @@ export const api = featureApi({
   routes: [
     route("POST /customers/forget", {
       summary:
-        "Erase a customer's name and references from everything that has them. While the reply has `next`, send the request again with it as `after`.",
+        "Erase a customer's name and references from everything that has them, and end their offers. While the reply has `next`, send the request again with it as `after`.",
       allow: operators(),
       since: 4,
       body: annotate(request, { examples: [{ customer: "c-1093" }] }),
-      reply: data(reply({ orders: integer }, { next: string })),
+      reply: data(
+        reply(
+          { orders: integer },
+          {
+            next: string,
+            unshipped: describe(
+              "The numbers of those orders that are paid and still have units to ship.",
+              array(integer),
+            ),
+          },
+        ),
+      ),
       hasPosition: true,
       errors: ["outcome-unknown"],
       handle: ({ context, exchange, body: { customer, after = 0 } }) =>
@@ -97,7 +110,7 @@ async function forget(
     throw error;
   });
   if (found === undefined) return respondProblem(exchange, readTimedOut);
-  const { orders, changes, next } = found;
+  const { orders, unshipped, changes, next } = found;
   let { position } = found;
   // A table may name the customer although no change does, so the first request always erases.
   if (orders.size + changes.size > 0 || after === 0) {
@@ -109,8 +122,20 @@ async function forget(
     position = done.position;
     if (context.replicas.hasWork) await sleep(changeLimits.freshMs);
   }
-  const rest = next === undefined ? "" : `,"next":"${next}"`;
-  return respondData(exchange, `{"orders":${orders.size}${rest}}`, withPosition([], position));
+  const erased = { orders: orders.size, ...(unshipped.length > 0 && { unshipped }), next: next?.toString() };
+  return respondData(exchange, JSON.stringify(erased), withPosition([], position));
+}
+
+/** `numbers` ascend, and include all of the customer's orders between them that ship. */
+async function unshippedAmong(
+  reads: TableReads,
+  customer: string,
+  numbers: readonly OrderNumber[],
+): Promise<readonly OrderNumber[]> {
+  const [first, last] = [numbers[0], numbers.at(-1)];
+  if (first === undefined || last === undefined) return [];
+  const open = { customer, search: { fulfillment: ["unfulfilled", "partial"] } } as const;
+  return (await reads.ordersBetween(open, first, last + 1)).map(({ order }) => order.number);
 }
 
 async function search(
@@ -121,6 +146,7 @@ async function search(
   const reads = await TableReads.open(services);
   const orders = new Set<OrderNumber>();
   const changes = new Set<Position>();
+  const shipping: OrderNumber[] = [];
   const untilMs = services.now() + listLimits.continueMs;
   let next: number | undefined = after;
   while (next !== undefined && orders.size + changes.size === 0 && services.now() < untilMs) {
@@ -133,10 +159,19 @@ async function search(
         if (change.kind === "order-placed" || change.kind === "order-cancelled")
           orders.add(change.order.number);
         else changes.add(row.position);
+        if (change.kind === "order-placed" && change.order.details?.shipping)
+          shipping.push(change.order.number);
       }
     }
   }
+  const unshipped = await unshippedAmong(reads, customer, shipping);
   // A change that happens during the erasure may still name the customer.
   const { position } = reads;
-  return { orders, changes, next: next ?? (orders.size + changes.size > 0 ? position : undefined), position };
+  return {
+    orders,
+    unshipped,
+    changes,
+    next: next ?? (orders.size + changes.size > 0 ? position : undefined),
+    position,
+  };
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fateOf, shareWorld } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
 const world = shareWorld();
 
@@ -37,6 +38,18 @@ test("a customer is erased part by part, until nothing names them", async () => 
   assert.doesNotMatch(shown, /Ann/);
   assert.match(shown, /for Bob/);
   assert.deepEqual(await forget("Ann"), [{ orders: 0 }]);
+});
+
+test("an erasure points out the customer's orders that are still to ship", async (t) => {
+  const { add, ok } = await shopFor(t);
+  await add("Lamp", { quantity: 20, requiresShipping: true });
+  for (const customer of ["ann@x.org", "bob", "ann@x.org", "ann@x.org", "ANN@x.org"])
+    await ok("POST /orders", { name: "Lamp", quantity: 2, customer });
+  await ok("POST /orders/2/cancel");
+  await ok("POST /orders/3/fulfillments", {});
+  await ok("POST /orders/4/fulfillments", { lines: [{ line: 0, quantity: 1 }] });
+  const { orders, unshipped } = await ok("POST /customers/forget", { customer: "ann@x.org" });
+  assert.deepEqual([orders, unshipped], [4, [0, 4]]);
 });
 
 test("a malformed request says what is wrong", async () => {

@@ -10,6 +10,8 @@
 
 import { timingSafeEqual } from "node:crypto";
 import type { OrderNumber } from "../../../lib/units.ts";
+import { withErasedEvents, withoutCustomer } from "../../../market/changes/erased-rows.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
 import { operators } from "../../http/exchange/caller.ts";
 import { type HttpExchange, header } from "../../http/exchange/http-exchange.ts";
 import { malformed, type Problem, problem } from "../../http/exchange/problem.ts";
@@ -21,6 +23,17 @@ const wrongSecret = problem(
 );
 
 const noSecret = malformed("an order's secret is 32 digits from 0 to f, as they came with the order");
+
+/** The order without the customer's texts, and without the labels that may be promotion codes: all but those of taxes. */
+export function forStrangers(state: OrderState): OrderState {
+  const order = withoutCustomer(state.order);
+  const adjustments = order.details?.adjustments?.map((adjustment) => {
+    const { label: _, ...unlabelled } = adjustment;
+    return adjustment.kind === "tax" ? adjustment : unlabelled;
+  });
+  const shown = adjustments === undefined ? order : { ...order, details: { ...order.details, adjustments } };
+  return withErasedEvents({ ...state, order: shown }, { has: () => true });
+}
 
 /** Whether the client may see all of the order. A problem if it sent a wrong secret. */
 export function maySeeCustomer(

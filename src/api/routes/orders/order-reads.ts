@@ -1,7 +1,6 @@
 /** `GET /orders/<number>`. */
 
 import type { OrderNumber } from "../../../lib/units.ts";
-import { withErasedEvents, withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { audienceOf } from "../../http/exchange/caller.ts";
 import { reject, respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
 import { isOwn } from "../../http/exchange/own-customer.ts";
@@ -9,7 +8,7 @@ import { orderNotFound } from "../../http/exchange/problem.ts";
 import { readOrders } from "../../http/reads/decoding.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
 import type { Call } from "../../http/route.ts";
-import { maySeeCustomer } from "./order-privacy.ts";
+import { forStrangers, maySeeCustomer } from "./order-privacy.ts";
 
 export function lookUpOrder({
   context,
@@ -32,9 +31,7 @@ export function lookUpOrder({
       if (state === undefined || !isOwn(exchange, state.order))
         return respondProblem(exchange, orderNotFound(number), withPosition(headers, at));
       const { position } = state.cancellation ?? state.order;
-      const visible = seesCustomer
-        ? state
-        : withErasedEvents({ ...state, order: withoutCustomer(state.order) }, { has: () => true });
+      const visible = seesCustomer ? state : forStrangers(state);
       return respondData(
         exchange,
         context.renderer.for(audienceOf(exchange.caller)).order(visible),

@@ -1,0 +1,25 @@
+/** An erased customer cannot be told of their offers, so the units go to the next entries at once. */
+import type { AnyCommand } from "../../market/core/command.ts";
+import type { Policy } from "../../market/core/policy.ts";
+import { indexOf } from "../../market/state/market.ts";
+import { holdEnded } from "../holds/replies.ts";
+import { releaseHold } from "../holds/rules.ts";
+import { holdsTable } from "../holds/tables.ts";
+import { listLimits, listRules } from "./tables.ts";
+
+/** Releases the offers after the erasure, so that the new changes name nobody. Offers beyond the limit expire as usual. */
+export const endErasedOffers: Policy<AnyCommand & { readonly customer: string }> = {
+  refusals: [],
+  changes: [holdEnded],
+  decide(transaction, request, decide) {
+    const { market } = transaction;
+    if (!listRules.of(market).erasureEndsOffers) return decide(request);
+    const holds = indexOf(market, holdsTable);
+    const offers = holds.activeOf(request.customer).filter(({ marks }) => marks?.isOffer);
+    const decision = decide(request);
+    const erased = offers.filter(({ hold }) => holds.find(hold)?.customer === undefined);
+    erased.sort((a, b) => a.position - b.position);
+    for (const { hold } of erased.slice(0, listLimits.removalsPerCommand)) releaseHold(transaction, hold);
+    return decision;
+  },
+};

@@ -1,0 +1,51 @@
+/** Erases a customer, after a warning of the orders that would lose their address. */
+import type { JSX } from "preact";
+import { plural } from "../shared/format.ts";
+import { DialogButton } from "./forms.tsx";
+import { type Api, useList, useOffice, withQuery } from "./office.ts";
+import { Await } from "./pieces.tsx";
+
+const ordersNamed = 20;
+
+function UnshippedWarning({ customer }: { readonly customer: string }): JSX.Element {
+  const filter = { customer, fulfillment: "unfulfilled,partial", limit: ordersNamed };
+  const open = useList<Api["Order"]>((before) => withQuery("orders", { ...filter, before }), ordersNamed);
+  return (
+    <Await loaded={open}>
+      {({ rows, next }) =>
+        rows.length > 0 && (
+          <p role="alert">
+            <strong>
+              Paid and not yet shipped: {rows.map(({ number }) => `#${number}`).join(", ")}
+              {next !== undefined && " and more"}.
+            </strong>{" "}
+            Ship or cancel these orders first, because an address in their metadata is erased too.
+          </p>
+        )
+      }
+    </Await>
+  );
+}
+
+export function EraseCustomer({ customer }: { readonly customer: string }): JSX.Element {
+  const { request } = useOffice();
+  const erase = async (): Promise<string> => {
+    let [orders, after]: [number, string | undefined] = [0, undefined];
+    do {
+      const body: object = { customer, after };
+      const { data } = await request<{ orders: number; next?: string }>("POST", "customers/forget", body);
+      [orders, after] = [orders + data.orders, data.next];
+    } while (after !== undefined);
+    return `The customer is erased from ${plural(orders, "order")}.`;
+  };
+  return (
+    <DialogButton label="Erase the customer" submit="Erase for good" kind="danger" run={erase}>
+      <p>
+        “{customer}” and their references, metadata and tracking are removed from this and every other order
+        of theirs, and from their holds. Their offers from waiting lists end. The orders and their sums stay.
+        This cannot be undone.
+      </p>
+      <UnshippedWarning customer={customer} />
+    </DialogButton>
+  );
+}
