@@ -19,6 +19,7 @@ const bundled: Readonly<Record<string, () => Promise<SubcommandProgram>>> = {
   export: () => import("./subcommands/export.ts"),
   "forget-customer": () => import("./subcommands/forget-customer.ts"),
   import: () => import("./subcommands/import.ts"),
+  init: () => import("./subcommands/init.ts"),
   key: () => import("./subcommands/key.ts"),
   log: () => import("./subcommands/log.ts"),
   restore: () => import("./subcommands/restore.ts"),

@@ -1,10 +1,11 @@
 /** The commands of docs/open-a-shop.md, typed as they are written there. Only the port is another, so that it is free. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { once } from "node:events";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
-import { root, Terminal } from "./terminal.test-support.ts";
+import { root, signalGroup, Terminal } from "./terminal.test-support.ts";
 
 test("the guide leads to a closed market with a paid order", async (t) => {
   const page = readFileSync(join(root, "docs/open-a-shop.md"), "utf8");
@@ -12,12 +13,13 @@ test("the guide leads to a closed market with a paid order", async (t) => {
     page.matchAll(/^```sh\n(.*?)\n```/gms),
     ([, block]) => block,
   );
-  const [describe, start] = first.split("\n");
-  const terminal = new Terminal("project", "data-shop");
+  const [init, start] = first.split("\n");
+  const terminal = new Terminal("project", "my-shop/data");
   t.after(() => terminal.close());
-  await terminal.run(describe);
-  const { url } = await terminal.start(`${start} --port 0`);
-  const [token = "", key] = (await terminal.run(keys)).match(/bzk_[\w-]{20,}/g) ?? [];
+  assert.ok((await terminal.run(init)).endsWith(`    ${start}\n`));
+  const { url, said, child } = await terminal.start(`${start} --port 0`);
+  assert.ok(said.stdout.includes(`office      ${url}/office\n`), said.stdout);
+  const [token = "", key] = (said.stdout + (await terminal.run(keys))).match(/bzk_[\w-]{20,}/g) ?? [];
   const send = async (command = "", id = "") =>
     JSON.parse(await terminal.run(`KEY=${key} HOLD=${id}\n${command.replace("http://127.0.0.1:8000", url)}`));
   assert.equal((await send(confirm, (await send(hold)).data.id)).data.number, 0);
@@ -25,4 +27,21 @@ test("the guide leads to a closed market with a paid order", async (t) => {
   const from = new Date(Date.now() - 86_400_000).toISOString().slice(0, 10);
   const { total } = dataOf(await call(`${url}/reports/sales?from=${from}`, { token }));
   assert.partialDeepStrictEqual(total, { revenueMinor: 2_500, orders: 1 });
+  const mug = dataOf(await call(`${url}/items/Mug`, { token }));
+  assert.partialDeepStrictEqual(mug, { volume: 2, committed: 2, coversBundles: true });
+  const shown = dataOf(await call(`${url}/items/Mug`));
+  assert.deepEqual([shown.quantity, shown.volume], [18, undefined]);
+
+  await t.test("a restart makes no second key, and undoes no change of the defaults", async () => {
+    dataOf(await call(`${url}/item-defaults`, { token, method: "PATCH", body: { coversBundles: false } }));
+    dataOf(await call(`${url}/access`, { token, method: "PATCH", body: { hideSalesFigures: false } }));
+    signalGroup(child, "SIGINT");
+    await once(child, "close");
+    assert.notDeepEqual(readdirSync(join(terminal.directory, "my-shop/archive")), []);
+    const again = await terminal.start(`${start} --port 0 --catalogs 0`);
+    assert.match(again.said.stdout, /^key +use yours/m);
+    const defaults = dataOf(await call(`${again.url}/item-defaults`, { token }));
+    assert.deepEqual(defaults, { requiresShipping: true, saleUnitsPerBuyer: 2 });
+    assert.equal(dataOf(await call(`${again.url}/items/Mug`)).volume, 2);
+  });
 });

@@ -5,14 +5,14 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { exitOf, hasExited, outputOf } from "../../lab/harness/processes.ts";
+import { bazaar, exitOf, hasExited, outputOf } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { startReceiver } from "../../src/api/routes/webhooks/receiver-example.test-support.ts";
 import { retryPauseMs } from "../../src/api/routes/webhooks/retry-pause.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { present } from "../../src/lib/assert.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
-import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-support.ts";
+import { cleanUp, isFullDepth, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
 /** For the attempts themselves, after the longest pause before the first one that can succeed. */
 const deliveriesWithinMs = 30_000;
@@ -96,10 +96,12 @@ const dishonest = [
 test("the programs for a sale do what their page says, and every unit and change is accounted for", async (t) => {
   const examples = readExamples();
   const example = (name: string): Example => present(examples.get(name), name);
+  const folder = temporaryDirectory(t);
+  assert.equal((await bazaar("init", folder, ...wordsAfter("init ."))).code, 0);
+  const settings = ["--config", join(folder, "bazaar.json"), ...wordsAfter("up --config bazaar.json")];
   const market = await startMarket(t, {
     catalogs: 0,
-    definition: JSON.parse(example("shop.json").text) as object,
-    words: [...wordsAfter("up --market shop.json"), "--allow-private-webhooks"],
+    words: [...settings, "--allow-private-webhooks"],
   });
   const { url, directory } = market;
   const addKey = async (name: string): Promise<string> => {

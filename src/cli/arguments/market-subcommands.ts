@@ -12,6 +12,18 @@ import { archiveFlags, portMax, replicaCounts, subcommand } from "./subcommand-s
 const mebibytesMax = 1024 * 1024;
 
 export const marketSubcommands = {
+  init: subcommand({
+    summary: "prepare a new shop with safe settings, see docs/open-a-shop.md",
+    operands: ["DIR"],
+    flags: {
+      name: text("NAME", "the shop's name (default: that of DIR)"),
+      currency: text("CODE", "its currency, such as EUR; it cannot be changed later"),
+      shipping: choice(["yes", "no"], "whether its goods are shipped or picked up (default: yes)"),
+    },
+    notes: [
+      "In a terminal it asks for what the flags leave out. It writes DIR/bazaar.json and DIR/market.json, overwrites nothing, and prints the command that starts the shop.",
+    ],
+  }),
   up: subcommand({
     summary: "start a market, and run until Ctrl-C",
     settings: "all",
@@ -80,6 +92,9 @@ export const marketSubcommands = {
         "N|off",
         [0, portMax],
         "port of the console on 127.0.0.1, a page that shows the market; if it is taken, any free one (default: 100 above --port)",
+      ),
+      office: toggle(
+        "print the back office's address; if the market has never had a key, also make and print one with the scope admin, except with --print json or a --log-level above info",
       ),
       control: toggle("let the console place orders and change items"),
       lab: toggle("let the console break the market, and run shoppers"),

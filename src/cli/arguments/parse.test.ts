@@ -40,6 +40,7 @@ test("flags are parsed by their kinds, and missing ones have their defaults", as
     "guard-sells": false,
     standalone: false,
     "warm-up": false,
+    office: false,
     "no-token": false,
     "allow-private-webhooks": false,
     "longest-hold": undefined,

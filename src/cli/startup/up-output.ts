@@ -68,7 +68,7 @@ export class UpOutput implements HostOutput {
 
   /** Facts about the start, on standard output: `text` for a person, or `fields` for a program. */
   announce(event: string, text: string, fields: object): void {
-    if (!this.#shows("info")) return;
+    if (!this.shows("info")) return;
     if (this.isJson) this.#queue.add("event", ownLine("info", event, fields));
     // Two writers could mix their lines.
     else if (this.#hasAccessLog) this.#queue.add("event", `${text}\n`);
@@ -77,7 +77,7 @@ export class UpOutput implements HostOutput {
 
   /** A message of `up` itself. As text it goes to standard error. */
   say(level: LogLevel, event: string, message: string): void {
-    if (!this.#shows(level)) return;
+    if (!this.shows(level)) return;
     if (this.isJson) this.#queue.add("event", ownLine(level, event, { message: message.trim() }));
     else process.stderr.write(`${message}\n`);
   }
@@ -87,13 +87,13 @@ export class UpOutput implements HostOutput {
     const { at, process: name, event } = happened;
     const { kind, ...fields } = event;
     const level = debugEvents.has(kind) ? "debug" : levelOf(event);
-    if (!this.#shows(level)) return;
+    if (!this.shows(level)) return;
     if (this.isJson) {
       if (!isOwn) return;
       const described = { message: textOf(event), ...fields };
       this.#queue.add("event", logLine({ at, level, process: name, event: kind, fields: described }));
     } else if (!this.#warnings.isRepeated(happened)) {
-      const notice = noticeOf(happened) ?? (this.#shows("debug") ? `${name}: ${textOf(event)}` : undefined);
+      const notice = noticeOf(happened) ?? (this.shows("debug") ? `${name}: ${textOf(event)}` : undefined);
       if (notice !== undefined) process.stderr.write(`${notice}\n`);
     }
   }
@@ -115,7 +115,7 @@ export class UpOutput implements HostOutput {
     await within(closeWithinMs, this.written());
   }
 
-  #shows(level: LogLevel): boolean {
+  shows(level: LogLevel): boolean {
     return logLevels.indexOf(level) >= logLevels.indexOf(this.#level);
   }
 }

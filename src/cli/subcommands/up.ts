@@ -21,6 +21,7 @@ import { fileSystemProblem } from "../../processes/supervisor/data-directory/fil
 import type { HostSetup } from "../../processes/supervisor/hosts/host-setup.ts";
 import { type RunningSystem, startSystem } from "../../processes/supervisor/system.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { unusedSettingsWarning } from "../new-shop/shop-files.ts";
 import {
   killedCode,
   onDirectoryDeleted,
@@ -105,12 +106,15 @@ function warningsFor(
   { file: { market, host } }: RunningSystem["cluster"],
   directory: string,
   flags: FlagsOf<"up">,
+  settings: readonly SettingInForce[],
 ) {
+  const hasConfig = settings.some((setting) => setting.name === "config" && setting.value !== null);
   const name = flags["host-name"];
   const problem = fileSystemProblem(directory);
   return [
     flags.dialect && missingItemsWarning(flags.dialect, market),
     problem && `Warning for the data directory: ${problem} (see docs/operations.md).`,
+    hasConfig ? undefined : unusedSettingsWarning(directory),
     flags.log.engine === "course" ? courseWarning : undefined,
     host !== undefined && name !== undefined && name !== host.name
       ? `--host-name ${name} has no effect: this data directory was created for the host ${host.name}.`
@@ -182,6 +186,8 @@ async function announceReady(system: RunningSystem, flags: FlagsOf<"up">, output
   await leaderKnown(system, output);
   clearTimeout(slow);
   await announceAccess(system, flags, output);
+  if (flags.office)
+    await (await import("../startup/announce-office.ts")).announceOffice(url, flags.data, output);
   const failed = namesOf((life) => life === "failed");
   const seconds = (performance.now() / 1_000).toFixed(1);
   const message = `ready in ${seconds} s${failed === "" ? "" : ` without ${failed}`}: ${url}`;
@@ -422,7 +428,8 @@ export async function run(
     );
   }
   describe(system, directory, flags, output, isNew);
-  for (const warning of warningsFor(system.cluster, directory, flags)) output.say("warn", "warning", warning);
+  for (const warning of warningsFor(system.cluster, directory, flags, settings))
+    output.say("warn", "warning", warning);
   void announceReady(system, flags, output)
     .then(() => announceConsole(directory, flags, output))
     .then(() =>

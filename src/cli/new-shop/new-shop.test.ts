@@ -1,0 +1,81 @@
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import { marketDefinition } from "../../market/definition/definition-codec.ts";
+import { isDefinitionOf, parseDefinition } from "../../market/definition/definition-file.ts";
+import { requireNoShop, unusedSettingsWarning, writeShop } from "./shop-files.ts";
+import { chooseShop } from "./shop-questions.ts";
+
+const noFlags = { name: undefined, currency: undefined, shipping: undefined };
+const label = { name: 'The "B" Side', currency: "JPY", ships: true };
+
+function directoryFor(t: TestContext): string {
+  const directory = mkdtempSync(join(tmpdir(), "bazaar-init-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+test("init asks again after an invalid answer, and takes the default for an empty one", async () => {
+  const [answers, prompts] = [["", "euro", " eur ", "maybe", "N"], [] as string[]];
+  const choices = await chooseShop(
+    noFlags,
+    "tickets",
+    async (prompt) => answers[prompts.push(prompt) - 1] ?? assert.fail(prompt),
+  );
+  assert.deepEqual(choices, { name: "tickets", currency: "EUR", ships: false });
+  assert.match(prompts[2] ?? "", /"euro" is not a current ISO 4217 code/);
+});
+
+test("without a terminal, init guesses no currency, and refuses invalid flags", async () => {
+  await assert.rejects(chooseShop(noFlags, "shop"), /needs --currency/);
+  await assert.rejects(chooseShop({ ...noFlags, currency: "€" }, "shop"), /--currency "€" is not/);
+  await assert.rejects(chooseShop({ ...noFlags, name: " " }, "shop"), /--name " " is empty/);
+});
+
+test("items that are added to the market file get its defaults, unless they opt out", (t) => {
+  const directory = directoryFor(t);
+  writeShop(directory, label);
+  const items = [
+    { name: "LP", price: 3_000, quantity: 3 },
+    { name: "Download", price: 900, quantity: 9, requiresShipping: false },
+  ];
+  const file = {
+    ...JSON.parse(readFileSync(join(directory, "market.json"), "utf8")),
+    items,
+    locations: [{ name: "north" }],
+  };
+  const parsed = parseDefinition(file);
+  assert.ok(parsed.ok);
+  const { definition } = parsed;
+  assert.deepEqual(
+    [definition.name, ...definition.items.map(({ terms }) => terms)],
+    [label.name, { requiresShipping: true, coversBundles: true }, { coversBundles: true }],
+  );
+  const writer = new ByteWriter();
+  marketDefinition.write(writer, definition);
+  assert.deepEqual(marketDefinition.read(new ByteReader(writer.finish())), definition);
+  assert.equal(isDefinitionOf(definition, { ...file, hideSalesFigures: false }), false);
+  assert.equal(parseDefinition({ ...file, itemDefaults: { saleUnitsPerBuyer: 0 } }).ok, false);
+});
+
+test("init overwrites nothing, and leaves no half of a shop", (t) => {
+  const directory = directoryFor(t);
+  mkdirSync(join(directory, "data"));
+  assert.throws(() => requireNoShop(directory), /data exists already/);
+  writeFileSync(join(directory, "bazaar.json"), "mine");
+  assert.throws(() => requireNoShop(directory), /bazaar.json exists already/);
+  assert.throws(() => writeShop(directory, label), /cannot be written/);
+  assert.deepEqual(readdirSync(directory).sort(), ["bazaar.json", "data"]);
+  assert.equal(readFileSync(join(directory, "bazaar.json"), "utf8"), "mine");
+});
+
+test("only the shop's own data directory gets the warning about ignored settings", (t) => {
+  const directory = directoryFor(t);
+  assert.equal(unusedSettingsWarning(join(directory, "data")), undefined);
+  writeShop(directory, label);
+  assert.match(unusedSettingsWarning(join(directory, "data")) ?? "", /--config/);
+  assert.equal(unusedSettingsWarning(join(directory, "rehearsal")), undefined);
+});

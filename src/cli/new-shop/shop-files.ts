@@ -1,0 +1,84 @@
+/** The files with which `init` prepares a shop. They make every safe choice that is not the default of `up`. */
+
+import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { usageFailure } from "../../lib/command-line/command-failure.ts";
+import { systemCode } from "../../lib/failure.ts";
+import { shellWord } from "../../lib/shell-word.ts";
+import type { ShopChoices } from "./shop-questions.ts";
+
+export const shopPaths = {
+  settings: "bazaar.json",
+  market: "market.json",
+  data: "data",
+  archive: "archive",
+} as const;
+
+export const saleUnitsPerBuyer = 2;
+
+const settings = `{
+  // Each key is a flag of "bazaar up". Relative paths start at this file's directory.
+  "data": "${shopPaths.data}",
+  // The first start creates the market from this file. Do not edit it afterwards.
+  "market": "${shopPaths.market}",
+  // Orders need a key. Every start sets this again, also after a change in the back office.
+  "access": "shop",
+  // A continuous backup. Before a real sale, name a directory on another disk, or s3://BUCKET/PATH.
+  "archive": "${shopPaths.archive}"
+}
+`;
+
+const gitignore = `# These contain the market's secret and its customers' data.\n/${shopPaths.data}/\n/${shopPaths.archive}/\n`;
+
+function marketFile({ name, currency, ships }: ShopChoices): string {
+  const itemDefaults = { requiresShipping: ships, coversBundles: true, saleUnitsPerBuyer };
+  const market = { name, resource: "items", currency, hideSalesFigures: true, itemDefaults, items: [] };
+  return `${JSON.stringify(market, undefined, 2)}\n`;
+}
+
+/** Throws `CommandFailure` if the directory has anything that a new shop would overwrite or adopt. */
+export function requireNoShop(directory: string): void {
+  const taken = Object.values(shopPaths).find((name) => existsSync(join(directory, name)));
+  if (taken === undefined) return;
+  const path = join(directory, taken);
+  throw usageFailure(
+    `${path} exists already, and init overwrites nothing.`,
+    taken === shopPaths.settings
+      ? `Start that shop with \`bazaar up --config ${shellWord(path)} --office\`, or name another directory.`
+      : "Name another directory.",
+  );
+}
+
+/** Writes all files, or throws `CommandFailure` and leaves none. An existing `.gitignore` is kept. */
+export function writeShop(directory: string, choices: ShopChoices): { readonly keptGitignore: boolean } {
+  const keptGitignore = existsSync(join(directory, ".gitignore"));
+  const files = {
+    [shopPaths.market]: marketFile(choices),
+    [shopPaths.settings]: settings,
+    ...(!keptGitignore && { ".gitignore": gitignore }),
+  };
+  const begun: string[] = [];
+  try {
+    mkdirSync(directory, { recursive: true });
+    for (const [name, text] of Object.entries(files)) {
+      begun.push(name);
+      writeFileSync(join(directory, name), text, { flag: "wx", flush: true });
+    }
+  } catch (error) {
+    // In that case the last file is somebody else's.
+    if (systemCode(error) === "EEXIST") begun.pop();
+    for (const path of begun.map((name) => join(directory, name)).filter(existsSync)) rmSync(path);
+    throw usageFailure(
+      `The shop's files cannot be written: ${error instanceof Error ? error.message : error}.`,
+      "Name a directory in which you can create files.",
+    );
+  }
+  return { keptGitignore };
+}
+
+/** For a start without `--config`: a warning if this data directory belongs to a shop that `init` has prepared. */
+export function unusedSettingsWarning(data: string): string | undefined {
+  const path = join(dirname(data), shopPaths.settings);
+  if (basename(data) !== shopPaths.data || !existsSync(path)) return undefined;
+  return `This start ignores the shop's settings, such as its archive. To use them, start with --config ${shellWord(path)}.`;
+}

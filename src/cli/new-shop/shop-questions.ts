@@ -1,0 +1,73 @@
+/** What `init` must know about a shop. Each answer comes from its flag, from a question, or from its default. */
+
+import { usageFailure } from "../../lib/command-line/command-failure.ts";
+import { shown } from "../../lib/command-line/flags.ts";
+import { isCurrency } from "../../market/definition/currency.ts";
+import { cleanText } from "../../market/definition/definition-fields.ts";
+import { newTextProblem, textProblem } from "../../market/values/names.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+
+export interface ShopChoices {
+  readonly name: string;
+  readonly currency: string;
+  readonly ships: boolean;
+}
+
+interface Question {
+  readonly flag: keyof FlagsOf<"init">;
+  readonly prompt: string;
+  readonly byDefault?: string;
+  problem(answer: string): string | undefined;
+}
+
+/** Shows the prompt, and resolves to the line that the user has typed. */
+export type Ask = (prompt: string) => Promise<string>;
+
+async function answerTo(question: Question, flags: FlagsOf<"init">, ask: Ask | undefined): Promise<string> {
+  const { flag, prompt, byDefault = "" } = question;
+  const given = flags[flag];
+  if (given !== undefined || ask === undefined) {
+    const answer = cleanText(given ?? byDefault);
+    const problem = question.problem(answer);
+    if (problem === undefined) return answer;
+    throw given === undefined
+      ? usageFailure(`init needs --${flag}, because it has no terminal in which to ask: ${prompt}`)
+      : usageFailure(`--${flag} ${shown(given)} ${problem}.`);
+  }
+  for (let complaint = ""; ; ) {
+    const typed = await ask(`${complaint}${prompt} ${byDefault && `[${byDefault}] `}`);
+    const answer = cleanText(typed.trim() || byDefault);
+    const problem = question.problem(answer);
+    if (problem === undefined) return answer;
+    complaint = `${shown(answer)} ${problem}.\n`;
+  }
+}
+
+/** Repeats a question until its answer is valid. Throws `CommandFailure` for an invalid flag. */
+export async function chooseShop(
+  flags: FlagsOf<"init">,
+  defaultName: string,
+  ask?: Ask,
+): Promise<ShopChoices> {
+  const answer = (question: Question): Promise<string> => answerTo(question, flags, ask);
+  const name = await answer({
+    flag: "name",
+    prompt: "What is the shop's name?",
+    byDefault: defaultName,
+    problem: (text) => textProblem(text) ?? newTextProblem(text),
+  });
+  // It has no default, because a market cannot change its currency.
+  const currency = await answer({
+    flag: "currency",
+    prompt: "In which currency does the shop sell, such as EUR or USD?",
+    problem: (text) =>
+      isCurrency(text.toUpperCase()) ? undefined : "is not a current ISO 4217 code, such as USD, EUR or JPY",
+  });
+  const shipping = await answer({
+    flag: "shipping",
+    prompt: "Are its goods shipped or picked up, unlike tickets and downloads?",
+    byDefault: "yes",
+    problem: (text) => (/^(y|yes|n|no)$/i.test(text) ? undefined : "is neither yes nor no"),
+  });
+  return { name, currency: currency.toUpperCase(), ships: /^y/i.test(shipping) };
+}

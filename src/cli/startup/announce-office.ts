@@ -1,0 +1,31 @@
+/** `up --office`: prints the address of the back office, and the key with which the owner of a new shop signs in. */
+
+import { shellWord } from "../../lib/shell-word.ts";
+import { callAsOperator } from "../../processes/supervisor/control/running-market.ts";
+import { invocationOf } from "../arguments/invocation.ts";
+import type { UpOutput } from "./up-output.ts";
+
+/** Returns the secret of a new key, unless the market has ever had one. A restart therefore replaces no revoked key. */
+async function addFirstKey(data: string): Promise<string | undefined> {
+  const keys = await callAsOperator<readonly unknown[]>(data, { method: "GET", path: "-/keys" });
+  if (keys.length > 0) return undefined;
+  const request = { method: "POST", path: "-/keys", body: { name: "owner", scopes: ["admin"] } };
+  return (await callAsOperator<{ readonly secret: string }>(data, request)).secret;
+}
+
+export async function announceOffice(url: string, data: string, output: UpOutput): Promise<void> {
+  const command = `\`${invocationOf("key", process.env)} add NAME --scope admin --data ${shellWord(data)}\``;
+  output.announce("office", `office      ${url}/office`, { message: `back office: ${url}/office` });
+  // A secret must neither get into collected logs, nor be made without being shown.
+  if (output.isJson || !output.shows("info")) return;
+  try {
+    const secret = await addFirstKey(data);
+    const text = secret
+      ? `${secret} (may do everything; save it, it is not shown again)`
+      : `use yours, or make another with ${command}`;
+    output.announce("key", `key         ${text}`, {});
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : error;
+    output.say("warn", "warning", `There is no key to show (${reason}). Make one with ${command}.`);
+  }
+}

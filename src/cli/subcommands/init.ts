@@ -1,0 +1,53 @@
+/** `init`: prepares a directory for a new shop, and prints the command that starts it. */
+
+import { basename, join, resolve } from "node:path";
+import { createInterface } from "node:readline";
+import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { shellWord } from "../../lib/shell-word.ts";
+import { invocationOf } from "../arguments/invocation.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { requireNoShop, saleUnitsPerBuyer, shopPaths, writeShop } from "../new-shop/shop-files.ts";
+import { chooseShop, type ShopChoices } from "../new-shop/shop-questions.ts";
+
+async function chooseInTerminal(flags: FlagsOf<"init">, defaultName: string): Promise<ShopChoices> {
+  const terminal = createInterface({ input: process.stdin, output: process.stderr });
+  // Unlike `question`, the iterator keeps pasted lines, and ends at Ctrl-C and Ctrl-D.
+  const lines = terminal[Symbol.asyncIterator]();
+  try {
+    return await chooseShop(flags, defaultName, async (prompt) => {
+      terminal.setPrompt(prompt);
+      terminal.prompt();
+      const line = await lines.next();
+      if (!line.done) return line.value;
+      process.stderr.write("\n");
+      throw usageFailure("init was cancelled, and has written nothing.");
+    });
+  } finally {
+    terminal.close();
+  }
+}
+
+export async function run(flags: FlagsOf<"init">, [directory = ""]: readonly string[]): Promise<ExitCode> {
+  requireNoShop(directory);
+  const choose = process.stdin.isTTY ? chooseInTerminal : chooseShop;
+  const choices = await choose(flags, basename(resolve(directory)));
+  const { keptGitignore } = writeShop(directory, choices);
+  const path = (name: keyof typeof shopPaths): string => join(directory, shopPaths[name]);
+  const facts = [
+    "Orders need a key, and strangers see no sales figures.",
+    choices.ships && "Sold units count as on hand until they are shipped.",
+    "An item's limits and sale dates also apply to its bundles.",
+    `In a sale with a queue, a buyer gets the items' limit, or else ${saleUnitsPerBuyer} units.`,
+    `${path("archive")} gets a continuous backup. Before a real sale, choose another disk in ${shopPaths.settings}.`,
+    keptGitignore &&
+      `Add ${shopPaths.data}/ and ${shopPaths.archive}/ to your .gitignore: they will contain secrets.`,
+  ];
+  const lines = [
+    `Wrote ${path("settings")} and ${path("market")} for ${choices.name}, which sells in ${choices.currency}.`,
+    ...facts.filter(Boolean).map((fact) => `- ${fact}`),
+    "\nThis starts the shop, and prints the address of its back office and your key:\n",
+    `    ${invocationOf("up", process.env)} --config ${shellWord(path("settings"))} --office`,
+  ];
+  process.stdout.write(`${lines.join("\n")}\n`);
+  return exitCodes.ok;
+}
