@@ -40,7 +40,15 @@ const used = [
   ...["Product", "ProductChange", "Location", "NewLocation", "Transfer", "NewTransfer", "HoldRelease"],
   ...["Sale", "NewSale", "Place", "WaitingListEntry", "NewWaitingListEntry", "SalesReport"],
   ...["WaitingListRemoval", "RemovedEntries", "OfferState", "SaleChange", "Admission"],
-  ...["NewFulfillment", "NewRefund", "NewExchange", "OrderChange", "ItemDefaults", "ItemDefaultsChange"],
+  ...[
+    "NewFulfillment",
+    "NewRefund",
+    "RefundReversal",
+    "NewExchange",
+    "OrderChange",
+    "ItemDefaults",
+    "ItemDefaultsChange",
+  ],
 ];
 
 export async function clientTypes(): Promise<string> {

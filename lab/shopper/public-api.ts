@@ -11,7 +11,18 @@ import { replyText } from "./reply-text.ts";
 
 /** Omits the secret, which only the first answer contains, and the lists and maps that shoppers do not use. */
 function told(order: Order): ReportedOrder {
-  const { lines, secret, returns, adjustments, refunds, metadata, exchange, fulfillments, ...facts } = order;
+  const {
+    lines,
+    secret,
+    returns,
+    adjustments,
+    refunds,
+    refundBreakdown,
+    metadata,
+    exchange,
+    fulfillments,
+    ...facts
+  } = order;
   const [line] = lines;
   return {
     ...facts,

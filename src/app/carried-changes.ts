@@ -14,7 +14,7 @@ import { unitsWrittenOff } from "../features/orders/write-off.ts";
 import type { ValueOf } from "../lib/codec.ts";
 import type { OrderNumber, Position } from "../lib/units.ts";
 import type { AnyChange, PersonalRow } from "../market/changes/change.ts";
-import { refundable, refundOfReturn } from "../market/changes/order-amounts.ts";
+import { refundable, refundOfReturn, refundSteps } from "../market/changes/order-amounts.ts";
 import type { orderCancelled, unitsReturned } from "../market/changes/order-changes.ts";
 import { countUnits, orderUnits } from "../market/changes/order-units.ts";
 import type { Market } from "../market/state/market.ts";
@@ -101,10 +101,28 @@ function copyRefund(change: RecordedEvent<"order-refunded">, { state }: CarryCon
   const isExact = refundMinor === change.refundMinor;
   if (refundMinor === 0 && !isExact) return { isExact };
   const reference = unlessErased(change.texts, state)?.reference;
-  const { order } = change;
+  const { order, of, line } = change;
+  const purpose = { ...(of && { of }), ...(line !== undefined && { line }) };
   return {
-    command: { kind: "refund", order, refundMinor, ...(reference !== undefined && { reference }) },
+    command: {
+      kind: "refund",
+      order,
+      refundMinor,
+      ...purpose,
+      ...(reference !== undefined && { reference }),
+    },
     isExact,
+  };
+}
+
+function copyReversal(
+  { order, refundMinor }: RecordedEvent<"refund-reversed">,
+  { state, target }: CarryContext,
+): Copy {
+  const refund = refundSteps(state).find(({ position }) => position === target);
+  return {
+    command: refund && { kind: "reverse-refund", order, refundId: refund.refundId },
+    isExact: refund?.refundMinor === refundMinor,
   };
 }
 
@@ -180,6 +198,12 @@ const carriers: { readonly [Change in CarriedChange as Change["kind"]]: Carrier<
     copy: copyUndoing,
   },
   "order-refunded": { group: "refunds", copy: copyRefund },
+  "refund-reversed": {
+    group: "refunds",
+    target: ({ refundId }, source) =>
+      refundSteps(source).find((step) => step.refundId === refundId)?.position,
+    copy: copyReversal,
+  },
   "units-returned": { group: "returns", location: ({ lines }) => lines[0]?.location, copy: copyReturn },
   "order-cancelled": { group: "cancellations", copy: copyCancellation },
 };

@@ -70,6 +70,7 @@ export const policies = {
     "return-units": [],
     exchange: [waitingListPriorityOnExchange, saleAdmissionOnExchange, endBoughtEntries],
     refund: [],
+    "reverse-refund": [],
     fulfill: [],
     "cancel-fulfillment": [],
     "annotate-order": [],

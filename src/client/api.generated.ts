@@ -239,7 +239,15 @@ export interface components {
             readonly grandTotalMinor?: number;
             /** @description What the cancellation refunds. */
             readonly refundMinor?: number;
-            /** @description The sum over returns, refunds and the cancellation. Absent: 0. */
+            /** @description The id of the cancellation's refund. */
+            readonly refundId?: number;
+            readonly refundBreakdown?: components["schemas"]["RefundBreakdown"];
+            /**
+             * Format: date-time
+             * @description When the refund was reversed.
+             */
+            readonly refundReversedAt?: string;
+            /** @description The sum over returns, refunds and the cancellation, less reversals. Absent: 0. */
             readonly refundedMinor?: number;
             /** @description Refunds without goods. */
             readonly refunds?: readonly components["schemas"]["OrderRefund"][];
@@ -299,6 +307,11 @@ export interface components {
                 readonly line?: number;
                 /** @description Whether the prices already contain this tax. */
                 readonly included?: boolean;
+                /**
+                 * @description For a discount or tax that belongs to the shipping charge.
+                 * @enum {string}
+                 */
+                readonly of?: "shipping";
             }[];
         } | {
             readonly sku: string;
@@ -331,6 +344,11 @@ export interface components {
                 readonly line?: number;
                 /** @description Whether the prices already contain this tax. */
                 readonly included?: boolean;
+                /**
+                 * @description For a discount or tax that belongs to the shipping charge.
+                 * @enum {string}
+                 */
+                readonly of?: "shipping";
             }[];
         } | {
             /** @description Several items, each with its own limit of the price. */
@@ -361,6 +379,11 @@ export interface components {
                 readonly line?: number;
                 /** @description Whether the prices already contain this tax. */
                 readonly included?: boolean;
+                /**
+                 * @description For a discount or tax that belongs to the shipping charge.
+                 * @enum {string}
+                 */
+                readonly of?: "shipping";
             }[];
         } | {
             readonly name: string;
@@ -566,6 +589,11 @@ export interface components {
                 readonly line?: number;
                 /** @description Whether the prices already contain this tax. */
                 readonly included?: boolean;
+                /**
+                 * @description For a discount or tax that belongs to the shipping charge.
+                 * @enum {string}
+                 */
+                readonly of?: "shipping";
             }[];
             /** @description What was paid. If goods and adjustments have another sum, nothing happens. */
             readonly grandTotalMinor?: number;
@@ -957,16 +985,26 @@ export interface components {
                 readonly shippingMinor?: number;
                 /** @description Fees. */
                 readonly feeMinor?: number;
-                /** @description Tax on top of the prices. */
+                /** @description Tax on top of the prices, before refunds. */
                 readonly taxMinor?: number;
-                /** @description Tax that the prices contain. */
+                /** @description Tax that the prices contain, before refunds. */
                 readonly includedTaxMinor?: number;
                 /** @description What was paid for the orders of this time. An exchange counts with its difference. */
                 readonly paidMinor?: number;
-                /** @description What was refunded in this time, for orders of any time. */
+                /** @description What was refunded in this time, for orders of any time, less reversals. */
                 readonly refundedMinor?: number;
                 /** @description Paid less refunded. */
                 readonly netMinor?: number;
+                /** @description Each tax that was collected or refunded in this time. */
+                readonly taxes?: readonly {
+                    readonly included: boolean;
+                    readonly collectedMinor: number;
+                    readonly refundedMinor: number;
+                    readonly netMinor: number;
+                    readonly label?: string;
+                    /** @description It sums the taxes beyond the 100 largest. */
+                    readonly other?: boolean;
+                }[];
             };
             readonly periods: readonly {
                 /** Format: date-time */
@@ -980,16 +1018,26 @@ export interface components {
                 readonly shippingMinor?: number;
                 /** @description Fees. */
                 readonly feeMinor?: number;
-                /** @description Tax on top of the prices. */
+                /** @description Tax on top of the prices, before refunds. */
                 readonly taxMinor?: number;
-                /** @description Tax that the prices contain. */
+                /** @description Tax that the prices contain, before refunds. */
                 readonly includedTaxMinor?: number;
                 /** @description What was paid for the orders of this time. An exchange counts with its difference. */
                 readonly paidMinor?: number;
-                /** @description What was refunded in this time, for orders of any time. */
+                /** @description What was refunded in this time, for orders of any time, less reversals. */
                 readonly refundedMinor?: number;
                 /** @description Paid less refunded. */
                 readonly netMinor?: number;
+                /** @description Each tax that was collected or refunded in this time. */
+                readonly taxes?: readonly {
+                    readonly included: boolean;
+                    readonly collectedMinor: number;
+                    readonly refundedMinor: number;
+                    readonly netMinor: number;
+                    readonly label?: string;
+                    /** @description It sums the taxes beyond the 100 largest. */
+                    readonly other?: boolean;
+                }[];
             }[];
             readonly bestSellers: readonly {
                 readonly id: number;
@@ -1056,7 +1104,24 @@ export interface components {
          */
         readonly NewRefund: {
             readonly refundMinor: number;
+            /**
+             * @description What it is for. By default all that is left, in proportion.
+             * @enum {string}
+             */
+            readonly of?: "goods" | "shipping" | "fee";
+            /** @description Instead of `of`: the line that it is for, from 0. */
+            readonly line?: number;
             readonly reference?: string;
+            /** @description Why the stock changes. The feed shows it. */
+            readonly note?: string;
+        };
+        /**
+         * @example {
+         *       "refundId": 1
+         *     }
+         */
+        readonly RefundReversal: {
+            readonly refundId: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
@@ -1115,6 +1180,11 @@ export interface components {
                 readonly line?: number;
                 /** @description Whether the prices already contain this tax. */
                 readonly included?: boolean;
+                /**
+                 * @description For a discount or tax that belongs to the shipping charge.
+                 * @enum {string}
+                 */
+                readonly of?: "shipping";
             }[];
             /** @description What the buyer is to pay, or to get if negative. If it is another amount, nothing happens. */
             readonly differenceMinor?: number;
@@ -1192,12 +1262,38 @@ export interface components {
             readonly label?: string;
             readonly line?: number;
             readonly included?: boolean;
+            /** @enum {string} */
+            readonly of?: "shipping";
+        };
+        /** @description What the refund gives back. Without included taxes, the amounts add up to `refundMinor`. */
+        readonly RefundBreakdown: {
+            readonly goodsMinor: number;
+            /** @description Negative, or 0. */
+            readonly discountMinor: number;
+            readonly shippingMinor: number;
+            readonly feeMinor: number;
+            readonly taxes: readonly {
+                readonly included: boolean;
+                readonly amountMinor: number;
+                readonly label?: string;
+            }[];
         };
         readonly OrderRefund: {
             /** Format: date-time */
             readonly at: string;
             readonly refundMinor: number;
             readonly reference?: string;
+            /** @enum {string} */
+            readonly of?: "goods" | "shipping" | "fee";
+            readonly line?: number;
+            /** @description An order numbers its returns, refunds and cancellation together, from 1. */
+            readonly refundId?: number;
+            readonly breakdown?: components["schemas"]["RefundBreakdown"];
+            /**
+             * Format: date-time
+             * @description When the refund was reversed.
+             */
+            readonly reversedAt?: string;
         };
         readonly Fulfillment: {
             /** Format: date-time */
@@ -1230,6 +1326,14 @@ export interface components {
             readonly refundMinor?: number;
             /** @description The order towards which the refund was credited. Do not pay it out. */
             readonly exchangedFor?: number;
+            /** @description An order numbers its returns, refunds and cancellation together, from 1. */
+            readonly refundId?: number;
+            readonly breakdown?: components["schemas"]["RefundBreakdown"];
+            /**
+             * Format: date-time
+             * @description When the refund was reversed.
+             */
+            readonly reversedAt?: string;
         };
         readonly LineToBuy: {
             readonly name: string;

@@ -206,6 +206,21 @@ export class BazaarClient {
     return await this.#api.change("POST", `/orders/${number}/refunds`, wish, key, reply.refundedOrder);
   }
 
+  /** Reverse a refund that was mistyped or has failed. The stock does not change. Requires the scope `checkout`. */
+  async reverseRefund(
+    number: number,
+    which: O.RefundReversal,
+    key = this.#api.newKey(),
+  ): Promise<O.OrderChangeResult> {
+    return await this.#api.change(
+      "POST",
+      `/orders/${number}/refunds/reverse`,
+      which,
+      key,
+      reply.changedOrder,
+    );
+  }
+
   /** Change the metadata of an order. Requires the scope `checkout`. */
   async changeOrder(
     number: number,

@@ -28,6 +28,8 @@ export type OrderRefund = Api["OrderRefund"];
 
 export type RefundWish = Api["NewRefund"];
 
+export type RefundReversal = Api["RefundReversal"];
+
 /** Units to `return`, and the `lines` of the order that replaces them. */
 export interface ExchangeWish extends Omit<Api["NewExchange"], "lines" | "ticket"> {
   readonly lines: readonly Omit<LineWish, "minPriceMinor">[];

@@ -126,6 +126,7 @@ export const optionalOfAdjustment = {
   label: f.text,
   line: f.integer,
   included: f.flag,
+  of: f.word<"shipping">,
 };
 
 export function parseAdjustment(value: unknown) {
@@ -137,8 +138,37 @@ export function parseAdjustment(value: unknown) {
   };
 }
 
+export const optionalOfRefundBreakdown_taxes = {
+  label: f.text,
+};
+
+export function parseRefundBreakdown_taxes(value: unknown) {
+  const from = f.fields(value, "RefundBreakdown.taxes");
+  return {
+    included: f.flag(from, "included"),
+    amountMinor: f.integer(from, "amountMinor"),
+    ...f.optionalFields(from, optionalOfRefundBreakdown_taxes),
+  };
+}
+
+export function parseRefundBreakdown(value: unknown) {
+  const from = f.fields(value, "RefundBreakdown");
+  return {
+    goodsMinor: f.integer(from, "goodsMinor"),
+    discountMinor: f.integer(from, "discountMinor"),
+    shippingMinor: f.integer(from, "shippingMinor"),
+    feeMinor: f.integer(from, "feeMinor"),
+    taxes: f.each(f.nested(parseRefundBreakdown_taxes))(from, "taxes"),
+  };
+}
+
 export const optionalOfOrderRefund = {
   reference: f.text,
+  of: f.word<"goods" | "shipping" | "fee">,
+  line: f.integer,
+  refundId: f.integer,
+  breakdown: f.nested(parseRefundBreakdown),
+  reversedAt: f.text,
 };
 
 export function parseOrderRefund(value: unknown) {
@@ -199,6 +229,9 @@ export const optionalOfOrderReturn = {
   location: f.text,
   refundMinor: f.integer,
   exchangedFor: f.integer,
+  refundId: f.integer,
+  breakdown: f.nested(parseRefundBreakdown),
+  reversedAt: f.text,
 };
 
 export function parseOrderReturn(value: unknown) {
@@ -214,6 +247,9 @@ export function parseOrderReturn(value: unknown) {
 export const optionalOfOrder = {
   adjustments: f.each(f.nested(parseAdjustment)),
   refundMinor: f.integer,
+  refundId: f.integer,
+  refundBreakdown: f.nested(parseRefundBreakdown),
+  refundReversedAt: f.text,
   refunds: f.each(f.nested(parseOrderRefund)),
   metadata: f.textMap,
   holdReference: f.text,
@@ -377,6 +413,22 @@ export function parseSale(value: unknown) {
   };
 }
 
+export const optionalOfSalesReport_total_taxes = {
+  label: f.text,
+  other: f.flag,
+};
+
+export function parseSalesReport_total_taxes(value: unknown) {
+  const from = f.fields(value, "SalesReport.total.taxes");
+  return {
+    included: f.flag(from, "included"),
+    collectedMinor: f.number(from, "collectedMinor"),
+    refundedMinor: f.number(from, "refundedMinor"),
+    netMinor: f.number(from, "netMinor"),
+    ...f.optionalFields(from, optionalOfSalesReport_total_taxes),
+  };
+}
+
 export const optionalOfSalesReport_total = {
   discountMinor: f.number,
   shippingMinor: f.number,
@@ -386,6 +438,7 @@ export const optionalOfSalesReport_total = {
   paidMinor: f.number,
   refundedMinor: f.number,
   netMinor: f.number,
+  taxes: f.each(f.nested(parseSalesReport_total_taxes)),
 };
 
 export function parseSalesReport_total(value: unknown) {
@@ -400,6 +453,22 @@ export function parseSalesReport_total(value: unknown) {
   };
 }
 
+export const optionalOfSalesReport_periods_taxes = {
+  label: f.text,
+  other: f.flag,
+};
+
+export function parseSalesReport_periods_taxes(value: unknown) {
+  const from = f.fields(value, "SalesReport.periods.taxes");
+  return {
+    included: f.flag(from, "included"),
+    collectedMinor: f.number(from, "collectedMinor"),
+    refundedMinor: f.number(from, "refundedMinor"),
+    netMinor: f.number(from, "netMinor"),
+    ...f.optionalFields(from, optionalOfSalesReport_periods_taxes),
+  };
+}
+
 export const optionalOfSalesReport_periods = {
   discountMinor: f.number,
   shippingMinor: f.number,
@@ -409,6 +478,7 @@ export const optionalOfSalesReport_periods = {
   paidMinor: f.number,
   refundedMinor: f.number,
   netMinor: f.number,
+  taxes: f.each(f.nested(parseSalesReport_periods_taxes)),
 };
 
 export function parseSalesReport_periods(value: unknown) {
@@ -600,6 +670,8 @@ export function parseFulfillmentCancelled(value: unknown) {
 
 export const optionalOfOrderRefunded_refund = {
   reference: f.text,
+  of: f.word<"goods" | "shipping" | "fee">,
+  line: f.integer,
 };
 
 export function parseOrderRefunded_refund(value: unknown) {
@@ -616,6 +688,23 @@ export function parseOrderRefunded(value: unknown) {
   return {
     kind: f.word<"order-refunded">(from, "kind"),
     refund: f.nested(parseOrderRefunded_refund)(from, "refund"),
+  };
+}
+
+export function parseRefundReversed_reversal(value: unknown) {
+  const from = f.fields(value, "RefundReversed.reversal");
+  return {
+    number: f.integer(from, "number"),
+    refundId: f.integer(from, "refundId"),
+    refundMinor: f.integer(from, "refundMinor"),
+  };
+}
+
+export function parseRefundReversed(value: unknown) {
+  const from = f.fields(value, "RefundReversed");
+  return {
+    kind: f.word<"refund-reversed">(from, "kind"),
+    reversal: f.nested(parseRefundReversed_reversal)(from, "reversal"),
   };
 }
 
@@ -744,6 +833,8 @@ export function parseChangeCarried_original_returned(value: unknown) {
 
 export const optionalOfChangeCarried_original_refund = {
   reference: f.text,
+  of: f.word<"goods" | "shipping" | "fee">,
+  line: f.integer,
 };
 
 export function parseChangeCarried_original_refund(value: unknown) {
@@ -752,6 +843,15 @@ export function parseChangeCarried_original_refund(value: unknown) {
     number: f.integer(from, "number"),
     refundMinor: f.integer(from, "refundMinor"),
     ...f.optionalFields(from, optionalOfChangeCarried_original_refund),
+  };
+}
+
+export function parseChangeCarried_original_reversal(value: unknown) {
+  const from = f.fields(value, "ChangeCarried.original.reversal");
+  return {
+    number: f.integer(from, "number"),
+    refundId: f.integer(from, "refundId"),
+    refundMinor: f.integer(from, "refundMinor"),
   };
 }
 
@@ -781,6 +881,7 @@ export const optionalOfChangeCarried_original = {
   order: f.nested(parseOrder),
   returned: f.nested(parseChangeCarried_original_returned),
   refund: f.nested(parseChangeCarried_original_refund),
+  reversal: f.nested(parseChangeCarried_original_reversal),
   fulfillment: f.nested(parseChangeCarried_original_fulfillment),
 };
 
@@ -1048,6 +1149,7 @@ export const changeParsers = {
   "order-fulfilled": parseOrderFulfilled,
   "fulfillment-cancelled": parseFulfillmentCancelled,
   "order-refunded": parseOrderRefunded,
+  "refund-reversed": parseRefundReversed,
   "order-changed": parseOrderChanged,
   "units-returned": parseUnitsReturned,
   "hold-made": parseHoldMade,
@@ -1116,6 +1218,10 @@ export const refusalDetails = {
   "return-ambiguous": { parsers: {line: f.number, fulfilled: f.number, unfulfilled: f.number}, required: ["line","fulfilled","unfulfilled"] },
   "refund-too-large": { parsers: {requested: f.number, available: f.number}, required: ["requested","available"] },
   "return-too-large": { parsers: {line: f.number, requested: f.number, available: f.number}, required: ["line","requested","available"] },
+  "line-not-found": { parsers: {line: f.number}, required: ["line"] },
+  "refund-not-found": { parsers: {}, required: [] },
+  "already-reversed": { parsers: {}, required: [] },
+  "refund-exchanged": { parsers: {}, required: [] },
   "metadata-too-large": { parsers: {}, required: [] },
   "too-many-changes": { parsers: {}, required: [] },
   "nothing-to-fulfill": { parsers: {}, required: [] },

@@ -59,12 +59,19 @@ export interface Item extends Omit<Read<Api["Item"], StockFields>, "price" | "re
 
 export interface OrderLine extends Omit<Api["OrderLine"], "price"> {}
 
-export interface OrderReturn extends Read<Api["OrderReturn"], "location" | "refundMinor" | "exchangedFor"> {}
+export interface OrderReturn
+  extends Read<
+    Api["OrderReturn"],
+    "location" | "refundMinor" | "exchangedFor" | "refundId" | "breakdown" | "reversedAt"
+  > {}
 
 type OrderDetails =
   | "adjustments"
   | "grandTotalMinor"
   | "refundMinor"
+  | "refundId"
+  | "refundBreakdown"
+  | "refundReversedAt"
   | "refundedMinor"
   | "refunds"
   | "metadata"
@@ -81,7 +88,7 @@ export interface Order
   readonly side: Side;
   /** What was paid: the goods and the adjustments. */
   readonly grandTotalMinor: number;
-  /** The sum over returns, refunds and the cancellation. Always 0 from a service of version 0.3. */
+  /** The sum over returns, refunds and the cancellation, less reversals. Always 0 from a service of version 0.3. */
   readonly refundedMinor: number;
   readonly status: string;
   readonly lines: readonly OrderLine[];
@@ -579,6 +586,8 @@ export interface ClientCounters {
 
 type OfOrder<Event> = Omit<Event, "at" | "cancelledAt"> & { readonly number: number };
 
+type Reversal = OfOrder<{ readonly refundId: number; readonly refundMinor: number }>;
+
 /** A change of an order that a restore has carried over, with the field of its kind. Do not pay or ship it again. */
 interface CarriedChange {
   /** The position at which an earlier market made the change. */
@@ -589,6 +598,7 @@ interface CarriedChange {
   readonly order?: Order;
   readonly returned?: OfOrder<OrderReturn>;
   readonly refund?: OfOrder<Api["OrderRefund"]>;
+  readonly reversal?: Reversal;
   readonly fulfillment?: OfOrder<Partial<Api["Fulfillment"]>>;
 }
 
@@ -597,6 +607,7 @@ export type OrderEvent =
   | { readonly kind: "order-fulfilled"; readonly fulfillment: OfOrder<Api["Fulfillment"]> }
   | { readonly kind: "fulfillment-cancelled"; readonly fulfillment: OfOrder<Pick<Api["Fulfillment"], "id">> }
   | { readonly kind: "order-refunded"; readonly refund: OfOrder<Api["OrderRefund"]> }
+  | { readonly kind: "refund-reversed"; readonly reversal: Reversal }
   /** `metadata` is all that the order has now. */
   | {
       readonly kind: "order-changed";

@@ -239,6 +239,7 @@ export const commands: { readonly [Kind in Command["kind"]]: Drawn<Kind> | strin
   "skip-items": restore,
   "keep-refund": restore,
   refund: unrelated,
+  "reverse-refund": unrelated,
   fulfill: unrelated,
   "cancel-fulfillment": unrelated,
   "annotate-order": unrelated,

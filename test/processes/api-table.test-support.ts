@@ -298,6 +298,7 @@ export function apiTable(definition: MarketDefinition, isStandalone = false): re
   const managing: readonly Row[] = [
     ofMissingOrder("PATCH", "", { metadata: { note: "gift" } }),
     ofMissingOrder("POST", "/refunds", { refundMinor: 1 }),
+    ofMissingOrder("POST", "/refunds/reverse", { refundId: 1 }),
     ofMissingOrder("POST", "/fulfillments", {}),
     ofMissingOrder("POST", "/fulfillments/cancel", { id: 1 }),
     ofMissingOrder("POST", "/exchange", {

@@ -42,12 +42,18 @@ async function readOrder(market: BazaarClient, number: number): Promise<Order> {
   return found.order;
 }
 
+/** The bank has paid these refunds, and Stripe does not list them among a payment's refunds. */
+const chargebacksMinor = ({ refunds = [] }: Order): number =>
+  refunds
+    .filter(({ reference = "", reversedAt }) => /^d[pu]_/.test(reference) && reversedAt === undefined)
+    .reduce((sum, { refundMinor }) => sum + refundMinor, 0);
+
 /**
  * The credit of an exchange counts as refunded in the old order, and as paid in the new one. Returns `undefined` if a
  * restore has dropped the new one.
  */
 async function keptMinor(market: BazaarClient, order: Order): Promise<number | undefined> {
-  let kept = order.grandTotalMinor - order.refundedMinor;
+  let kept = order.grandTotalMinor - order.refundedMinor + chargebacksMinor(order);
   for (const { exchangedFor } of order.returns) {
     if (exchangedFor === undefined) continue;
     const found = await market.orderByNumber(exchangedFor);

@@ -98,8 +98,8 @@ const ofCash: MutantTable = {
   "refund-paid-again": {
     rule: "a refund without goods lowers what is left to refund",
     file: "market/changes/order-amounts.ts",
-    from: " - sum(refunds);",
-    to: ";",
+    from: 'kind: "refund", refundId: ++lastId',
+    to: 'kind: "refund", refundId: ++lastId, refundMinor: 0',
   },
   "return-refunds-too-much": {
     rule: "refunds never exceed the payment",

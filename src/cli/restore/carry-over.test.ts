@@ -98,6 +98,20 @@ test("after a rewind, no order is shipped or refunded twice, and the feed asks f
   assert.deepEqual(isNewSale, [false, false, false, true]);
 });
 
+longTest("a carried reversal finds its renumbered refund, and a refund keeps what it is for", async (t) => {
+  const [shop, moment] = await withOrders(t);
+  const reverse = (order: number, refundId: number) => command("reverse-refund", { order, refundId });
+  await shop.run(giveBack(0), refund(0, 400), refund(0, 40, { line: 0 }), reverse(0, 2));
+  await shop.run(cancel(1), reverse(1, 1), refund(1, 900));
+  const restored = await shop.restore(moment, "returns");
+  assert.equal(await summary(restored), "unfulfilled 40, cancelled 900, unfulfilled 0; 6 free");
+  assert.deepEqual(notCarried(restored), ["0 units-returned undone"]);
+  assert.partialDeepStrictEqual(await feed(restored), [
+    { original: { refund: { number: 0, line: 0 } } },
+    { original: { reversal: { number: 0, refundId: 1, refundMinor: 400 } } },
+  ]);
+});
+
 longTest(
   "undone changes stay undone in later restores, although another attempt has copies of them",
   async (t) => {

@@ -3,7 +3,7 @@
 import { integer, optional, type RecordOf, varint } from "../../lib/codec.ts";
 import { outsideBody } from "../../market/core/command.ts";
 import { ruleSet } from "../../market/rules.ts";
-import { adjustments } from "../../market/tables/order-details.ts";
+import { adjustments, adjustmentsSince } from "../../market/tables/order-details.ts";
 import { hash, orderFields } from "../../market/values/field-codecs.ts";
 import { metadata } from "../../market/values/metadata.ts";
 import { integritySince, journalSince, salesSince } from "../../market/versions.ts";
@@ -51,7 +51,9 @@ export const confirmationBody = {
 
 /** The first version of the rules that has all fields of the confirmation. `base`: that of its other fields. */
 export const confirmationSince = (request: RecordOf<typeof confirmationBody>, base: number): number =>
-  (request.adjustments ?? request.grandTotalMinor ?? request.metadata) === undefined ? base : integritySince;
+  (request.adjustments ?? request.grandTotalMinor ?? request.metadata) === undefined
+    ? base
+    : adjustmentsSince(request.adjustments);
 
 export const changeBody = {
   hold: hash,

@@ -1,21 +1,20 @@
-/** Refunds without goods, and changes of an order's metadata. Neither moves units. */
+/** Refunds without goods, reversals of refunds, and changes of an order's metadata. None moves units. */
 
 import { varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { orderChanged, orderRefunded } from "../../market/changes/event-changes.ts";
-import { refundable } from "../../market/changes/order-amounts.ts";
+import { orderChanged, orderRefunded, refundReversed } from "../../market/changes/event-changes.ts";
+import { refundable, refundSteps } from "../../market/changes/order-amounts.ts";
 import { currentMetadata, metadataOwner } from "../../market/changes/shown-order.ts";
 import { command, noItems } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { orderState, recordEvent, type Transaction } from "../../market/state/transaction.ts";
-import { eventsOfKind, type OrderEvent } from "../../market/tables/order-events.ts";
+import { eventsOfKind, type OrderEvent, refundTarget } from "../../market/tables/order-events.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
-import { orderFields } from "../../market/values/field-codecs.ts";
+import { lineIndex, orderFields } from "../../market/values/field-codecs.ts";
 import { mergeMetadata, metadataChange, metadataProblem } from "../../market/values/metadata.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
-import { integritySince } from "../../market/versions.ts";
-import { reversibleOrder } from "./cancel-order.ts";
+import { correctionsSince, integritySince } from "../../market/versions.ts";
 import { orderStateReply, refundTooLarge, reversalRefusals, stateReply } from "./replies.ts";
 
 /** An order's reply lists its events, so those of a kind that could be repeated for ever are limited. */
@@ -41,24 +40,48 @@ export const eventCommand = {
   replies: [orderStateReply],
 } as const;
 
+const afterCancellation = ({ cancellation }: OrderState) =>
+  cancellation && ({ afterCancellation: true } as const);
+
 const refund = command({
   ...eventCommand,
   kind: "refund",
   code: 200,
-  body: { order: varint<OrderNumber>(), refundMinor: varint(), reference: orderFields.reference },
+  since: ({ of, line }) => ((of ?? line) === undefined ? integritySince : correctionsSince),
+  body: {
+    order: varint<OrderNumber>(),
+    refundMinor: varint(),
+    reference: orderFields.reference,
+    ...refundTarget,
+  },
   affects: noItems,
-  refusals: [...reversalRefusals, refundTooLarge, tooManyEvents],
+  refusals: [
+    ...reversalRefusals,
+    refundTooLarge,
+    tooManyEvents,
+    refusal("line-not-found", 245, { line: lineIndex }),
+  ],
   changes: [orderRefunded],
-  decide(transaction, { order, refundMinor, reference }) {
-    const state = reversibleOrder(transaction, order);
-    if ("reason" in state) return state;
+  decide(transaction, { order, refundMinor, reference, of, line }) {
+    const state = orderState(transaction, order);
+    if (state === undefined) return { reason: "order-not-found", order } as const;
     const available = state.order.side === "buy" ? refundable(state) : 0;
+    // A cancelled order has money left only after a reversal.
+    if (state.cancellation && available === 0) return { reason: "already-cancelled", order } as const;
+    if (line !== undefined && line >= state.order.lines.length)
+      return { reason: "line-not-found", line } as const;
     if (refundMinor > available)
       return { reason: "refund-too-large", requested: refundMinor, available } as const;
     const texts = reference !== undefined && {
       texts: { ...erasedWith(transaction, state.order.customer), reference },
     };
-    const event = { kind: "order-refunded", order, refundMinor, ...texts } as const;
+    const details = {
+      ...texts,
+      ...(of && { of }),
+      ...(line !== undefined && { line }),
+      ...afterCancellation(state),
+    };
+    const event = { kind: "order-refunded", order, refundMinor, ...details } as const;
     const isRest = available > 0 && refundMinor === available;
     return (
       (isRest ? undefined : eventLimitRefusal(state, event.kind)) ??
@@ -66,6 +89,44 @@ const refund = command({
     );
   },
   describe: ({ order, refundMinor }) => `refund ${refundMinor} of order ${order}`,
+});
+
+const ofRefund = { refundId: varint() };
+
+const reverseRefund = command({
+  ...eventCommand,
+  kind: "reverse-refund",
+  code: 242,
+  since: correctionsSince,
+  body: { order: varint<OrderNumber>(), ...ofRefund },
+  affects: noItems,
+  refusals: [
+    reversalRefusals[0],
+    refusal("refund-not-found", 242, ofRefund),
+    refusal("already-reversed", 243, ofRefund),
+    refusal("refund-exchanged", 244, { order: varint<OrderNumber>() }),
+    tooManyEvents,
+  ],
+  changes: [refundReversed],
+  decide(transaction, { order, refundId }) {
+    const state = orderState(transaction, order);
+    if (state === undefined) return { reason: "order-not-found", order } as const;
+    const last = refundSteps(state).findLast((step) => step.refundId === refundId);
+    if (last === undefined || state.order.side !== "buy")
+      return { reason: "refund-not-found", refundId } as const;
+    if (last.kind === "reversal") return { reason: "already-reversed", refundId } as const;
+    const { refundMinor, exchangedFor } = last;
+    if (exchangedFor !== undefined) return { reason: "refund-exchanged", order: exchangedFor } as const;
+    const event = {
+      kind: "refund-reversed",
+      order,
+      refundId,
+      refundMinor,
+      ...afterCancellation(state),
+    } as const;
+    return eventLimitRefusal(state, event.kind) ?? stateReply(recordEvent(transaction, state, event));
+  },
+  describe: ({ order, refundId }) => `reverse refund ${refundId} of order ${order}`,
 });
 
 const annotate = command({
@@ -91,6 +152,6 @@ const annotate = command({
 export const amendments = {
   name: "amendments",
   tables: [],
-  commands: [refund, annotate],
+  commands: [refund, annotate, reverseRefund],
   queries: [],
 } as const satisfies Feature;

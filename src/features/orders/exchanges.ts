@@ -15,12 +15,12 @@ import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import { type OneOf, refusal } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { tradeLine } from "../../market/stock/ledger.ts";
+import { adjustmentsSince } from "../../market/tables/order-details.ts";
 import { type OrderLine, partsOf } from "../../market/tables/order-line.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { inheritMetadata } from "../../market/values/metadata.ts";
 import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
-import { integritySince } from "../../market/versions.ts";
 import { countLines } from "../customers/purchases.ts";
 import { reversibleOrder } from "./cancel-order.ts";
 import {
@@ -129,7 +129,7 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest) {
 const exchange = command({
   kind: "exchange",
   code: 230,
-  since: integritySince,
+  since: (request) => adjustmentsSince(request.adjustments),
   from: "client",
   body: exchangeBody,
   problem: (request) => shapeProblem(request) ?? returnProblem(request.returned),

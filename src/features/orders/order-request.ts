@@ -8,7 +8,7 @@ import { locationName, perLocation } from "../../market/items/item-stock.ts";
 import { ruleSet } from "../../market/rules.ts";
 import { type Item, type Market, resolveItem } from "../../market/state/market.ts";
 import { hasParts } from "../../market/stock/locations.ts";
-import { adjustments } from "../../market/tables/order-details.ts";
+import { adjustments, adjustmentsSince } from "../../market/tables/order-details.ts";
 import { orderFields, quantity } from "../../market/values/field-codecs.ts";
 import { metadata } from "../../market/values/metadata.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
@@ -51,7 +51,7 @@ export function linesSince(
   request: Pick<OrderRequest, "sourcing" | "admission" | "metadata" | "adjustments">,
   base: number,
 ): number {
-  if ((request.metadata ?? request.adjustments) !== undefined) return integritySince;
+  if ((request.metadata ?? request.adjustments) !== undefined) return adjustmentsSince(request.adjustments);
   return request.admission !== undefined ? salesSince : request.sourcing === undefined ? base : stockSince;
 }
 

@@ -74,7 +74,7 @@ export const refundTooLarge = refusal(
 export const invalidAdjustments = refusal(
   "invalid-adjustments",
   200,
-  { why: choice(["unknown-line", "negative-total", "total-too-large"]) },
+  { why: choice(["unknown-line", "negative-total", "total-too-large", "exceeds-shipping"]) },
   ({ why }) => why,
 );
 

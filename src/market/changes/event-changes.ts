@@ -36,6 +36,15 @@ export const orderRefunded = change({
   show: (event) => shown("refund", event.order, shownRefund(event)),
 });
 
+export const refundReversed = change({
+  kind: "refund-reversed",
+  code: 242,
+  fields: eventFields.reversed,
+  personal: undefined,
+  movements: () => [],
+  show: ({ order, refundId, refundMinor }) => shown("reversal", order, { refundId, refundMinor }),
+});
+
 export const orderChanged = change({
   kind: "order-changed",
   code: 193,
@@ -45,7 +54,13 @@ export const orderChanged = change({
   show: ({ order, texts }) => shown("changed", order, { metadata: shownMetadata(texts.metadata) ?? {} }),
 });
 
-export const eventChanges = [orderFulfilled, fulfillmentCancelled, orderRefunded, orderChanged] as const;
+export const eventChanges = [
+  orderFulfilled,
+  fulfillmentCancelled,
+  orderRefunded,
+  refundReversed,
+  orderChanged,
+] as const;
 
 const kinds = new Set(eventChanges.map(({ name }) => name));
 

@@ -10,8 +10,9 @@ export const sum = (values: readonly number[]): number => values.reduce((total, 
 export const charged = (adjustments: readonly Adjustment[] = []): number =>
   sum(adjustments.map(({ amountMinor, included }) => (included ? 0 : amountMinor)));
 
-/** The largest remainder method. Ties go to the lower index. Some weight must be positive. */
-function spread(amount: number, weights: readonly number[]): readonly number[] {
+/** The largest remainder method. Ties go to the lower index. Unless the amount is 0, some weight must be positive. */
+export function spread(amount: number, weights: readonly number[]): readonly number[] {
+  if (amount === 0) return weights.map(() => 0);
   const total = BigInt(sum(weights));
   const shares = weights.map((weight) => {
     const product = BigInt(amount) * BigInt(weight);
@@ -22,15 +23,23 @@ function spread(amount: number, weights: readonly number[]): readonly number[] {
   return shares.map(({ share }) => share);
 }
 
-/** What each line has cost after discounts and taxes. Shipping and fees belong to no line's share. */
-export function lineShares({
-  lines,
-  details,
-}: Pick<OrderRow, "details"> & {
+export interface PricedLines extends Pick<OrderRow, "details"> {
   readonly lines: readonly { readonly priceMinor: number; readonly quantity: number }[];
-}): readonly number[] {
+}
+
+interface LineAmounts {
+  /** The line's price after discounts. */
+  readonly discounted: number;
+  /** Its part of the taxes that were added to the whole order. */
+  readonly orderTax: number;
+  /** What it has cost after discounts and taxes. */
+  readonly share: number;
+}
+
+/** Fees belong to no line. Neither does the shipping, with its own discounts and taxes. */
+export function lineAmounts({ lines, details }: PricedLines): readonly LineAmounts[] {
   const amountOf = (kind: Adjustment["kind"], line?: number): number =>
-    charged(details?.adjustments?.filter((each) => each.kind === kind && each.line === line));
+    charged(details?.adjustments?.filter((each) => each.kind === kind && each.line === line && !each.of));
   const weights = (values: readonly number[]): readonly number[] =>
     sum(values) > 0 ? values : lines.map(({ quantity }) => quantity);
   const values = lines.map(({ priceMinor, quantity }, i) =>
@@ -39,5 +48,17 @@ export function lineShares({
   const discounts = spread(-amountOf("discount"), weights(values));
   const discounted = values.map((value, i) => Math.max(0, value - (discounts[i] ?? 0)));
   const taxes = spread(amountOf("tax"), weights(discounted));
-  return discounted.map((value, i) => value + (taxes[i] ?? 0) + amountOf("tax", i));
+  return discounted.map((value, i) => {
+    const orderTax = taxes[i] ?? 0;
+    return { discounted: value, orderTax, share: value + orderTax + amountOf("tax", i) };
+  });
+}
+
+export const lineShares = (order: PricedLines): readonly number[] =>
+  lineAmounts(order).map(({ share }) => share);
+
+/** The part of a line's share that falls on `quantity` of its `ordered` units, after `before` others were returned. */
+export function shareOfUnits(share: number, ordered: number, before: number, quantity: number): number {
+  const ofFirst = (units: number): number => Number((BigInt(share) * BigInt(units)) / BigInt(ordered));
+  return ofFirst(before + quantity) - ofFirst(before);
 }

@@ -1,9 +1,9 @@
 /** What was paid for an order, and what is refunded. The refunds of any sequence of returns add up exactly. */
 import { present } from "../../lib/assert.ts";
 import type { Adjustment } from "../tables/order-details.ts";
-import { eventsOfKind, type LineQuantities } from "../tables/order-events.ts";
+import type { LineQuantities, OrderEvent, RefundTarget } from "../tables/order-events.ts";
 import type { OrderHistory, OrderRow, ReturnRow } from "../tables/rows.ts";
-import { charged, lineShares, sum } from "./line-shares.ts";
+import { charged, lineShares, shareOfUnits, sum } from "./line-shares.ts";
 
 type PricedOrder = Pick<OrderRow, "lines" | "totalMinor" | "details">;
 
@@ -15,8 +15,10 @@ export const grandTotal = ({ totalMinor, details }: PricedOrder): number =>
 export function adjustmentsProblem(
   { lines, totalMinor }: Pick<OrderRow, "lines" | "totalMinor">,
   adjustments: readonly Adjustment[],
-): "unknown-line" | "negative-total" | "total-too-large" | undefined {
+): "unknown-line" | "negative-total" | "total-too-large" | "exceeds-shipping" | undefined {
   if (adjustments.some(({ line = 0 }) => line >= lines.length)) return "unknown-line";
+  const shipping = adjustments.filter(({ kind, of }) => kind === "shipping" || (kind === "discount" && of));
+  if (charged(shipping) < 0) return "exceeds-shipping";
   if (totalMinor + charged(adjustments) < 0) return "negative-total";
   const charges = charged(adjustments.filter(({ kind }) => kind !== "discount"));
   return Number.isSafeInteger(totalMinor + charges) ? undefined : "total-too-large";
@@ -30,15 +32,49 @@ export const refundOfReturn = (
   refundMinor ??
   sum(lines.map(({ line, quantity }) => present(order.lines[line], "a returned line").priceMinor * quantity));
 
-/** What returns and refunds have left of the payment. A cancellation refunds exactly this. */
-export function refundable(history: OrderHistory): number {
-  const { order, returns = [] } = history;
-  const refunds = eventsOfKind(history, "order-refunded").map(({ refundMinor }) => refundMinor);
-  return grandTotal(order) - sum(returns.map((row) => refundOfReturn(order, row))) - sum(refunds);
+/** A refund of any kind, or its reversal. */
+export interface RefundStep extends RefundTarget, Pick<ReturnRow, "position" | "at" | "exchangedFor"> {
+  readonly kind: "return" | "refund" | "cancellation" | "reversal";
+  /** An order numbers its refunds from 1. A reversal has the id of the refund that it reverses. */
+  readonly refundId: number;
+  /** Negative for a reversal. */
+  readonly refundMinor: number;
+  readonly lines?: LineQuantities;
+  readonly texts?: { readonly reference?: string };
 }
 
-export const refundedTotal = (history: OrderHistory): number =>
-  grandTotal(history.order) - (history.cancellation === undefined ? refundable(history) : 0);
+const totalOf = (steps: readonly RefundStep[]): number => sum(steps.map(({ refundMinor }) => refundMinor));
+
+/** The order's refunds and reversals, oldest first. A cancellation refunds all that is left at its time. */
+export function refundSteps({
+  order,
+  returns = [],
+  events = [],
+  cancellation,
+}: OrderHistory): readonly RefundStep[] {
+  const steps: RefundStep[] = [];
+  let lastId = 0;
+  const add = (row: ReturnRow | OrderEvent): void => {
+    if ("restocked" in row)
+      steps.push({ ...row, kind: "return", refundId: ++lastId, refundMinor: refundOfReturn(order, row) });
+    else if (row.kind === "order-refunded") steps.push({ ...row, kind: "refund", refundId: ++lastId });
+    else if (row.kind === "refund-reversed")
+      steps.push({ ...row, kind: "reversal", refundMinor: -row.refundMinor });
+  };
+  const rows = [...returns, ...events].sort((a, b) => a.position - b.position);
+  for (const row of rows) if (!("afterCancellation" in row)) add(row);
+  if (cancellation === undefined) return steps;
+  const refundMinor = grandTotal(order) - totalOf(steps);
+  steps.push({ ...cancellation, kind: "cancellation", refundId: ++lastId, refundMinor });
+  for (const row of rows) if ("afterCancellation" in row) add(row);
+  return steps;
+}
+
+export const refundedTotal = (history: OrderHistory): number => totalOf(refundSteps(history));
+
+/** What is left of the payment. */
+export const refundable = (history: OrderHistory): number =>
+  grandTotal(history.order) - refundedTotal(history);
 
 /** What a further return of these units refunds, unless the shop names an amount. No line may be listed twice. */
 export function defaultRefund(history: OrderHistory, lines: LineQuantities): number {
@@ -49,10 +85,9 @@ export function defaultRefund(history: OrderHistory, lines: LineQuantities): num
     ({ line }) => line,
   );
   const refunds = lines.map(({ line, quantity }) => {
-    const ordered = BigInt(present(order.lines[line], "a returned line").quantity);
-    const shareOf = (units: number): number => Number((BigInt(shares[line] ?? 0) * BigInt(units)) / ordered);
+    const ordered = present(order.lines[line], "a returned line").quantity;
     const before = sum(earlier.get(line)?.map((each) => each.quantity) ?? []);
-    return shareOf(before + quantity) - shareOf(before);
+    return shareOfUnits(shares[line] ?? 0, ordered, before, quantity);
   });
   return Math.min(sum(refunds), refundable(history));
 }

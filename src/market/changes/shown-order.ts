@@ -2,8 +2,9 @@
 import { eventsOfKind, type RecordedEvent } from "../tables/order-events.ts";
 import type { OrderHistory, ReturnRow } from "../tables/rows.ts";
 import { type Metadata, shownMetadata } from "../values/metadata.ts";
-import { grandTotal, refundable, refundedTotal, refundOfReturn } from "./order-amounts.ts";
+import { grandTotal, refundedTotal, refundSteps } from "./order-amounts.ts";
 import { countUnits, fulfillmentOf, orderUnits } from "./order-units.ts";
+import { withBreakdowns } from "./refund-breakdown.ts";
 
 const iso = (at: number): string => new Date(at).toISOString();
 const ifAny = <T>(all: readonly T[]): readonly T[] | undefined => (all.length === 0 ? undefined : all);
@@ -30,8 +31,24 @@ export function shownFulfillment({ id, lines, texts }: RecordedEvent<"order-fulf
   return { id, lines, tracking: texts?.tracking };
 }
 
-export function shownRefund({ refundMinor, texts }: RecordedEvent<"order-refunded">): object {
-  return { refundMinor, reference: texts?.reference };
+export function shownRefund({ refundMinor, texts, of, line }: RecordedEvent<"order-refunded">): object {
+  return { refundMinor, reference: texts?.reference, of, line };
+}
+
+/** The fields that refunds of all kinds have, grouped by kind. */
+function shownRefunds(history: OrderHistory) {
+  const steps = Map.groupBy(withBreakdowns(history.order, refundSteps(history)), ({ kind }) => kind);
+  const reversed = new Map(steps.get("reversal")?.map(({ refundId, at }) => [refundId, iso(at)]));
+  const [ofReturns, withoutGoods, ofCancellation] = (["return", "refund", "cancellation"] as const).map(
+    (kind) =>
+      steps.get(kind)?.map(({ refundMinor, refundId, breakdown }) => ({
+        refundMinor,
+        refundId,
+        breakdown,
+        reversedAt: reversed.get(refundId),
+      })),
+  );
+  return { ofReturns, withoutGoods, ofCancellation: ofCancellation?.[0] };
 }
 
 /** The further fields of each line. */
@@ -50,21 +67,26 @@ export function shownHistory(history: OrderHistory): object {
   if (order.side === "sell") return { cancelledAt, metadata: shownMetadata(currentMetadata(history)) };
   const { adjustments, holdReference, exchange } = order.details ?? {};
   const grandTotalMinor = grandTotal(order);
+  const { ofReturns, withoutGoods, ofCancellation } = shownRefunds(history);
   const undone = new Map(eventsOfKind(history, "fulfillment-cancelled").map(({ id, at }) => [id, iso(at)]));
   return {
     cancelledAt,
-    returns: ifAny(returns)?.map((row) => ({
+    returns: ifAny(returns)?.map((row, i) => ({
       at: iso(row.at),
       ...shownReturn(row),
-      refundMinor: refundOfReturn(order, row),
+      ...ofReturns?.[i],
     })),
     adjustments,
     grandTotalMinor,
-    refundMinor: cancellation && refundable(history),
+    refundMinor: ofCancellation?.refundMinor,
+    refundId: ofCancellation?.refundId,
+    refundBreakdown: ofCancellation?.breakdown,
+    refundReversedAt: ofCancellation?.reversedAt,
     refundedMinor: refundedTotal(history),
-    refunds: ifAny(eventsOfKind(history, "order-refunded"))?.map((event) => ({
+    refunds: ifAny(eventsOfKind(history, "order-refunded"))?.map((event, i) => ({
       at: iso(event.at),
       ...shownRefund(event),
+      ...withoutGoods?.[i],
     })),
     metadata: shownMetadata(currentMetadata(history)),
     holdReference,

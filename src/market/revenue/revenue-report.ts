@@ -8,6 +8,7 @@ import { addCash, type CashTotals, cashTotals, noCash } from "./cash-totals.ts";
 import { exactSum } from "./exact-sum.ts";
 import { type ItemSum, ItemSums } from "./item-sums.ts";
 import { addTotals, noRevenue, type RevenueSums, type RevenueTotals, revenueTotals } from "./revenue-sums.ts";
+import { reportedTax, type TaxEntry, TaxSums } from "./tax-totals.ts";
 
 const periodsMax = 10_000;
 const bestSellersMax = 10;
@@ -28,6 +29,8 @@ export const revenueReport = record("a report of sales", {
   ),
   /** For each period. Sent only to a front-end that asks for it. */
   cash: added(list(cashTotals)),
+  /** Sent only to a front-end that asks for it, and only with `cash`. */
+  taxes: added(list(reportedTax)),
 });
 export type RevenueReport = Described<typeof revenueReport>;
 
@@ -39,6 +42,7 @@ export class RevenueReportBuilder {
   readonly #periods: readonly RevenueTotals[];
   readonly #cash: readonly CashTotals[];
   readonly #items = new ItemSums();
+  readonly #taxes = new TaxSums();
 
   constructor(bounds: PeriodBounds) {
     this.first = present(bounds[0], "a bound");
@@ -49,9 +53,12 @@ export class RevenueReportBuilder {
   }
 
   /** The quarter must be one of the report's. */
+  #indexOf(quarter: number): number {
+    return firstWhere(0, this.#bounds.length, (i) => (this.#bounds[i] as number) > quarter) - 1;
+  }
+
   #periodOf<T>(periods: readonly T[], quarter: number): T {
-    const next = firstWhere(0, this.#bounds.length, (i) => (this.#bounds[i] as number) > quarter);
-    return present(periods[next - 1], "a quarter's period");
+    return present(periods[this.#indexOf(quarter)], "a quarter's period");
   }
 
   addTotals(quarter: number, totals: RevenueTotals): void {
@@ -62,12 +69,18 @@ export class RevenueReportBuilder {
     addCash(this.#periodOf(this.#cash, quarter), cash);
   }
 
+  addTaxes(entries: Iterable<TaxEntry>): void {
+    for (const [quarter, name, totals] of entries)
+      if (quarter >= this.first && quarter < this.end) this.#taxes.add(this.#indexOf(quarter), name, totals);
+  }
+
   addItems(piece: Uint8Array): void {
     this.#items.add(piece);
   }
 
   /** Ignores the quarters outside the report. */
-  add({ quarters, cash }: RevenueSums): void {
+  add({ quarters, cash, taxes }: RevenueSums): void {
+    this.addTaxes(taxes.entries());
     for (const [quarter, totals] of cash)
       if (quarter >= this.first && quarter < this.end) this.addCash(quarter, totals);
     for (const [quarter, { totals, items }] of quarters) {
@@ -86,7 +99,7 @@ export class RevenueReportBuilder {
       if (best.length > bestSellersMax) best.pop();
     });
     const bestSellers = best.map((sum) => ({ ...sum, name: nameOf(sum.id) }));
-    return { position, periods: this.#periods, bestSellers, cash: this.#cash };
+    return { position, periods: this.#periods, bestSellers, cash: this.#cash, taxes: this.#taxes.reported() };
   }
 }
 

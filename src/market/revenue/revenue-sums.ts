@@ -7,13 +7,15 @@
 import { present } from "../../lib/assert.ts";
 import { ByteWriter } from "../../lib/bytes.ts";
 import { type Described, record } from "../../lib/codec.ts";
-import { refundable, refundOfReturn } from "../changes/order-amounts.ts";
+import { type RefundStep, refundSteps } from "../changes/order-amounts.ts";
 import { remainingUnits } from "../changes/order-changes.ts";
-import { eventsOfKind } from "../tables/order-events.ts";
-import type { Mutable, OrderRow, OrderState, ReturnRow } from "../tables/rows.ts";
+import { taxesOf } from "../changes/payment-parts.ts";
+import { type Breakdown, withBreakdowns } from "../changes/refund-breakdown.ts";
+import type { Mutable, OrderRow, OrderState } from "../tables/rows.ts";
 import { addPayment, type CashTotals, noCash } from "./cash-totals.ts";
 import { exactSum, plus } from "./exact-sum.ts";
 import { writeItemSum } from "./item-sums.ts";
+import { TaxSums } from "./tax-totals.ts";
 
 /** Quarters are counted from the Unix epoch. */
 export const quarterMs = 15 * 60_000;
@@ -49,37 +51,45 @@ export interface QuarterSums {
 
 export type SummedOrder = Pick<OrderRow, "side" | "at" | "lines" | "totalMinor" | "details">;
 
+export type SummedRefund = RefundStep & { readonly breakdown?: Breakdown };
+
+/** The order's refunds and reversals. They have a breakdown only if the order has a tax. */
+export const summedRefunds = (state: OrderState): readonly SummedRefund[] =>
+  taxesOf(state.order).length === 0 ? refundSteps(state) : withBreakdowns(state.order, refundSteps(state));
+
 /** Ignores orders that sell to the market. */
 export class RevenueSums {
   readonly quarters = new Map<number, QuarterSums>();
   /** By the quarter of each payment or refund. A plain order adds nothing. */
   readonly cash = new Map<number, CashTotals>();
+  readonly taxes = new TaxSums();
 
   addOrder(order: SummedOrder): void {
     if (order.side !== "buy") return;
     const quarter = this.#quarterOf(order);
     quarter.totals.orders = plus(quarter.totals.orders, 1);
     for (const line of order.lines) addUnits(quarter, line, line.quantity);
-    if (order.details !== undefined) addPayment(this.#cashAt(order.at), order);
+    if (order.details === undefined) return;
+    addPayment(this.#cashAt(order.at), order);
+    if (order.details.adjustments === undefined) return;
+    for (const tax of taxesOf(order))
+      this.taxes.add(Math.floor(order.at / quarterMs), tax, {
+        collectedMinor: tax.amountMinor,
+        refundedMinor: 0,
+      });
   }
 
-  addRefund(at: number, refundMinor: number): void {
+  /** Adds one of the order's `summedRefunds`, with the units that it takes back. */
+  addRefund(state: OrderState, { kind, at, refundMinor, lines = [], breakdown }: SummedRefund): void {
+    const { order } = state;
+    if (order.side !== "buy") return;
     const cash = this.#cashAt(at);
     cash.refundedMinor = plus(cash.refundedMinor, refundMinor);
-  }
-
-  addReturn(order: SummedOrder, row: ReturnRow): void {
-    this.addRefund(row.at, refundOfReturn(order, row));
-    const quarter = this.#quarterOf(order);
-    for (const { line, quantity } of row.lines)
-      takeUnitsBack(quarter, present(order.lines[line], "a returned line"), quantity);
-  }
-
-  /** The order's returns and refunds are added separately. */
-  addCancellation(state: OrderState): void {
-    const { order, cancellation } = state;
-    if (order.side !== "buy" || cancellation === undefined) return;
-    this.addRefund(cancellation.at, refundable(state));
+    for (const tax of breakdown?.taxes ?? [])
+      this.taxes.add(Math.floor(at / quarterMs), tax, { collectedMinor: 0, refundedMinor: tax.amountMinor });
+    for (const { line, quantity } of lines)
+      takeUnitsBack(this.#quarterOf(order), present(order.lines[line], "a returned line"), quantity);
+    if (kind !== "cancellation") return;
     const quarter = this.#quarterOf(order);
     const remaining = remainingUnits(order, state);
     quarter.totals.orders = plus(quarter.totals.orders, -1);
@@ -89,9 +99,7 @@ export class RevenueSums {
   /** The order and all that has happened to it. */
   addState(state: OrderState): void {
     this.addOrder(state.order);
-    for (const row of state.returns ?? []) this.addReturn(state.order, row);
-    for (const { at, refundMinor } of eventsOfKind(state, "order-refunded")) this.addRefund(at, refundMinor);
-    this.addCancellation(state);
+    for (const refund of summedRefunds(state)) this.addRefund(state, refund);
   }
 
   #cashAt(at: number): CashTotals {

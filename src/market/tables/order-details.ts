@@ -14,6 +14,7 @@ import type { OrderNumber } from "../../lib/units.ts";
 import { existingItemId, lineIndex, text } from "../values/field-codecs.ts";
 import { metadata } from "../values/metadata.ts";
 import { requestLimits } from "../values/request-limits.ts";
+import { correctionsSince, integritySince } from "../versions.ts";
 
 const { adjustmentsPerOrder, linesPerOrder, priceMinorMax, usesPerItem } = requestLimits;
 
@@ -27,11 +28,16 @@ const adjustment = record("an adjustment", {
   line: optional(4, lineIndex),
   /** A tax that the prices already contain. */
   included: optional(8, constant(true)),
+  /** A discount or tax that belongs to the shipping charge. */
+  of: optional(16, choice(["shipping"])),
 });
 export type Adjustment = Described<typeof adjustment>;
 
 /** The text follows the adjustment's name. */
-export function adjustmentProblem({ kind, amountMinor, included }: Adjustment): string | undefined {
+export function adjustmentProblem({ kind, amountMinor, included, line, of }: Adjustment): string | undefined {
+  if (of && kind !== "discount" && kind !== "tax") return 'is neither a discount nor a tax; leave out "of"';
+  if (of && line !== undefined)
+    return 'cannot belong to both a line and the shipping; leave out "line" or "of"';
   if (Math.abs(amountMinor) > priceMinorMax) return "has too large an amount";
   if (kind === "discount" && amountMinor > 0) return "is a discount, so its amountMinor must be negative";
   if (kind !== "discount" && amountMinor < 0) return 'has a negative amountMinor; use the kind "discount"';
@@ -44,6 +50,10 @@ export const adjustments = list(
   adjustmentsPerOrder,
   "a number of adjustments",
 );
+
+/** The first version of the rules that has all fields of these adjustments. */
+export const adjustmentsSince = (all: readonly Adjustment[] | undefined): number =>
+  all?.some(({ of }) => of) ? correctionsSince : integritySince;
 
 const shippingLine = record("a line that ships", {
   line: lineIndex,

@@ -1,5 +1,16 @@
 /** What happens to an order besides returns and its cancellation. The journal records it, at most one event a command. */
-import { type Described, list, member, optional, record, union, varint } from "../../lib/codec.ts";
+import {
+  choice,
+  constant,
+  type Described,
+  list,
+  member,
+  optional,
+  type RecordOf,
+  record,
+  union,
+  varint,
+} from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { locationName } from "../items/item-stock.ts";
 import { existingItemId, lineIndex, orderFields, quantity, text } from "../values/field-codecs.ts";
@@ -34,11 +45,21 @@ const texts = record("an event's texts", {
 
 const order = varint<OrderNumber>();
 
+export const refundedParts = ["goods", "shipping", "fee"] as const;
+
+/** What a refund without goods is for. Absent: the whole order. */
+export const refundTarget = { of: optional(16, choice(refundedParts)), line: optional(32, lineIndex) };
+export type RefundTarget = RecordOf<typeof refundTarget>;
+
+/** Replies lack the position of an order's cancellation, so the refunds and reversals that follow it are marked. */
+const afterCancellation = optional(64, constant(true));
+
 /** Each order numbers its fulfilments from 1, in `id`. */
 export const eventFields = {
   fulfilled: { order, id: varint(), lines: lineQuantities, moved: committedUnits, texts: optional(1, texts) },
   undone: { order, id: varint(), moved: committedUnits },
-  refunded: { order, refundMinor: varint(), texts: optional(1, texts) },
+  refunded: { order, refundMinor: varint(), texts: optional(1, texts), ...refundTarget, afterCancellation },
+  reversed: { order, refundId: varint(), refundMinor: varint(), afterCancellation },
   changed: { order, texts },
 };
 
@@ -49,6 +70,7 @@ const orderEvent = union("an order's event", ({ kind }) => kind, [
   member("kind", "fulfillment-cancelled", 2, { ...eventFields.undone, ...when }),
   member("kind", "order-refunded", 3, { ...eventFields.refunded, ...when }),
   member("kind", "order-changed", 4, { ...eventFields.changed, ...when }),
+  member("kind", "refund-reversed", 5, { ...eventFields.reversed, ...when }),
 ]);
 export type OrderEvent = Described<typeof orderEvent>;
 export const orderEvents = list(orderEvent, 1);

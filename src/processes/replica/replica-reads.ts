@@ -91,8 +91,15 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
     case "sales-report":
       return store
         .revenue(query.bounds, performance.now() + query.withinMs)
-        .then(({ cash, ...report }) =>
-          encodeRow({ ...report, ...(query.withCash && cash && { cash }) }, revenueReport.write),
+        .then(({ cash, taxes, ...report }) =>
+          encodeRow(
+            {
+              ...report,
+              ...(query.withCash && cash && { cash }),
+              ...(query.withTaxes && taxes && { taxes }),
+            },
+            revenueReport.write,
+          ),
         );
     case "answered-at":
       return store

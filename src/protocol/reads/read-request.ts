@@ -144,6 +144,8 @@ const storeQueries = [
   /** Since version 4 of the protocol. The reply has one row, a `revenueReport`. `withCash` since version 9 of the rules. */
   later(member("kind", "sales-report", 14, { bounds: periodBounds, withinMs }), 241, {
     withCash: optional(1, constant(true)),
+    /** Since version 10 of the rules, and only with `withCash`. */
+    withTaxes: optional(2, constant(true)),
   }),
   /** Since version 5 of the protocol. One row, a position, if a request with this idempotency key was answered. */
   member("kind", "answered-at", 16, { key: hash }),

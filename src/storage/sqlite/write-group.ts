@@ -139,6 +139,8 @@ export function appendOnlyWriters(
         for (const event of eventsIn([row])) {
           addEvent.run(event.order, event.position);
           if (event.kind === "order-refunded") addRefund.run(event.position, event.at, event.refundMinor);
+          else if (event.kind === "refund-reversed")
+            addRefund.run(event.position, event.at, -event.refundMinor);
           else fulfillments.touch(event.order);
         }
       },

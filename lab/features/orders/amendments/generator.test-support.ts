@@ -13,8 +13,26 @@ export const generator: CommandGenerator<typeof amendments> = {
   refund: {
     weight: 3,
     arbitrary: fc
-      .tuple(requestId, earlyOrder, fc.nat(300))
-      .map(([id, order, refundMinor]) => ({ kind: "refund", id, order, refundMinor, reference: "re-1" })),
+      .tuple(
+        requestId,
+        earlyOrder,
+        fc.nat(300),
+        fc.constantFrom({}, {}, { of: "shipping" } as const, { line: 1 }),
+      )
+      .map(([id, order, refundMinor, target]) => ({
+        kind: "refund",
+        id,
+        order,
+        refundMinor,
+        reference: "re-1",
+        ...target,
+      })),
+  },
+  "reverse-refund": {
+    weight: 3,
+    arbitrary: fc
+      .tuple(requestId, earlyOrder, fc.constantFrom(1, 1, 2))
+      .map(([id, order, refundId]) => ({ kind: "reverse-refund", id, order, refundId })),
   },
   "annotate-order": {
     weight: 3,

@@ -50,6 +50,7 @@ const original = reply(
     order: orderReply,
     returned: reply({ number: integer, ...returnedUnits }, returnedTo),
     ...eventSchemas["order-refunded"],
+    ...eventSchemas["refund-reversed"],
     fulfillment: reply({ number: integer, id: integer }, { lines: fulfillment.lines, tracking: string }),
   },
 );

@@ -1,14 +1,16 @@
-/** Refunds without goods, and changes of an order's metadata, over HTTP. */
+/** Refunds without goods, reversals of refunds, and changes of an order's metadata, over HTTP. */
 
 import { eventsOfKindMax } from "../../../features/orders/amendments.ts";
+import { refundedParts } from "../../../market/tables/order-events.ts";
 import { metadataLimits } from "../../../market/values/metadata.ts";
 import { operators } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { noteField, route, submit } from "../../http/route.ts";
-import { integerIn, text } from "../../http/schemas/fields.ts";
-import { annotate, object, optional } from "../../http/schemas/reader.ts";
-import { data } from "../../http/schemas/replies.ts";
+import { integerIn, text, word } from "../../http/schemas/fields.ts";
+import { annotate, convert, describe, invalid, object, optional } from "../../http/schemas/reader.ts";
+import { data, integer } from "../../http/schemas/replies.ts";
 import { metadataChangeField } from "./detail-fields.ts";
+import { lineUnits } from "./return-fields.ts";
 import { orderInPath, orderReply } from "./schemas.ts";
 
 export const counter = {
@@ -17,6 +19,22 @@ export const counter = {
 } as const;
 
 export const onOrder = { allow: operators("checkout"), parameter: orderInPath, reply: data(orderReply) };
+
+const refundBody = convert(
+  object("a refund", {
+    refundMinor: integerIn(1),
+    of: optional(
+      describe("What it is for. By default all that is left, in proportion.", word(...refundedParts)),
+    ),
+    line: optional(describe("Instead of `of`: the line that it is for, from 0.", lineUnits.line)),
+    reference: optional(text),
+    ...noteField,
+  }),
+  (body) =>
+    body.of && body.line !== undefined
+      ? invalid('a refund takes either "of" or "line"; leave one out')
+      : body,
+);
 
 export const api = featureApi({
   routes: [
@@ -36,21 +54,56 @@ export const api = featureApi({
     route("POST /orders/:number/refunds", {
       ...onOrder,
       summary: "Record a refund without goods, for example of the shipping charge.",
-      body: annotate(
-        object("a refund", { refundMinor: integerIn(1), reference: optional(text), ...noteField }),
-        {
-          title: "NewRefund",
-          examples: [{ refundMinor: 1 }],
-        },
-      ),
+      body: annotate(refundBody, {
+        title: "NewRefund",
+        not: { required: ["of", "line"] },
+        examples: [{ refundMinor: 1 }],
+      }),
       changes: { commands: ["refund"], counter },
       handle(call) {
         const { note, ...refund } = call.body;
         submit(call, { kind: "refund", order: call.parameter, ...refund }, { note });
       },
     }),
+    route("POST /orders/:number/refunds/reverse", {
+      ...onOrder,
+      summary:
+        "Reverse a refund that was mistyped or has failed, also that of a return or a cancellation. The stock does not change.",
+      body: annotate(object("a reversal", { refundId: integerIn(1), ...noteField }), {
+        title: "RefundReversal",
+        examples: [{ refundId: 1 }],
+      }),
+      changes: { commands: ["reverse-refund"], counter },
+      handle(call) {
+        const { note, refundId } = call.body;
+        submit(call, { kind: "reverse-refund", order: call.parameter, refundId }, { note });
+      },
+    }),
   ],
   refusals: {
+    "line-not-found": {
+      status: 422,
+      meaning: "The order has no such line.",
+      facts: { line: integer },
+      message: ({ line }) => `This order has no line ${line}. Lines count from 0.`,
+    },
+    "refund-not-found": {
+      status: 404,
+      meaning: "The order has no refund with this id.",
+      message: ({ refundId }) => `This order has no refund ${refundId}. Read the order to find the refundId.`,
+    },
+    "already-reversed": {
+      status: 409,
+      meaning: "The refund was reversed before.",
+      message: ({ refundId }) =>
+        `Refund ${refundId} is already reversed. To pay it after all, record a new refund.`,
+    },
+    "refund-exchanged": {
+      status: 409,
+      meaning: "The refund was the credit of an exchange, and cannot be reversed.",
+      message: ({ order }) =>
+        `This refund was credited to order ${order}, so it cannot be reversed. Refund or cancel that order instead.`,
+    },
     "metadata-too-large": {
       status: 422,
       meaning: "With this change, the metadata would exceed its limits.",

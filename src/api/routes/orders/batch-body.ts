@@ -57,6 +57,7 @@ class BatchBuilder implements Batch {
   namesLocations = false;
   sells = false;
   hasAdjustments = false;
+  adjustsShipping = false;
   hasMetadata = false;
   readonly #turn = new EventLoopTurn();
   readonly #pause: Pause;
@@ -75,11 +76,13 @@ class BatchBuilder implements Batch {
       if ("status" in read) return read;
       const order = this.#admit(read);
       if ("status" in order) return { ...order, message: `orders[${place}]: ${order.message}` };
-      const { namesSku, namesLocations, sells, hasAdjustments, hasMetadata } = orderTraits(order);
+      const { namesSku, namesLocations, sells, hasAdjustments, adjustsShipping, hasMetadata } =
+        orderTraits(order);
       this.namesSku ||= namesSku;
       this.namesLocations ||= namesLocations;
       this.sells ||= sells;
       this.hasAdjustments ||= hasAdjustments;
+      this.adjustsShipping ||= adjustsShipping;
       this.hasMetadata ||= hasMetadata;
       if (this.#turn.shouldYieldAfter(this.orders.add(order))) await this.#pause();
     }

@@ -33,6 +33,7 @@ const adjustment = convert(
     label: optional(text),
     line: optional(describe("The line to which it applies, from 0.", integerIn(0, linesPerOrder - 1))),
     included: optional(describe("Whether the prices already contain this tax.", flag)),
+    of: optional(describe("For a discount or tax that belongs to the shipping charge.", word("shipping"))),
   }),
   ({ included, ...others }) => {
     const read: Adjustment = { ...others, ...(included && { included }) };

@@ -3,6 +3,7 @@
 import type { RulesNotice } from "../../../protocol/service.ts";
 import { malformed, type Problem } from "../../http/exchange/problem.ts";
 import type { ExportOptions, ExportTable } from "../../http/exports/export-table.ts";
+import { word } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter, toggle } from "../../http/schemas/url.ts";
 import { exportPayments } from "./export-payments.ts";
@@ -15,6 +16,10 @@ export const exportOptions = {
     "With `format=csv`: a row for each payment and refund, with discounts, shipping and tax. `since` and `until` then apply to the time of each row.",
     toggle,
   ),
+  breakdown: parameter(
+    "With `payments=true`: `parts` also splits each refund into goods, discount, shipping, fee and tax. `taxes` gives a row for each tax of each payment and refund.",
+    word("parts", "taxes"),
+  ),
   revenue: parameter(
     "With `format=csv`: add a last column whose sum is the revenue of `GET /reports/sales`.",
     toggle,
@@ -24,18 +29,22 @@ export const exportOptions = {
 type Options = ValuesOf<typeof exportOptions>;
 
 export function exportRefusal(
-  { format, revenue, payments, ...conditions }: Options & ExportOptions,
+  { format, revenue, payments, breakdown, ...conditions }: Options & ExportOptions,
   rules: RulesNotice | undefined,
 ): Problem | undefined {
+  if (breakdown && !payments)
+    return malformed("breakdown applies to payments and refunds; add payments=true");
   if (payments && (format !== "csv" || revenue))
     return malformed("payments=true is a table of its own; ask for it with format=csv and without revenue");
   return unsupportedConditions(conditions, rules);
 }
 
 export async function* exportOrders(
-  ...[reads, renderer, { format, revenue, payments, ...conditions }]: Parameters<ExportTable<Options>>
+  ...[reads, renderer, { format, revenue, payments, breakdown, ...conditions }]: Parameters<
+    ExportTable<Options>
+  >
 ): AsyncGenerator<string, void> {
-  if (payments) return yield* exportPayments(reads, renderer, conditions);
+  if (payments) return yield* exportPayments(reads, renderer, conditions, breakdown ?? "payments");
   const hasLocations = format === "csv" && (await reads.hasLocations());
   const allColumns = { hasSkus: true, hasReturns: true, hasLocations, hasRevenue: revenue === true };
   if (format === "csv") yield csvHeader(allColumns);

@@ -1,57 +1,100 @@
-/** The payments and refunds of orders as CSV, each with its own time, for comparison with a payment provider's list. */
-import { grandTotal, refundable, refundOfReturn } from "../../../market/changes/order-amounts.ts";
+/** The payments and refunds of orders as CSV, each with its own time: for comparison with a payment provider's list, or by tax. */
+import { sum } from "../../../market/changes/line-shares.ts";
+import { grandTotal, type RefundStep, refundSteps } from "../../../market/changes/order-amounts.ts";
+import { taxesOf } from "../../../market/changes/payment-parts.ts";
+import { type Breakdown, withBreakdowns } from "../../../market/changes/refund-breakdown.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
-import { addPayment, noCash } from "../../../market/revenue/cash-totals.ts";
-import { eventsOfKind } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { decimal } from "../../../market/values/money.ts";
 import { isIn, type Period, type TableReads } from "../../http/exports/table-reads.ts";
 import { type OrderConditions, orderSelection } from "./order-conditions.ts";
 import { neutralized } from "./orders-csv.ts";
 
-const partColumns = ["goods", "discount", "shipping", "fee", "tax", "included_tax", "exchange_credit"];
-
 interface Payment {
-  readonly kind: "payment" | "exchange" | "return" | "refund" | "cancellation";
+  readonly kind: "payment" | "exchange" | "exchange-return" | RefundStep["kind"];
   readonly at: number;
-  /** Negative if the shop pays. */
-  readonly amountMinor: number;
-  /** The values of `partColumns`. */
-  readonly parts?: readonly number[];
+  /** -1 for refunds and their reversals, whose amounts count what the buyer gets. */
+  readonly sign: 1 | -1;
+  readonly totalMinor: number;
+  /** The part of the total that an exchange has credited, so that no money has moved for it. */
+  readonly creditMinor: number;
+  readonly breakdown: Breakdown;
   readonly refundReference?: string | undefined;
 }
 
-/** The return of an exchange pays nothing out: the new order has the difference. */
 function* paymentsOf(state: OrderState): Iterable<Payment> {
-  const { order, returns = [], cancellation } = state;
+  const { order } = state;
   if (order.side !== "buy") return;
-  const cash = noCash();
-  addPayment(cash, order);
-  const exchange = order.details?.exchange;
-  const credit = exchange?.creditMinor ?? 0;
-  const { discountMinor, shippingMinor, feeMinor, taxMinor, includedTaxMinor } = cash;
+  const { exchange, adjustments = [] } = order.details ?? {};
+  const amountOf = (kind: string): number =>
+    sum(adjustments.map((each) => (each.kind === kind ? each.amountMinor : 0)));
   yield {
     kind: exchange === undefined ? "payment" : "exchange",
     at: order.at,
-    amountMinor: grandTotal(order) - credit,
-    parts: [
-      order.totalMinor,
-      discountMinor,
-      shippingMinor,
-      feeMinor,
-      taxMinor,
-      includedTaxMinor,
-      -credit,
-    ].map(Number),
+    sign: 1,
+    totalMinor: grandTotal(order),
+    creditMinor: exchange?.creditMinor ?? 0,
+    breakdown: {
+      goodsMinor: order.totalMinor,
+      discountMinor: amountOf("discount"),
+      shippingMinor: amountOf("shipping"),
+      feeMinor: amountOf("fee"),
+      taxes: taxesOf(order),
+    },
   };
-  for (const row of returns)
-    if (row.exchangedFor === undefined)
-      yield { kind: "return", at: row.at, amountMinor: -refundOfReturn(order, row) };
-  for (const { at, refundMinor, texts } of eventsOfKind(state, "order-refunded"))
-    yield { kind: "refund", at, amountMinor: -refundMinor, refundReference: texts?.reference };
-  if (cancellation !== undefined)
-    yield { kind: "cancellation", at: cancellation.at, amountMinor: -refundable(state) };
+  for (const { kind, at, refundMinor, breakdown, exchangedFor, texts } of withBreakdowns(
+    order,
+    refundSteps(state),
+  ))
+    yield {
+      kind: exchangedFor === undefined ? kind : "exchange-return",
+      at,
+      sign: -1,
+      totalMinor: refundMinor,
+      creditMinor: exchangedFor === undefined ? 0 : refundMinor,
+      breakdown,
+      refundReference: texts?.reference,
+    };
 }
+
+/** The columns between a payment's kind and its currency. */
+interface Table {
+  readonly headings: string;
+  /** A number is an amount in minor units. */
+  rows(payment: Payment): readonly (readonly (number | string)[])[];
+}
+
+const amountHeadings = "amount,goods,discount,shipping,fee,tax,included_tax,exchange_credit";
+
+function amountsOf({ sign, totalMinor, creditMinor, breakdown }: Payment): readonly number[] {
+  const { goodsMinor, discountMinor, shippingMinor, feeMinor, taxes } = breakdown;
+  const tax = (included: boolean): number =>
+    sum(taxes.map((each) => (each.included === included ? each.amountMinor : 0)));
+  const parts = [goodsMinor, discountMinor, shippingMinor, feeMinor, tax(false), tax(true), -creditMinor];
+  return [totalMinor - creditMinor, ...parts].map((amount) => sign * amount);
+}
+
+const tables = {
+  /** Refunds have only their amount here, so that the other columns add up to the report's gross amounts. */
+  payments: {
+    headings: amountHeadings,
+    rows: (payment) =>
+      payment.kind === "exchange-return"
+        ? []
+        : [amountsOf(payment).map((amount, i) => (i > 0 && payment.sign < 0 ? "" : amount))],
+  },
+  parts: { headings: amountHeadings, rows: (payment) => [amountsOf(payment)] },
+  taxes: {
+    headings: "label,included,collected,refunded,net",
+    rows: ({ sign, breakdown }) =>
+      breakdown.taxes.map(({ label = "", included, amountMinor }) => [
+        label,
+        `${included}`,
+        ...(sign > 0 ? [amountMinor, 0] : [0, amountMinor]),
+        sign * amountMinor,
+      ]),
+  },
+} as const satisfies Readonly<Record<string, Table>>;
 
 /** A range of numbers with all orders that were placed or changed in the period. */
 async function changedOrders(
@@ -75,22 +118,28 @@ export async function* exportPayments(
   reads: TableReads,
   { currency, digits }: Renderer,
   conditions: OrderConditions,
+  name: keyof typeof tables,
 ): AsyncGenerator<string, void> {
-  const money = (minor: number | undefined): string =>
-    minor === undefined ? "" : `${minor < 0 ? "-" : ""}${decimal(Math.abs(minor), digits)}`;
-  const row = ({ order }: OrderState, { kind, at, amountMinor, parts, refundReference }: Payment): string => {
-    const amounts = [amountMinor, ...partColumns.map((_, i) => parts?.[i])].map(money);
-    const texts = [order.reference, refundReference, order.customer].map((text = "") => neutralized(text));
-    return `${[order.number, new Date(at).toISOString(), kind, ...amounts, currency, ...texts].join(",")}\r\n`;
-  };
-  yield `order_number,at,kind,amount,${partColumns.join(",")},currency,reference,refund_reference,customer\r\n`;
+  const table: Table = tables[name];
+  const cell = (value: number | string = ""): string =>
+    typeof value === "string"
+      ? neutralized(value)
+      : `${value < 0 ? "-" : ""}${decimal(Math.abs(value), digits)}`;
+  const rows = ({ order }: OrderState, payment: Payment): readonly string[] =>
+    table.rows(payment).map((values) => {
+      const cells = [...values, currency, order.reference, payment.refundReference, order.customer].map(cell);
+      return `${[order.number, new Date(payment.at).toISOString(), payment.kind, ...cells].join(",")}\r\n`;
+    });
+  yield `order_number,at,kind,${table.headings},currency,reference,refund_reference,customer\r\n`;
   const { first, end } = await changedOrders(reads, conditions);
   const { since, until, after = -1, before = end, ...others } = conditions;
   const range = { after: Math.max(after, first - 1), before: Math.min(before, end) };
   for await (const orders of reads.orders(orderSelection({ ...others, ...range }))) {
     yield orders
       .flatMap((state) =>
-        [...paymentsOf(state)].filter(({ at }) => isIn(conditions, at)).map((payment) => row(state, payment)),
+        [...paymentsOf(state)]
+          .filter(({ at }) => isIn(conditions, at))
+          .flatMap((payment) => rows(state, payment)),
       )
       .join("");
   }

@@ -1,7 +1,7 @@
 /** Which orders a front-end accepts, one by one or in batches. */
 
 import type { OrderRequest } from "../../../features/orders/order-request.ts";
-import { integritySince, stockSince } from "../../../market/versions.ts";
+import { correctionsSince, integritySince, stockSince } from "../../../market/versions.ts";
 import { operators } from "../../http/exchange/caller.ts";
 import type { Exchange } from "../../http/exchange/http-exchange.ts";
 import { type Problem, problem, unsupported } from "../../http/exchange/problem.ts";
@@ -18,6 +18,7 @@ export interface OrderTraits {
   readonly namesLocations: boolean;
   readonly sells: boolean;
   readonly hasAdjustments: boolean;
+  readonly adjustsShipping: boolean;
   readonly hasMetadata: boolean;
 }
 
@@ -27,6 +28,7 @@ export function orderTraits({ lines, side, sourcing, adjustments, metadata }: Or
     namesLocations: sourcing !== undefined,
     sells: side === "sell",
     hasAdjustments: adjustments !== undefined,
+    adjustsShipping: adjustments?.some(({ of }) => of) === true,
     hasMetadata: metadata !== undefined,
   };
 }
@@ -38,13 +40,16 @@ export function orderTraits({ lines, side, sourcing, adjustments, metadata }: Or
 export function ordersProblem(
   context: RouteContext,
   { caller }: Exchange,
-  { namesSku, namesLocations, sells, hasAdjustments, hasMetadata }: OrderTraits,
+  { namesSku, namesLocations, sells, hasAdjustments, adjustsShipping, hasMetadata }: OrderTraits,
 ): Problem | undefined {
   const refused =
     (namesSku ? unsupported(context.replicas.rules, 2, "skus") : undefined) ??
     (namesLocations ? unsupported(context.replicas.rules, stockSince, "locations") : undefined) ??
     (hasAdjustments || hasMetadata
       ? unsupported(context.replicas.rules, integritySince, "adjustments and metadata")
+      : undefined) ??
+    (adjustsShipping
+      ? unsupported(context.replicas.rules, correctionsSince, "discounts and taxes of the shipping")
       : undefined) ??
     (hasAdjustments ? caller.lacks(operators("checkout")) : undefined);
   if (refused !== undefined) return refused;

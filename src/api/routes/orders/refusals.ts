@@ -13,6 +13,7 @@ const iso = (ms: number | undefined): string | undefined =>
 const adjustmentFaults: Readonly<Record<string, string>> = {
   "unknown-line": "An adjustment names a line that the order does not have. Lines count from 0.",
   "negative-total": "The discounts exceed the goods and all other adjustments.",
+  "exceeds-shipping": "The discounts of the shipping exceed the shipping charge.",
   "total-too-large": "With its adjustments, the order's total is too large to be stored.",
 };
 

@@ -4,6 +4,7 @@ import type { OrderNumber } from "../../../lib/units.ts";
 import { orderNumber } from "../../../lib/units.ts";
 import { fulfillmentStates } from "../../../market/changes/order-units.ts";
 import { adjustmentKinds } from "../../../market/tables/order-details.ts";
+import { refundedParts } from "../../../market/tables/order-events.ts";
 import { describeValue, malformed, problem } from "../../http/exchange/problem.ts";
 import { anyText } from "../../http/schemas/fields.ts";
 import { annotate, describe } from "../../http/schemas/reader.ts";
@@ -101,7 +102,32 @@ export const returnedTo = {
   exchangedFor: describe("The order towards which the refund was credited. Do not pay it out.", integer),
 };
 
-const orderReturn = named("OrderReturn", reply({ at: timestamp, ...returnedUnits }, returnedTo));
+const breakdown = describe(
+  "What the refund gives back. Without included taxes, the amounts add up to `refundMinor`.",
+  named(
+    "RefundBreakdown",
+    reply({
+      goodsMinor: integer,
+      discountMinor: describe("Negative, or 0.", integer),
+      shippingMinor: integer,
+      feeMinor: integer,
+      taxes: array(reply({ included: boolean, amountMinor: integer }, { label: string })),
+    }),
+  ),
+);
+
+const refundFacts = {
+  refundId: describe("An order numbers its returns, refunds and cancellation together, from 1.", integer),
+  breakdown,
+  reversedAt: describe("When the refund was reversed.", timestamp),
+};
+
+const refundDetails = { reference: string, of: words(...refundedParts), line: integer };
+
+const orderReturn = named(
+  "OrderReturn",
+  reply({ at: timestamp, ...returnedUnits }, { ...returnedTo, ...refundFacts }),
+);
 
 export const metadataReply = described({ type: "object", additionalProperties: string });
 
@@ -113,16 +139,27 @@ const orderDetails = {
       "Adjustment",
       reply(
         { kind: words(...adjustmentKinds), amountMinor: integer },
-        { label: string, line: integer, included: boolean },
+        { label: string, line: integer, included: boolean, of: words("shipping") },
       ),
     ),
   ),
   grandTotalMinor: describe("What was paid: the goods and the adjustments. Absent: `totalMinor`.", integer),
   refundMinor: describe("What the cancellation refunds.", integer),
-  refundedMinor: describe("The sum over returns, refunds and the cancellation. Absent: 0.", integer),
+  refundId: describe("The id of the cancellation's refund.", integer),
+  refundBreakdown: breakdown,
+  refundReversedAt: refundFacts.reversedAt,
+  refundedMinor: describe(
+    "The sum over returns, refunds and the cancellation, less reversals. Absent: 0.",
+    integer,
+  ),
   refunds: describe(
     "Refunds without goods.",
-    array(named("OrderRefund", reply({ at: timestamp, refundMinor: integer }, { reference: string }))),
+    array(
+      named(
+        "OrderRefund",
+        reply({ at: timestamp, refundMinor: integer }, { ...refundDetails, ...refundFacts }),
+      ),
+    ),
   ),
   metadata: metadataReply,
   holdReference: describe("The reference of its hold, if the order has another.", string),
@@ -147,7 +184,8 @@ const orderDetails = {
 export const eventSchemas = {
   "order-fulfilled": { fulfillment: reply({ number: integer, ...fulfillment }, { tracking: string }) },
   "fulfillment-cancelled": { fulfillment: reply({ number: integer, id: integer }) },
-  "order-refunded": { refund: reply({ number: integer, refundMinor: integer }, { reference: string }) },
+  "order-refunded": { refund: reply({ number: integer, refundMinor: integer }, refundDetails) },
+  "refund-reversed": { reversal: reply({ number: integer, refundId: integer, refundMinor: integer }) },
   "order-changed": { changed: reply({ number: integer, metadata: metadataReply }) },
 };
 

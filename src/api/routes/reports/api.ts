@@ -4,23 +4,38 @@ import { operators } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { route } from "../../http/route.ts";
 import { describe, optional } from "../../http/schemas/reader.ts";
-import { array, data, integer, named, reply, string, timestamp } from "../../http/schemas/replies.ts";
+import {
+  array,
+  boolean,
+  data,
+  integer,
+  named,
+  reply,
+  string,
+  timestamp,
+} from "../../http/schemas/replies.ts";
 import { reportQuery } from "./report-query.ts";
 import { RevenueReports } from "./revenue-reports.ts";
 
 const sold = { revenueMinor: integer, orders: integer, units: integer };
 
-/** Absent until the market has version 9 of the rules. */
+const tax = reply(
+  { included: boolean, collectedMinor: integer, refundedMinor: integer, netMinor: integer },
+  { label: string, other: describe("It sums the taxes beyond the 100 largest.", boolean) },
+);
+
+/** Absent until the market has version 9 of the rules. `taxes` needs version 10. */
 const amount = (meaning: string) => optional(describe(meaning, integer));
 const cash = {
   discountMinor: amount("Discounts, as a negative amount."),
   shippingMinor: amount("Charges for shipping."),
   feeMinor: amount("Fees."),
-  taxMinor: amount("Tax on top of the prices."),
-  includedTaxMinor: amount("Tax that the prices contain."),
+  taxMinor: amount("Tax on top of the prices, before refunds."),
+  includedTaxMinor: amount("Tax that the prices contain, before refunds."),
   paidMinor: amount("What was paid for the orders of this time. An exchange counts with its difference."),
-  refundedMinor: amount("What was refunded in this time, for orders of any time."),
+  refundedMinor: amount("What was refunded in this time, for orders of any time, less reversals."),
   netMinor: amount("Paid less refunded."),
+  taxes: optional(describe("Each tax that was collected or refunded in this time.", array(tax))),
 };
 
 const report = reply({

@@ -24,6 +24,7 @@ const cash = (paidMinor: number) => ({
   includedTaxMinor: 0,
   paidMinor,
   refundedMinor: 0,
+  taxes: [],
   netMinor: paidMinor,
 });
 

@@ -9,7 +9,8 @@ import {
   revenueReport,
 } from "../../../market/revenue/revenue-report.ts";
 import { addTotals, noRevenue, quarterMs, type RevenueTotals } from "../../../market/revenue/revenue-sums.ts";
-import { integritySince } from "../../../market/versions.ts";
+import { noTax, plusTax, type ReportedTax, type TaxTotals } from "../../../market/revenue/tax-totals.ts";
+import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { protocolSince } from "../../../protocol/service.ts";
 import { reject, respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
@@ -46,8 +47,15 @@ export class RevenueReports {
     return whenCurrent(context, context.lease, (freshness) => {
       if (freshness === undefined) return answer();
       const withinMs = orderTimes.readDeadlineMs;
-      const withCash = (context.replicas.rules?.version ?? 1) >= integritySince;
-      const asked = { kind: "sales-report", bounds, withinMs, ...(withCash && { withCash }) } as const;
+      const version = context.replicas.rules?.version ?? 1;
+      const [withCash, withTaxes] = [version >= integritySince, version >= correctionsSince];
+      const asked = {
+        kind: "sales-report",
+        bounds,
+        withinMs,
+        ...(withCash && { withCash }),
+        ...(withTaxes && { withTaxes }),
+      } as const;
       return context.replicas.askList(asked, freshness, context.now() + withinMs, (found) =>
         answer(found.kind === "rows" ? tryReadRows(found.rows, revenueReport)?.[0] : undefined),
       );
@@ -71,28 +79,47 @@ function shownCash({ revenueMinor, returnedMinor }: RevenueTotals, { exchangedMi
   return { ...cash, paidMinor, refundedMinor, netMinor: plus(paidMinor, -refundedMinor) };
 }
 
+function shownTax(
+  { label, included, other }: ReportedTax,
+  { collectedMinor, refundedMinor }: TaxTotals,
+): object {
+  return {
+    label,
+    included,
+    other,
+    collectedMinor,
+    refundedMinor,
+    netMinor: plus(collectedMinor, -refundedMinor),
+  };
+}
+
 /** A sum beyond 2^53 becomes the nearest number, as it would in most readers of JSON. */
 function render(
   currency: string,
   bounds: PeriodBounds,
-  { periods, bestSellers, cash }: RevenueReport,
+  { periods, bestSellers, cash, taxes }: RevenueReport,
 ): string {
   const times = bounds.map((quarter) => new Date(quarter * quarterMs).toISOString());
   const total = noRevenue();
   for (const period of periods) addTotals(total, period);
   const totalCash = noCash();
   for (const period of cash ?? []) addCash(totalCash, period);
+  const totalTaxes = taxes?.map((tax) => shownTax(tax, tax.periods.reduce(plusTax, noTax)));
+  const periodTaxes = periods.map((): object[] => []);
+  for (const tax of taxes ?? [])
+    for (const totals of tax.periods) periodTaxes[totals.period]?.push(shownTax(tax, totals));
   const shown = {
     currency,
     since: times[0],
     until: times.at(-1),
-    total: { ...total, ...(cash && shownCash(total, totalCash)) },
+    total: { ...total, ...(cash && shownCash(total, totalCash)), taxes: totalTaxes },
     periods: periods.map((period, i) => ({
       since: times[i],
       revenueMinor: period.revenueMinor,
       orders: period.orders,
       units: period.units,
       ...(cash?.[i] && shownCash(period, cash[i])),
+      taxes: taxes && periodTaxes[i],
     })),
     bestSellers,
   };

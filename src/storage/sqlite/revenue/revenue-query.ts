@@ -29,6 +29,7 @@ export function revenueQuery(
         report.addTotals(quarter, totals);
       for (const piece of stored.items(report.first, report.end)) report.addItems(piece);
       for (const [quarter, cash] of stored.cash(report.first, report.end)) report.addCash(quarter, cash);
+      report.addTaxes(stored.taxes(report.first, report.end));
     }
     return report.finish(position((positionNow.get() as number | undefined) ?? 0), (id) =>
       present(nameOf.get(id) as string | undefined, `item ${id}`),

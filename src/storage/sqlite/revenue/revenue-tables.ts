@@ -7,8 +7,8 @@
  * spans, so that a report of years reads few of them. A span's sums are in several pieces, which add up. So new sums are
  * appended, and the sums of all items are rewritten only when a span has too many pieces.
  *
- * `cash_totals` has the quarters' adjustments and refunds, and `cash_mark` repeats the mark. Version 0.3 keeps neither. So
- * if the marks differ, no stored sum counts, and all rows are summed again.
+ * `cash_totals` has the quarters' adjustments and refunds, and `cash_mark` repeats the mark. Version 0.3 keeps neither, and
+ * version 0.4 lacks `tax_totals` and `tax_mark`. So if the marks differ, no stored sum counts, and all rows are summed again.
  */
 
 import type Database from "better-sqlite3";
@@ -17,6 +17,7 @@ import { addCash, type CashTotals, cashTotals } from "../../../market/revenue/ca
 import { type ExactSum, toExactSum } from "../../../market/revenue/exact-sum.ts";
 import { ItemSums } from "../../../market/revenue/item-sums.ts";
 import { addTotals, type RevenueSums, type RevenueTotals } from "../../../market/revenue/revenue-sums.ts";
+import { noTax, plusTax, type TaxEntry } from "../../../market/revenue/tax-totals.ts";
 
 /** The number of the first order that is not summed, and the positions of the last return, cancellation and refund that are. */
 export interface RevenueMark {
@@ -52,21 +53,32 @@ function totalsFromColumns(row: TotalsColumns): RevenueTotals {
   };
 }
 
+/** A tax without a label has an empty one. */
+type TaxColumns = readonly [quarter: number, label: string, included: number, SumColumn, SumColumn];
+
+const taxFromColumns = ([quarter, label, included, collected, refunded]: TaxColumns): TaxEntry => [
+  quarter,
+  { ...(label !== "" && { label }), included: included === 1 },
+  { collectedMinor: fromColumn(collected), refundedMinor: fromColumn(refunded) },
+];
+
 /** Ranges of quarters include `first` and exclude `end`. */
 export interface StoredRevenue {
   /** Undefined if there are no valid sums. */
   mark(): RevenueMark | undefined;
   cash(first: number, end: number): Iterable<readonly [quarter: number, cash: CashTotals]>;
   totals(first: number, end: number): Iterable<readonly [quarter: number, totals: RevenueTotals]>;
+  taxes(first: number, end: number): Iterable<TaxEntry>;
   /** Pieces, as in market/revenue/item-sums.ts. */
   items(first: number, end: number): Iterable<Uint8Array>;
 }
 
 export function storedRevenue(database: Database.Database): StoredRevenue {
   const mark = database.prepare(
-    "SELECT next_order AS nextOrder, returns, cancellations, refunds FROM sales_mark NATURAL JOIN cash_mark",
+    "SELECT next_order AS nextOrder, returns, cancellations, refunds FROM sales_mark NATURAL JOIN cash_mark NATURAL JOIN tax_mark",
   );
   const cash = database.prepare("SELECT * FROM cash_totals WHERE quarter >= +? AND quarter < +?").raw();
+  const taxes = database.prepare("SELECT * FROM tax_totals WHERE quarter >= +? AND quarter < +?").raw();
   const totals = database.prepare("SELECT * FROM sales_totals WHERE quarter >= +? AND quarter < +?").raw();
   const pieces = database
     .prepare("SELECT sums FROM item_sales WHERE level = +? AND span >= +? AND span < +?")
@@ -92,6 +104,9 @@ export function storedRevenue(database: Database.Database): StoredRevenue {
       for (const row of totals.iterate(first, end) as Iterable<TotalsColumns>)
         yield [row[0], totalsFromColumns(row)];
     },
+    *taxes(first, end) {
+      for (const row of taxes.iterate(first, end) as Iterable<TaxColumns>) yield taxFromColumns(row);
+    },
     items: (first, end) => items(0, first, end),
   };
 }
@@ -103,6 +118,11 @@ export function revenueAdder(database: Database.Database): (sums: RevenueSums, m
   );
   const setCashMark = database.prepare("REPLACE INTO cash_mark SELECT *, ? FROM sales_mark");
   const setCash = database.prepare("REPLACE INTO cash_totals VALUES (?, ?)");
+  const setTaxMark = database.prepare("REPLACE INTO tax_mark SELECT * FROM cash_mark");
+  const getTax = database
+    .prepare("SELECT * FROM tax_totals WHERE quarter = +? AND label = +? AND included = +?")
+    .raw();
+  const setTax = database.prepare("REPLACE INTO tax_totals VALUES (?, ?, ?, ?, ?)");
   const stored = storedRevenue(database);
   const getTotals = database.prepare("SELECT * FROM sales_totals WHERE quarter = +?").raw();
   const setTotals = database.prepare("REPLACE INTO sales_totals VALUES (?, ?, ?, ?, ?, ?)");
@@ -131,6 +151,13 @@ export function revenueAdder(database: Database.Database): (sums: RevenueSums, m
     setCash.run(quarter, sums.finish());
   }
 
+  function addToTax([quarter, { label = "", included }, more]: TaxEntry): void {
+    const key = [quarter, label, included ? 1 : 0];
+    const row = getTax.get(...key) as TaxColumns | undefined;
+    const { collectedMinor, refundedMinor } = plusTax(row ? taxFromColumns(row)[2] : noTax, more);
+    setTax.run(...key, toColumn(collectedMinor), toColumn(refundedMinor));
+  }
+
   function addToSpan(level: number, span: number, piece: Uint8Array): void {
     const pieces = [piece];
     if ((countPieces.get(level, span) as number) >= piecesMax) {
@@ -140,9 +167,12 @@ export function revenueAdder(database: Database.Database): (sums: RevenueSums, m
     insertPiece.run(level, span, merge(pieces));
   }
 
-  return ({ quarters, cash }, mark) => {
+  return ({ quarters, cash, taxes }, mark) => {
     if (stored.mark() === undefined)
-      database.exec("DELETE FROM sales_totals; DELETE FROM item_sales; DELETE FROM cash_totals");
+      database.exec(
+        "DELETE FROM sales_totals; DELETE FROM item_sales; DELETE FROM cash_totals; DELETE FROM tax_totals",
+      );
+    for (const entry of taxes.entries()) addToTax(entry);
     for (const [quarter, totals] of cash) addToCash(quarter, totals);
     for (const [quarter, { totals }] of quarters) addToQuarter(quarter, totals);
     let spans = Array.from(quarters, ([span, { items }]) => ({
@@ -161,5 +191,6 @@ export function revenueAdder(database: Database.Database): (sums: RevenueSums, m
     }
     setMark.run(mark);
     setCashMark.run(mark.refunds);
+    setTaxMark.run();
   };
 }

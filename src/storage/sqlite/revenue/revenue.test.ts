@@ -35,10 +35,21 @@ interface History {
   /** How far the clock may jump between two entries, forwards or half as far back. */
   readonly quartersPerJump: number;
   readonly linesMax: number;
+  /** Adds taxes, refunds without goods, and reversals. */
+  readonly hasTaxes?: boolean;
 }
 
+const adjustments = [
+  { kind: "tax", amountMinor: 19, label: "VAT" },
+  { kind: "tax", amountMinor: 7, label: "VAT", line: 0, included: true },
+  { kind: "tax", amountMinor: 5, of: "shipping" },
+] as const;
+
 /** Random orders, returns and cancellations, applied by the market's own rules. */
-function randomEntries(seed: number, { entries, quartersPerJump, linesMax }: History): RowChanges[] {
+function randomEntries(
+  seed: number,
+  { entries, quartersPerJump, linesMax, hasTaxes }: History,
+): RowChanges[] {
   const random = seededRandom(seed);
   const between = (least: number, most: number): number => integerBetween(random, least, most);
   const [market, stored] = [emptyMarket(), new StoredRowCache(schema)];
@@ -52,6 +63,8 @@ function randomEntries(seed: number, { entries, quartersPerJump, linesMax }: His
     const id = { kind: "client", key: sampleKey(keys++), earlier: [] } as const;
     const order = orderNumber(between(0, market.nextOrder));
     const chance = random();
+    if (hasTaxes && chance > 0.85) return { kind: "refund", id, order, refundMinor: between(1, 200) };
+    if (hasTaxes && chance > 0.7) return { kind: "reverse-refund", id, order, refundId: between(1, 2) };
     if (chance < 0.15) return { kind: "cancel", id, order, by: { note: `note ${keys}` } };
     if (chance < 0.45)
       return {
@@ -71,6 +84,7 @@ function randomEntries(seed: number, { entries, quartersPerJump, linesMax }: His
         : Array.from({ length: between(1, linesMax) }, () =>
             line(between(1, prices.length - 1), between(1, 3)),
           );
+    if (hasTaxes) return { kind: "place", id, side: "buy", shape: "lines", lines, adjustments };
     return { kind: "place", id, side: random() < 0.85 ? "buy" : "sell", shape: "lines", lines };
   };
   const items = prices.map((priceMinor, i) => ({ name: `item ${i + 1}`, priceMinor, quantity: 10 ** 9 }));
@@ -142,6 +156,7 @@ function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): Reve
     position: present(entries.at(-1), "an entry").counters.position,
     periods: periods.map((period) => exact(period)),
     cash: cash.map((period) => exact(period)),
+    taxes: [],
     bestSellers: items
       .filter(({ units }) => units > 0n)
       .sort((a, b) => Number(b.revenueMinor - a.revenueMinor) || Number(b.units - a.units))
@@ -208,6 +223,32 @@ test("a report equals the naive sum, whatever the clock, restarts, older program
   fc.assert(fc.property(fc.nat(2 ** 30), jumps, fc.constantFrom(1, 5, 40), check), {
     numRuns: process.env.BAZAAR_TEST_DEPTH === "full" ? 1_000 : 10,
   });
+});
+
+test("stored taxes equal those of the orders, also after version 0.4 has summed without them", async () => {
+  const entries = randomEntries(1, { entries: 120, quartersPerJump: 3, linesMax: 3, hasTaxes: true });
+  const bounds = [0, firstQuarter + 3, firstQuarter + 9, 2 * firstQuarter];
+  const [model, database] = [openMemoryStore(), new Database(":memory:").exec(allTables)];
+  const [write, report] = [
+    groupWriter(database, orderIndexWriter(database), withoutSums),
+    revenueQuery(database),
+  ];
+  for (const [i, rows] of entries.entries()) {
+    const group = new EntryGroup();
+    group.add(logIndex(i + 1), term(1), rows);
+    write(group.seal());
+    model.append(logIndex(i + 1), term(1), rows);
+    if (i % 10 !== 9) continue;
+    if (i === 29) database.exec("DELETE FROM tax_mark; DELETE FROM tax_totals");
+    if (i === 59)
+      database.exec("UPDATE tax_mark SET refunds = refunds - 1; UPDATE tax_totals SET refunded_minor = 1");
+    revenueWriter(database, { stored: 0, step: 400 }).step();
+    await model.flush();
+    assert.deepEqual(report(bounds), await model.revenue(bounds));
+  }
+  assert.equal(report(bounds)?.taxes?.length, 3);
+  assert.ok(database.prepare("SELECT 1 FROM refunds WHERE refund_minor < 0").get());
+  database.close();
 });
 
 test("after a copy, the store sums the earlier orders in the background, and finds each order's changes", async (t) => {

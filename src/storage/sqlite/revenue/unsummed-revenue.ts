@@ -1,15 +1,22 @@
 /** Sums, in memory, the rows of the file that lie beyond the mark of the stored sums (revenue-tables.ts). */
 import type Database from "better-sqlite3";
 import { assert, present } from "../../../lib/assert.ts";
-import { RevenueSums, type SummedOrder } from "../../../market/revenue/revenue-sums.ts";
+import { position as toPosition } from "../../../lib/units.ts";
+import { eventsIn } from "../../../market/changes/event-changes.ts";
+import { changesAsOf } from "../../../market/changes/order-changes.ts";
+import {
+  RevenueSums,
+  type SummedOrder,
+  type SummedRefund,
+  summedRefunds,
+} from "../../../market/revenue/revenue-sums.ts";
 import { countParts } from "../../../market/tables/order-line.ts";
 import type { OrderRow, OrderState } from "../../../market/tables/rows.ts";
 import {
+  type JournalColumns,
   joinDetails,
+  journalFromColumns,
   type OrderStateColumns,
-  type ReturnColumns,
-  returnFromColumns,
-  returnsWithDetails,
   stateFromColumns,
 } from "../tables/columns.ts";
 import { changesFinder, type StateBounds } from "../tables/tables.ts";
@@ -23,7 +30,7 @@ export const revenueWork = {
   step: 16_384,
   /** A report is refused if more than this is not summed yet. */
   report: 32_768,
-  /** Added for a return or a cancellation, whose order must be looked up. */
+  /** Added for each refund, whose order must be looked up with all its changes. */
   lookUp: 3,
 } as const;
 
@@ -68,6 +75,18 @@ function orderFromColumns([side, at, lines, , totalMinor, details]: OrderColumns
   };
 }
 
+interface RefundedOrder {
+  readonly state: OrderState;
+  /** Keyed by position. */
+  readonly refunds: ReadonlyMap<number, SummedRefund>;
+}
+
+/** A row of the journal has the order's number in its event. */
+type RefundColumns = { readonly position: number; readonly number: number } | JournalColumns;
+
+const orderNumberOf = (row: RefundColumns): number =>
+  "number" in row ? row.number : present(eventsIn([journalFromColumns(row)])[0], "a refund's event").order;
+
 /**
  * Returns a function that adds further rows of the state, about `workMax` at most, and says whether it has reached the
  * end. Call it in a transaction. Rows of a copy in progress lie beyond the state, and are left out.
@@ -81,19 +100,28 @@ export function unsummedReader(
   const oneOrder = database.prepare(`SELECT * FROM order_states ${joinDetails} WHERE number = +?`);
   const afterGap = database.prepare("SELECT next FROM skipped_orders WHERE first = +?").pluck();
   const between = "WHERE position > +? AND position <= +? ORDER BY position";
-  const returns = database.prepare(`SELECT * FROM ${returnsWithDetails} ${between}`);
-  const cancellations = database.prepare(`SELECT position, number FROM cancellations ${between}`).raw();
-  const refunds = database.prepare(`SELECT position, at, refund_minor FROM refunds ${between}`).raw();
+  const refundTables = [
+    ["returns", database.prepare(`SELECT position, number FROM returns ${between}`)],
+    [
+      "refunds",
+      database.prepare(`SELECT journal.* FROM refunds CROSS JOIN journal USING (position) ${between}`),
+    ],
+    ["cancellations", database.prepare(`SELECT position, number FROM cancellations ${between}`)],
+  ] as const;
   const withChanges = changesFinder(database);
 
   return (unsummed, workMax) => {
     const { nextOrder = 0, position = 0 } = (state.get() as StateBounds | undefined) ?? {};
     const { sums, mark } = unsummed;
     const workEnd = unsummed.work + workMax;
-    const lookUp = (number: number): OrderState => {
+    const known = new Map<number, RefundedOrder>();
+    const lookUp = (number: number): RefundedOrder => {
       const found = stateFromColumns(present(oneOrder.get(number) as OrderStateColumns, `order ${number}`));
-      unsummed.work += revenueWork.lookUp + countParts(found.order.lines);
-      return found;
+      const current = { order: found.order, ...changesAsOf(withChanges(found), toPosition(position)) };
+      const refunds = new Map(summedRefunds(current).map((refund) => [refund.position, refund]));
+      // Half a step is left, so that an order with very many refunds is not read again for each of them.
+      unsummed.work += Math.min(refunds.size - 1, workMax / 2);
+      return { state: current, refunds };
     };
     for (const row of orders.iterate(mark.nextOrder, nextOrder) as Iterable<OrderColumns>) {
       if (unsummed.work >= workEnd) return false;
@@ -106,25 +134,16 @@ export function unsummedReader(
       mark.nextOrder === nextOrder,
       () => `${mark.nextOrder} orders are summed, but there are ${nextOrder}`,
     );
-    for (const row of returns.iterate(mark.returns, position) as Iterable<ReturnColumns>) {
-      if (unsummed.work >= workEnd) return false;
-      sums.addReturn(lookUp(row.number).order, returnFromColumns(row));
-      mark.returns = row.position;
-    }
-    for (const [through, at, refundMinor] of refunds.iterate(mark.refunds, position) as Iterable<
-      [number, number, number]
-    >) {
-      if (unsummed.work++ >= workEnd) return false;
-      sums.addRefund(at, refundMinor);
-      mark.refunds = through;
-    }
-    for (const [at, number] of cancellations.iterate(mark.cancellations, position) as Iterable<
-      [number, number]
-    >) {
-      if (unsummed.work >= workEnd) return false;
-      sums.addCancellation(withChanges(lookUp(number)));
-      mark.cancellations = at;
-    }
+    for (const [table, rows] of refundTables)
+      for (const row of rows.iterate(mark[table], position) as Iterable<RefundColumns>) {
+        if (unsummed.work >= workEnd) return false;
+        const number = orderNumberOf(row);
+        const found = known.get(number) ?? lookUp(number);
+        known.set(number, found);
+        sums.addRefund(found.state, present(found.refunds.get(row.position), `a refund of order ${number}`));
+        unsummed.work += revenueWork.lookUp + countParts(found.state.order.lines);
+        mark[table] = row.position;
+      }
     return true;
   };
 }

@@ -1,0 +1,102 @@
+/**
+ * Splits an order's payment into parts: each line, the shipping, and the fees. Each part has its own discount and taxes.
+ * Like line-shares.ts, this file must import no codec.
+ */
+import type { Adjustment } from "../tables/order-details.ts";
+import { charged, lineAmounts, type PricedLines, spread, sum } from "./line-shares.ts";
+
+/** Taxes are the same if they agree in both fields. */
+export interface TaxName {
+  readonly label?: string;
+  readonly included: boolean;
+}
+
+export interface Tax extends TaxName {
+  readonly amountMinor: number;
+}
+
+export const taxKey = ({ label = "", included }: Partial<TaxName>): string => `${label} ${included === true}`;
+
+const groupTaxes = (adjustments: readonly Adjustment[]): readonly (readonly Adjustment[])[] => [
+  ...Map.groupBy(
+    adjustments.filter(({ kind }) => kind === "tax"),
+    taxKey,
+  ).values(),
+];
+
+const amountOf = (adjustments: readonly Adjustment[]): number =>
+  sum(adjustments.map(({ amountMinor }) => amountMinor));
+
+/** The sum of each tax of an order. */
+export const taxesOf = ({ details }: Pick<PricedLines, "details">): readonly Tax[] =>
+  groupTaxes(details?.adjustments ?? []).map((group) => ({
+    ...(group[0]?.label !== undefined && { label: group[0].label }),
+    included: group[0]?.included === true,
+    amountMinor: amountOf(group),
+  }));
+
+/** No amount is negative. */
+export interface PaymentPart {
+  readonly kind: "goods" | "shipping" | "fee";
+  /** The amount after the discount, with all taxes. */
+  paid: number;
+  discount: number;
+  /** In the order of `taxesOf`. */
+  taxes: number[];
+}
+
+/** Returns the lines, then the shipping, then the fees. Their `paid` adds up to the order's grand total. */
+export function paymentParts(order: PricedLines): readonly PaymentPart[] {
+  const adjustments = order.details?.adjustments ?? [];
+  const chargedAs = (kind: Adjustment["kind"], of?: "shipping"): number =>
+    charged(adjustments.filter((each) => each.kind === kind && each.of === of));
+  const amounts = lineAmounts(order);
+  const prices = order.lines.map(({ priceMinor, quantity }) => priceMinor * quantity);
+  const lines = amounts.map(({ share, discounted }, i) =>
+    newPart("goods", share, (prices[i] ?? 0) - discounted),
+  );
+  const discount = Math.abs(chargedAs("discount", "shipping"));
+  const shipping = newPart(
+    "shipping",
+    chargedAs("shipping") - discount + chargedAs("tax", "shipping"),
+    discount,
+  );
+  const fees = newPart("fee", chargedAs("fee"), 0);
+  const parts = [...lines, shipping, fees];
+  const unusedDiscount = sum(paidOf(parts)) - sum(prices) - charged(adjustments);
+  deductDiscount(unusedDiscount, [[shipping], [fees], lines]);
+
+  const includedWeights =
+    [paidOf(lines), paidOf(parts)].find((weights) => sum(weights) > 0) ??
+    order.lines.map(({ quantity }) => quantity);
+  // Each label is spread over what the earlier labels have left, so that both the labels and the lines add up.
+  let unlabelled = amounts.map(({ orderTax }) => orderTax);
+  for (const group of groupTaxes(adjustments)) {
+    const byPart = Map.groupBy(group, ({ line, of }) => (of === undefined ? line : lines.length));
+    const isIncluded = group[0]?.included;
+    const shares = spread(amountOf(byPart.get(undefined) ?? []), isIncluded ? includedWeights : unlabelled);
+    if (!isIncluded) unlabelled = unlabelled.map((tax, i) => tax - (shares[i] ?? 0));
+    for (const [i, { taxes }] of parts.entries())
+      taxes.push((shares[i] ?? 0) + amountOf(byPart.get(i) ?? []));
+  }
+  return parts;
+}
+
+function newPart(kind: PaymentPart["kind"], paid: number, discount: number): PaymentPart {
+  return { kind, paid, discount, taxes: [] };
+}
+
+export const paidOf = (parts: readonly PaymentPart[]): readonly number[] => parts.map(({ paid }) => paid);
+
+/** Deducts a discount that exceeds its lines from one group of parts after another. */
+function deductDiscount(amount: number, groups: readonly (readonly PaymentPart[])[]): void {
+  let left = amount;
+  for (const parts of groups) {
+    const shares = spread(Math.min(left, sum(paidOf(parts))), paidOf(parts));
+    for (const [i, part] of parts.entries()) {
+      part.paid -= shares[i] ?? 0;
+      part.discount += shares[i] ?? 0;
+    }
+    left -= sum(shares);
+  }
+}

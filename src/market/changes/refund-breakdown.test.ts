@@ -1,0 +1,153 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { byDepth } from "../../lib/depth.test-support.ts";
+import type { Adjustment } from "../tables/order-details.ts";
+import { charged, type PricedLines, sum } from "./line-shares.ts";
+import { taxesOf, taxKey } from "./payment-parts.ts";
+import { type Breakdown, withBreakdowns } from "./refund-breakdown.ts";
+
+type Step = Parameters<typeof withBreakdowns>[1][number];
+
+const orderOf = (prices: readonly number[], adjustments: readonly Adjustment[]): PricedLines => ({
+  lines: prices.map((priceMinor) => ({ priceMinor, quantity: 2 })),
+  details: { adjustments },
+});
+const tax = (label: string, amountMinor: number, more = {}): Adjustment => ({
+  kind: "tax",
+  label,
+  amountMinor,
+  ...more,
+});
+const shipping: Adjustment = { kind: "shipping", amountMinor: 500 };
+const returned = (line: number, refundMinor: number) =>
+  ({ kind: "return", refundMinor, lines: [{ line, quantity: 1 }] }) as const;
+const refund = (refundMinor: number, target = {}) => ({ kind: "refund", refundMinor, ...target }) as const;
+const partsOf = ({ taxes: _, ...parts }: Breakdown): number[] => Object.values(parts);
+
+/** Each step is followed by its goods, discount, shipping, fee and taxes. */
+function assertBreakdowns(
+  order: PricedLines,
+  ...cases: readonly (readonly [Omit<Step, "refundId">, string])[]
+): void {
+  const steps = cases.map(([step, expected], i) => ({
+    ...step,
+    expected,
+    refundId: step.kind === "reversal" ? i : i + 1,
+  }));
+  for (const { breakdown, expected } of withBreakdowns(order, steps)) {
+    const taxes = breakdown.taxes.map(({ label, amountMinor }) => `${label}=${amountMinor}`);
+    assert.equal([...partsOf(breakdown), ...taxes].join(" "), expected);
+  }
+}
+
+const twoRates = orderOf(
+  [1000, 1000],
+  [shipping, tax("A", 400, { line: 0 }), tax("B", 100, { line: 1 }), tax("A", 100, { of: "shipping" })],
+);
+
+test("a refund gives back the taxes of what it is for", () => {
+  assertBreakdowns(
+    twoRates,
+    [refund(510), "400 0 50 0 A=50 B=10"],
+    [returned(1, 1050), "1000 0 0 0 B=50"],
+    [refund(120, { of: "shipping" }), "0 0 100 0 A=20"],
+    [refund(21, { line: 1 }), "20 0 0 0 B=1"],
+    [returned(0, 1200 + 60), "1000 0 50 0 A=210"],
+    [{ kind: "cancellation", refundMinor: 2139 }, "1580 0 300 0 A=220 B=39"],
+  );
+});
+
+test("the correction of a reversed return is for the returned units", () => {
+  assertBreakdowns(
+    twoRates,
+    [returned(1, 1650), "1000 0 500 0 A=100 B=50"],
+    [{ kind: "reversal", refundMinor: -1650 }, "-1000 0 -500 0 A=-100 B=-50"],
+    [refund(1050), "1000 0 0 0 B=50"],
+    [refund(405), "300 0 50 0 A=50 B=5"],
+  );
+});
+
+test("taxes of the whole order are spread over its lines, and halves are rounded up", () => {
+  const order = orderOf([300, 100], [shipping, tax("A", 7), tax("B", 5), tax("C", 100, { included: true })]);
+  assertBreakdowns(
+    order,
+    [returned(0, 304), "300 0 0 0 A=2 B=2 C=37"],
+    [returned(1, 101), "100 0 0 0 A=1 C=12"],
+  );
+  assertBreakdowns(
+    orderOf([100], [tax("C", 33, { included: true })]),
+    [returned(0, 100), "100 0 0 0 C=17"],
+    [returned(0, 100), "100 0 0 0 C=16"],
+  );
+});
+
+test("a discount that exceeds the goods belongs to the shipping, and so does an included tax", () => {
+  assertBreakdowns(
+    orderOf([100], [shipping, { kind: "discount", amountMinor: -300 }, tax("C", 64, { included: true })]),
+    [returned(0, 0), "100 -100 0 0"],
+    [refund(400), "100 -200 500 0 C=64"],
+  );
+});
+
+const amount = fc.oneof(fc.nat(5), fc.nat(3000), fc.nat(1e12));
+const line = fc.nat(2);
+const owner = fc.oneof(fc.constant({}), fc.record({ line }), fc.constant({ of: "shipping" } as const));
+const adjustment = fc.oneof(
+  fc.record({ kind: fc.constantFrom("shipping", "fee"), amountMinor: amount }),
+  fc
+    .tuple(amount, owner)
+    .map(([value, to]): Adjustment => ({ kind: "discount", amountMinor: -value, ...to })),
+  ...[{}, { included: true }].map((more) =>
+    fc
+      .tuple(fc.constantFrom("A", "B"), amount, owner)
+      .map(([label, value, to]) => tax(label, value, { ...to, ...more })),
+  ),
+);
+type Wish = readonly [amount: number, returnedLine: number, target: object, reverses: boolean];
+
+/** Makes possible steps of the wishes, and cancels the order. */
+function stepsOf(paid: number, wishes: readonly Wish[]): readonly Step[] {
+  const [steps, standing]: [Step[], Step[]] = [[], []];
+  const left = (): number => paid - sum(steps.map(({ refundMinor }) => refundMinor));
+  for (const [refundId, [wanted, index, target, reverses]] of wishes.entries()) {
+    const refundMinor = Math.min(wanted, left());
+    const isReturn = index < 3 && steps.filter(({ lines }) => lines?.[0]?.line === index).length < 2;
+    const step = { refundId, ...(isReturn ? returned(index, refundMinor) : refund(refundMinor, target)) };
+    steps.push(step);
+    standing.push(step);
+    const oldest = reverses && standing.shift();
+    if (oldest)
+      steps.push({ kind: "reversal", refundId: oldest.refundId, refundMinor: 0 - oldest.refundMinor });
+  }
+  return [...steps, { kind: "cancellation", refundId: wishes.length, refundMinor: left() }];
+}
+
+test("parts add up to their refund, no tax is refunded twice, and all refunds add up to the payment", () => {
+  const check = (prices: number[], adjustments: Adjustment[], wishes: Wish[]): void => {
+    const paid = 2 * sum(prices) + charged(adjustments);
+    fc.pre(
+      paid >= 0 &&
+        charged(adjustments.filter(({ kind, of }) => kind === "shipping" || (of && kind !== "tax"))) >= 0,
+    );
+    const order = orderOf(prices, adjustments);
+    const taxes = new Map(taxesOf(order).map((each) => [taxKey(each), each.amountMinor]));
+    const others = ["discount", "shipping", "fee"].map((kind) =>
+      charged(adjustments.filter((each) => each.kind === kind)),
+    );
+    let parts = [2 * sum(prices), ...others];
+    for (const { breakdown, refundMinor } of withBreakdowns(order, stepsOf(paid, wishes))) {
+      const added = breakdown.taxes.map(({ included, amountMinor }) => (included ? 0 : amountMinor));
+      assert.equal(sum([...partsOf(breakdown), ...added]), refundMinor);
+      parts = parts.map((part, i) => part - (partsOf(breakdown)[i] ?? 0));
+      for (const each of breakdown.taxes)
+        taxes.set(taxKey(each), (taxes.get(taxKey(each)) ?? 0) - each.amountMinor);
+      assert.ok(Math.min(...taxes.values()) >= 0);
+    }
+    assert.deepEqual(new Set([...parts, ...taxes.values()]), new Set([0]));
+  };
+  const wishes = fc.array(fc.tuple(amount, fc.nat(5), owner, fc.boolean()));
+  fc.assert(fc.property(fc.tuple(amount, amount, amount), fc.array(adjustment), wishes, check), {
+    numRuns: byDepth(100, 500, 20_000),
+  });
+});

@@ -1,0 +1,154 @@
+/**
+ * Says what each refund gives back: goods, discount, shipping, fees and each tax. Breakdowns are derived from the order's
+ * history and never stored, so orders of every version have them. Each depends only on the steps before it.
+ *
+ * Shops file their taxes with these results, so the arithmetic must not change. The back office uses this file, so it
+ * must import no codec.
+ */
+import { present } from "../../lib/assert.ts";
+import { lineShares, type PricedLines, shareOfUnits, spread, sum } from "./line-shares.ts";
+import type { RefundStep } from "./order-amounts.ts";
+import { type PaymentPart, paidOf, paymentParts, type Tax, taxesOf } from "./payment-parts.ts";
+
+/** The amounts add up to the refund, without the included taxes. The discount is negative. A reversal has opposite signs. */
+export interface Breakdown {
+  readonly goodsMinor: number;
+  readonly discountMinor: number;
+  readonly shippingMinor: number;
+  readonly feeMinor: number;
+  readonly taxes: readonly Tax[];
+}
+
+type Step = Pick<RefundStep, "kind" | "refundId" | "refundMinor" | "lines" | "of" | "line">;
+
+/** What a refund has taken from a part of the payment. */
+interface Portion extends PaymentPart {
+  readonly from: PaymentPart;
+}
+
+/** The most that a refund takes from each of some parts, before it turns to others. */
+type Limits = ReadonlyMap<PaymentPart, number>;
+
+/** Adds its breakdown to each of an order's steps, which must be complete and in sequence. */
+export function withBreakdowns<Given extends Step>(
+  order: PricedLines,
+  steps: readonly Given[],
+): readonly (Given & { readonly breakdown: Breakdown })[] {
+  if (steps.length === 0) return [];
+  const [balance, taxes] = [new Balance(order), taxesOf(order)];
+  return steps.map((step) => ({ ...step, breakdown: breakdownOf(balance.apply(step), taxes) }));
+}
+
+function breakdownOf(portions: readonly Portion[], taxes: readonly Tax[]): Breakdown {
+  const listPrice = ({ paid, discount, taxes: amounts }: Portion): number =>
+    paid + discount - sum(amounts.filter((_, i) => !taxes[i]?.included));
+  const priceOf = (kind: Portion["kind"]): number =>
+    sum(portions.filter((portion) => portion.kind === kind).map(listPrice));
+  return {
+    goodsMinor: priceOf("goods"),
+    discountMinor: sum(portions.map(({ discount }) => -discount)),
+    shippingMinor: priceOf("shipping"),
+    feeMinor: priceOf("fee"),
+    taxes: taxes
+      .map((tax, i) => ({ ...tax, amountMinor: sum(portions.map((portion) => portion.taxes[i] ?? 0)) }))
+      .filter(({ amountMinor }) => amountMinor !== 0),
+  };
+}
+
+/** Deducts `scale` of each of `amounts` from the part. */
+function deduct(from: PaymentPart, amounts: PaymentPart, scale: (amount: number) => number): Portion {
+  const [paid, discount, taxes] = [scale(amounts.paid), scale(amounts.discount), amounts.taxes.map(scale)];
+  from.paid -= paid;
+  from.discount -= discount;
+  from.taxes = from.taxes.map((tax, i) => tax - (taxes[i] ?? 0));
+  return { from, kind: from.kind, paid, discount, taxes };
+}
+
+/** Takes a fraction of all that the part has left. Halves are rounded up. */
+function takeFraction(part: PaymentPart, numerator: number, denominator: number): Portion {
+  const [times, by] = [BigInt(numerator), BigInt(denominator)];
+  return deduct(part, part, (amount) => Number((2n * BigInt(amount) * times + by) / (2n * by)));
+}
+
+const unlimited = (parts: readonly PaymentPart[]): Limits => new Map(parts.map((part) => [part, part.paid]));
+
+/** What the refunds so far have left of each part of a payment. */
+class Balance {
+  readonly #order: PricedLines;
+  readonly #parts: readonly PaymentPart[];
+  readonly #shares: readonly number[];
+  /** The returned units of each line. */
+  readonly #returned: number[] = [];
+  /** What each refund has taken, keyed by its id. */
+  readonly #portions = new Map<number, readonly Portion[]>();
+  /** What was paid for the units of each return, keyed by its refund's id. */
+  readonly #returnValues = new Map<number, Limits>();
+  /** What was paid for returned units whose refund was reversed. A corrected refund takes this first. */
+  readonly #owed = new Map<PaymentPart, number>();
+
+  constructor(order: PricedLines) {
+    this.#order = order;
+    this.#parts = paymentParts(order);
+    this.#shares = lineShares(order);
+  }
+
+  apply(step: Step): readonly Portion[] {
+    const { kind, refundId, refundMinor } = step;
+    if (kind === "reversal") return this.#reverse(refundId);
+    const portions = kind === "return" ? this.#return(step) : this.#refund(step);
+    // A part that was free still has its price and its discount. They go with the last of the money.
+    if (kind === "cancellation" || (refundMinor > 0 && sum(paidOf(this.#parts)) === 0))
+      portions.push(...this.#parts.map((part) => takeFraction(part, 1, 1)));
+    this.#portions.set(refundId, portions);
+    return portions;
+  }
+
+  #return({ refundId, refundMinor, lines = [] }: Step): Portion[] {
+    const values = new Map<PaymentPart, number>();
+    const free: Portion[] = [];
+    for (const { line, quantity } of lines) {
+      const part = present(this.#parts[line], "a returned line");
+      const [ordered, before] = [this.#order.lines[line]?.quantity ?? 0, this.#returned[line] ?? 0];
+      this.#returned[line] = before + quantity;
+      values.set(part, shareOfUnits(this.#shares[line] ?? 0, ordered, before, quantity));
+      if (part.paid === 0) free.push(takeFraction(part, quantity, ordered - before));
+    }
+    this.#returnValues.set(refundId, values);
+    return [...free, ...this.#take(refundMinor, [values])];
+  }
+
+  #refund({ refundMinor, of, line }: Step): Portion[] {
+    const meant = this.#parts.filter(({ kind }, i) => i === (line ?? i) && kind === (of ?? kind));
+    const owed = new Map(meant.map((part) => [part, this.#owed.get(part) ?? 0]));
+    const portions = this.#take(refundMinor, [owed, unlimited(meant)]);
+    for (const { from, paid } of portions) this.#addOwed(from, -paid);
+    return portions;
+  }
+
+  #reverse(refundId: number): readonly Portion[] {
+    for (const [part, value] of this.#returnValues.get(refundId) ?? []) this.#addOwed(part, value);
+    const portions = present(this.#portions.get(refundId), "a reversed refund");
+    return portions.map((portion) => deduct(portion.from, portion, (amount) => -amount));
+  }
+
+  #addOwed(part: PaymentPart, amount: number): void {
+    this.#owed.set(part, Math.max(0, (this.#owed.get(part) ?? 0) + amount));
+  }
+
+  /** Takes the amount from one group of parts after another, and proportionally within each group. */
+  #take(amount: number, preferred: readonly Limits[]): Portion[] {
+    const portions: Portion[] = [];
+    let left = amount;
+    for (const group of [...preferred, ...(["shipping", "fee", "goods"] as const)]) {
+      if (left === 0) break;
+      const limits =
+        typeof group === "string" ? unlimited(this.#parts.filter(({ kind }) => kind === group)) : group;
+      const available = Array.from(limits, ([{ paid }, limit]) => Math.min(paid, limit));
+      const shares = spread(Math.min(left, sum(available)), available);
+      for (const [i, part] of [...limits.keys()].entries())
+        if (shares[i]) portions.push(takeFraction(part, shares[i], part.paid));
+      left -= sum(shares);
+    }
+    return portions;
+  }
+}

@@ -1,0 +1,76 @@
+/** Each tax that was collected or refunded, at the time of the payment or the refund. */
+import {
+  boolean,
+  constant,
+  type Described,
+  list,
+  optional,
+  record,
+  string,
+  varint,
+} from "../../lib/codec.ts";
+import { type TaxName, taxKey } from "../changes/payment-parts.ts";
+import { type ExactSum, exactSum, plus } from "./exact-sum.ts";
+
+export interface TaxTotals {
+  readonly collectedMinor: ExactSum;
+  readonly refundedMinor: ExactSum;
+}
+
+export const noTax: TaxTotals = { collectedMinor: 0, refundedMinor: 0 };
+
+export const plusTax = (a: TaxTotals, b: TaxTotals): TaxTotals => ({
+  collectedMinor: plus(a.collectedMinor, b.collectedMinor),
+  refundedMinor: plus(a.refundedMinor, b.refundedMinor),
+});
+
+/** Labels are free texts, so a report names only this many taxes. */
+const namedTaxesMax = 100;
+
+export const reportedTax = record("a tax of a report", {
+  label: optional(1, string),
+  included: boolean,
+  /** The sum of the smallest taxes, if there are too many. */
+  other: optional(2, constant(true)),
+  /** The periods in which the tax occurs, by their index. */
+  periods: list(
+    record("a period's tax", { period: varint(), collectedMinor: exactSum, refundedMinor: exactSum }),
+  ),
+});
+export type ReportedTax = Described<typeof reportedTax>;
+
+/** A period is a quarter of an hour, or the index of a report's period. */
+export type TaxEntry = readonly [period: number, name: TaxName, totals: TaxTotals];
+
+export class TaxSums {
+  readonly #taxes = new Map<string, { readonly name: TaxName; readonly periods: Map<number, TaxTotals> }>();
+
+  add(period: number, { label, included }: TaxName, more: TaxTotals): void {
+    const name = { ...(label && { label }), included };
+    const key = taxKey(name);
+    const tax = this.#taxes.get(key) ?? { name, periods: new Map<number, TaxTotals>() };
+    tax.periods.set(period, plusTax(tax.periods.get(period) ?? noTax, more));
+    this.#taxes.set(key, tax);
+  }
+
+  *entries(): Iterable<TaxEntry> {
+    for (const { name, periods } of this.#taxes.values())
+      for (const [period, totals] of periods) yield [period, name, totals];
+  }
+
+  /** Sorted by the collected amount, the largest first. */
+  reported(): readonly ReportedTax[] {
+    const all = Array.from(this.#taxes, ([key, { name, periods }]) => {
+      const listed = Array.from(periods, ([period, totals]) => ({ period, ...totals }));
+      const tax = { ...name, periods: listed.sort((a, b) => a.period - b.period) };
+      return { key, tax, collected: Number(listed.reduce(plusTax, noTax).collectedMinor) };
+    })
+      .sort((a, b) => b.collected - a.collected || (a.key < b.key ? -1 : 1))
+      .map(({ tax }) => tax);
+    if (all.length <= namedTaxesMax) return all;
+    const others = new TaxSums();
+    for (const { included, periods } of all.splice(namedTaxesMax))
+      for (const totals of periods) others.add(totals.period, { included }, totals);
+    return [...all, ...others.reported().map((tax) => ({ ...tax, other: true as const }))];
+  }
+}
