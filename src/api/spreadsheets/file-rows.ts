@@ -81,8 +81,7 @@ function readRecord(
     note(`The row is skipped, because ${own}.`);
     return { line, isSkipped: true };
   }
-  const read = readItemRow(line, own, format, note);
-  const row = typeof read === "object" && own.baseName ? { ...read, baseName: own.baseName } : read;
+  const row = readItemRow(line, own, format, note);
   const formerSku = header.idPlace === undefined ? "" : withoutNumberSign(cells[header.idPlace] ?? "");
   if (typeof row === "object" && formerSku !== "" && !tooManyCodePoints(formerSku))
     return { ...row, formerSku };

@@ -7,7 +7,7 @@ import type { RowSource } from "./columns/item-row.ts";
 import type { ShopFormat, ShopItem } from "./shops/shop-format.ts";
 
 /** Markets store these digests, so they must never change. */
-const digest = (texts: readonly string[]): string =>
+export const digest = (texts: readonly string[]): string =>
   texts.length === 0 ? "" : formatHash(hash128(Buffer.from(JSON.stringify(texts.map(nameKey)))));
 
 export const sourceKey = ({ handle, variant }: ItemSource): string => handle + variant;
@@ -16,13 +16,12 @@ export class FileSources {
   readonly #keys = new Set<string>();
   /** `null`: several sources have the sku. */
   readonly #skus = new Map<string, string | null>();
-
-  /** The ids of the products whose variants share a stock. They use it by its name, so all of them are found by name. */
-  readonly #pools = new Set<string>();
+  readonly #hasTokens: boolean;
   readonly #system: string;
 
   constructor(format: ShopFormat) {
     this.#system = format.name.replace(/-.*/, "");
+    this.#hasTokens = format.hasTokens === true;
   }
 
   /** `undefined` if only its sku or name identifies the item. */
@@ -32,9 +31,9 @@ export class FileSources {
   ): Omit<RowSource, "plain" | "coded"> | undefined {
     const system = this.#system;
     const [key, title] = variant ? [variant.productId, variant.product] : [id.replace(/\n.*/s, ""), name];
-    const isTitle = key === title && /[\s\p{Lu}]/u.test(key);
-    if (system === "table" || key === "" || isTitle || this.#pools.has(key) || (!variant && id === sku))
-      return undefined;
+    const isToken = this.#hasTokens && /\D/.test(id);
+    const isTitle = !(this.#hasTokens && id) && key === title && /[\s\p{Lu}]/u.test(key);
+    if (system === "table" || key === "" || isTitle || (!variant && id === sku)) return undefined;
     // Other shops use the same numbers, so a number identifies a product only together with its title.
     const isNumber = system !== "shopify" && /^(?:id:)?\d+$/.test(key);
     const hasOwnId = (isNumber || variant !== undefined) && /^.+$/.test(id);
@@ -44,15 +43,19 @@ export class FileSources {
       handle: digest([system, key, ...(isNumber ? [title] : [])]),
       variant: digest(hasOwnId ? [id] : values.filter((value) => !/^default title$/i.test(value))),
     };
-    return { stored, ...(!hasOwnId && { handle: key }) };
+    const handle = !hasOwnId && { handle: key };
+    if (id === "" || !(isNumber || this.#hasTokens)) return { stored, ...handle };
+    const own = { variant: digest([id]), isUnique: isToken };
+    if (!isToken) return { stored: { ...stored, variant: own.variant }, former: stored, id: own, ...handle };
+    return { stored, former: { system, handle: digest([system, id]), variant: "" }, id: own, ...handle };
   }
 
   add(item: ShopItem, cells: ColumnCells): void {
-    if (item.pool !== undefined) this.#pools.add(item.pool.id);
     const source = this.of(item, cells);
     if (source === undefined) return;
     const [key, { sku }] = [sourceKey(source.stored), cells];
     this.#keys.add(key);
+    if (source.former !== undefined) this.#keys.add(sourceKey(source.former));
     if (sku) this.#skus.set(sku, this.#skus.has(sku) && this.#skus.get(sku) !== key ? null : key);
   }
 

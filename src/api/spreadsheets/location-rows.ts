@@ -31,7 +31,16 @@ export class LocationRows {
 
 /** Returns one row for both, or how they disagree, as the end of a sentence. */
 function join(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
-  const { line: _, name, quantity, stocks = [], committed, ...values } = row;
+  const {
+    line: _,
+    name,
+    quantity,
+    stocks = [],
+    committed,
+    variant: _variant,
+    otherName: _otherName,
+    ...values
+  } = row;
   if (name !== undefined && foldName(name) !== foldName(first.name ?? name)) return "differs in the name";
   for (const [field, value] of Object.entries(values)) {
     const known = first[field as keyof typeof values];

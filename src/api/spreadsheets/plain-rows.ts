@@ -2,24 +2,26 @@
  * Fits the rows of a table of unknown origin to a market, with a warning for each change. A name is changed only if the
  * market could not take it, and never depends on the order of the rows.
  */
-import { foldName } from "../../market/values/names.ts";
+
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { Note } from "./cells/file-notes.ts";
 import { oneLine, shortened, textOfHtml, withoutInvisibles } from "./cells/fitted-text.ts";
+import { nameKey } from "./columns/exported-item.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
 import { fitted, optionsLabel, type RowCells, textCharactersMax } from "./columns/item-row.ts";
 import { restrictedCells } from "./columns/restrictions.ts";
-import { charactersRead, withCode } from "./shop-rows.ts";
+import { charactersRead, withCode } from "./item-names.ts";
 import { tableLayout, variantTable } from "./shops/described-shops.ts";
 import { optionsOf } from "./shops/row-layout.ts";
 import type { ShopRow } from "./shops/shop-format.ts";
 import { type ShopHeader, shopHeader } from "./shops/shop-header.ts";
 import type { TableHeader } from "./table-header.ts";
+import { tableVariant } from "./table-variant.ts";
 import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
 
 const htmlTag = /<\/(?:p|div|span|li|ul|b|i|a|strong|em|h\d|td)>|<(?:p|br ?\/?)>/i;
 
-const keyOf = (name: string): string => foldName(shortened(name));
+const keyOf = (name: string): string => shortened(nameKey(oneLine(name)));
 
 export class PlainRows {
   readonly #header: TableHeader;
@@ -29,19 +31,22 @@ export class PlainRows {
   readonly #names = new Map<string, { sku: string; readonly label: string; hasSeveralSkus: boolean }>();
   readonly #parents = new Set<string>();
   readonly #priceless = new Set<string>();
+  readonly #mayHaveVariants: boolean;
   #hasVariants = false;
 
   constructor(header: TableHeader) {
     this.#header = header;
     this.#shop = shopHeader(variantTable, header.headings);
     this.#isExport = header.columns.has("exported");
+    const headings = [...tableLayout.parent, ...tableLayout.options.map(([, heading]) => heading)];
+    this.#mayHaveVariants =
+      !header.columns.has("product") && headings.some((heading) => this.#shop.placeOf(heading) !== undefined);
   }
 
   /** Must be called for all records before the first is read. */
   survey(record: readonly string[], { name, sku = "", price }: ColumnCells): void {
     if (name === undefined || this.#isExport || this.#names.size > requestLimits.itemsMax) return;
-    const row: ShopRow = (...headings) =>
-      record[headings.map(this.#shop.placeOf).find((place) => place !== undefined) ?? -1] ?? "";
+    const row = this.#row(record);
     const label = optionsLabel(optionsOf(row, tableLayout));
     const parent = row(...tableLayout.parent);
     if (parent !== "") this.#parents.add(parent);
@@ -68,19 +73,31 @@ export class PlainRows {
     const cells = { ...given.cells, ...restrictedCells(record, this.#header.restrictions, note) };
     if (this.#isExport) return { ...given, cells };
     const { name, sku, title = "" } = cells;
-    let baseName: string | undefined;
+    let identity: RowCells["identity"] = {};
     // A much longer name suggests a missing quotation mark, and is refused.
     if (name && name.length <= textCharactersMax) {
       if (sku && this.#names.get(keyOf(name))?.hasSeveralSkus) {
         note("Rows with different skus have this name, so the sku is added to it.");
-        baseName = shortened(oneLine(withoutNumberSign(name)));
+        identity = { baseName: shortened(oneLine(withoutNumberSign(name))) };
         cells.name = withCode(oneLine(withoutNumberSign(name)), sku, note);
       } else cells.name = fitted(name, "name", note);
+      if (this.#mayHaveVariants) {
+        const row = this.#row(record);
+        identity = {
+          ...identity,
+          variant: tableVariant(name, optionsOf(row, tableLayout), row(...tableLayout.handle)),
+        };
+      }
     }
     if (htmlTag.test(title)) {
       note("The description is HTML, of which only the text is read.");
       cells.title = withoutInvisibles(textOfHtml(title.slice(0, charactersRead)));
     }
-    return { ...given, cells, ...(baseName && { baseName }) };
+    return { ...given, cells, identity };
+  }
+
+  #row(record: readonly string[]): ShopRow {
+    return (...headings) =>
+      record[headings.map(this.#shop.placeOf).find((place) => place !== undefined) ?? -1] ?? "";
   }
 }

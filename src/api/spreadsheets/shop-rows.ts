@@ -2,11 +2,10 @@
  * Turns the records of a shop's file into the cells of items. Shops allow what a market does not: long names, names of
  * digits, and two items with the same name or sku. Such texts are changed, and the change is reported.
  */
-import { cleanName, foldName } from "../../market/values/names.ts";
+import { foldName } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { Note } from "./cells/file-notes.ts";
-import { oneLine, shortened, textOfHtml, withoutInvisibles } from "./cells/fitted-text.ts";
-import { restoreFormulas } from "./cells/formula-text.ts";
+import { shortened, textOfHtml } from "./cells/fitted-text.ts";
 import { writePairs } from "./cells/pair-list.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
 import {
@@ -14,63 +13,30 @@ import {
   fitted,
   optionsLabel,
   type RowCells,
-  type RowSource,
   spoiledText,
+  type TableVariant,
   variantName,
 } from "./columns/item-row.ts";
 import type { NamedColumns } from "./columns/named-columns.ts";
 import { restrictedCells } from "./columns/restrictions.ts";
 import { FileSources } from "./file-sources.ts";
+import {
+  charactersRead,
+  ignore,
+  possibleNames,
+  storedName,
+  tidy,
+  withCode,
+  withEnding,
+} from "./item-names.ts";
 import type { ShopFormat, ShopItem, ShopReader, ShopRow } from "./shops/shop-format.ts";
 import { wholeIn } from "./shops/shop-format.ts";
 import type { ShopHeader } from "./shops/shop-header.ts";
 import type { TableHeader } from "./table-header.ts";
+import { tableSystem, tableVariant } from "./table-variant.ts";
 import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
 
-const { nameCodePoints, optionsPerItem } = requestLimits;
-
-/** So much of a text is searched for its first words. */
-export const charactersRead = 8_000;
-
-/** What follows a shortened name keeps so many code points. */
-const endingCodePoints = 80;
-
-const tidy = (text: string): string =>
-  cleanName(withoutInvisibles(oneLine(withoutNumberSign(text).slice(0, charactersRead))));
-
-/** If it is too long, the start is shortened, because the ending tells it from others. */
-function withEnding(start: string, ending: string, note: Note): string {
-  const whole = start + ending;
-  if (fitted(whole, "name", note) === whole) return whole;
-  const end = shortened(ending, endingCodePoints);
-  return shortened(start, nameCodePoints - [...end].length) + end;
-}
-
-export const withCode = (name: string, code: string, note: Note): string =>
-  withEnding(name, ` (${tidy(code)})`, note);
-
-const ignore: Note = () => {};
-
-/** The names that the item would have as the first of its name, and as a later one. */
-function possibleNames(
-  { id, hint = id, variant }: ShopItem,
-  cells: ColumnCells,
-): Pick<RowSource, "plain" | "coded"> {
-  const read = (text: string): string => restoreFormulas(shortened(tidy(text))).normalize("NFC");
-  const own = read(cells.name ?? "");
-  if (variant === undefined) return { plain: { name: own }, coded: { name: withCode(own, hint, ignore) } };
-  const options = variant.options
-    .slice(0, optionsPerItem)
-    .map(({ name, value }) => ({ name, value: shortened(tidy(value)) }));
-  const ending = variantName("", tidy(variant.label ?? optionsLabel(options)));
-  const title = read(variant.product);
-  const coded = withCode(title, variant.productId, ignore);
-  const plain = /^\d+$/.test(title) ? coded : title;
-  return {
-    plain: { name: own || withEnding(plain, ending, ignore), product: plain },
-    coded: { name: own ? withCode(own, hint, ignore) : withEnding(coded, ending, ignore), product: coded },
-  };
-}
+const { optionsPerItem } = requestLimits;
 
 /** The first owner of a name keeps it as it is. For later ones, and if it has only digits, a code is added. */
 class UniqueNames {
@@ -86,6 +52,17 @@ class UniqueNames {
     );
     return withCode(name, hint, note);
   }
+}
+
+/** A row of a plain table is known by its own name, or else by that of its product. */
+function variantOf(
+  { variant, options = [], beside }: ShopItem,
+  { name }: ColumnCells,
+  handle: string,
+): TableVariant | undefined {
+  if (variant === undefined)
+    return name ? { ...tableVariant(name, options, handle), ...(beside && { beside }) } : undefined;
+  return tableVariant(name || variant.product, variant.options, name ? handle : variant.productId);
 }
 
 export class ShopRows {
@@ -143,6 +120,7 @@ export class ShopRows {
     const cells = { ...own, ...item.cells };
     const identity = this.sources.of(item, cells);
     const source = identity && { ...identity, ...possibleNames(item, cells) };
+    const variant = format.name === tableSystem ? variantOf(item, cells, row("Handle")) : undefined;
     const coded = this.#name(cells, item, note);
     if (cells.title) cells.title = this.#title(cells.title, note);
     if (cells.topic) cells.topic = tidy(cells.topic);
@@ -155,8 +133,14 @@ export class ShopRows {
       cells,
       stores,
       ...(Number.isInteger(committed) && committed > 0 && { committed }),
-      ...(coded && { coded }),
-      ...(source && { source }),
+      identity: {
+        ...(coded && { coded }),
+        ...(source && { source }),
+        ...(variant && { variant }),
+        ...(item.otherName && { otherName: storedName(item.otherName) }),
+        ...(item.isPool && { isPool: true }),
+        ...(item.pool && { usesPool: true }),
+      },
     };
   }
 

@@ -21,8 +21,10 @@ export type ItemSource = Described<typeof itemSource>;
 const sourceRow = record("an imported item", { item: existingItemId, source: itemSource });
 type SourceRow = Described<typeof sourceRow>;
 
-class HandleIndex implements TableIndex<SourceRow> {
+class SourceIndex implements TableIndex<SourceRow> {
   readonly #rows = new Map<string, readonly SourceRow[]>();
+  /** Most variants are ids, which have one row and need no set. */
+  readonly #variants = new Map<string, ItemId | Set<ItemId>>();
 
   constructor(rows: readonly SourceRow[]) {
     for (const row of rows) this.replace(undefined, row);
@@ -33,13 +35,26 @@ class HandleIndex implements TableIndex<SourceRow> {
     return this.#rows.get(handle) ?? [];
   }
 
+  withVariant(variant: string): readonly ItemId[] {
+    const items = this.#variants.get(variant) ?? [];
+    return typeof items === "number" ? [items] : [...items];
+  }
+
   replace(before: SourceRow | undefined, after: SourceRow | undefined): void {
     if (before !== undefined) {
       const others = this.get(before.source.handle).filter(({ item }) => item !== before.item);
       if (others.length > 0) this.#rows.set(before.source.handle, others);
       else this.#rows.delete(before.source.handle);
+      const items = this.#variants.get(before.source.variant);
+      if (items instanceof Set && items.size > 1) items.delete(before.item);
+      else this.#variants.delete(before.source.variant);
     }
-    if (after !== undefined) this.#rows.set(after.source.handle, this.get(after.source.handle).concat(after));
+    if (after === undefined) return;
+    const { handle, variant } = after.source;
+    this.#rows.set(handle, this.get(handle).concat(after));
+    const items = this.#variants.get(variant);
+    if (items instanceof Set) items.add(after.item);
+    else this.#variants.set(variant, items === undefined ? after.item : new Set([items, after.item]));
   }
 }
 
@@ -50,7 +65,7 @@ export const sourcesTable = table({
   code: 170,
   row: sourceRow,
   key: ["item"],
-  index: (rows) => new HandleIndex(rows),
+  index: (rows) => new SourceIndex(rows),
 });
 
 /** Whether an item other than `owner` has this source. */
@@ -79,9 +94,22 @@ const sourcesQuery = query({
   ],
 });
 
+/** The items whose sources have one of these variants, and all variants of these products. Send it only under rules 10. */
+const relativesQuery = query({
+  kind: "item-relatives",
+  code: 237,
+  fields: { variants: list(string), products: list(string) },
+  row: foundSource,
+  run: (market, { variants, products }): readonly FoundSource[] =>
+    [
+      ...variants.flatMap((variant) => indexOf(market, sourcesTable).withVariant(variant)),
+      ...products.flatMap((name) => variantsOf(market, name).map(({ id }) => id)),
+    ].map((item) => rowsOf(market, sourcesTable).get(item) ?? { item }),
+});
+
 export const itemSources = {
   name: "item-sources",
   tables: [sourcesTable],
   commands: [],
-  queries: [sourcesQuery],
+  queries: [sourcesQuery, relativesQuery],
 } as const satisfies Feature;

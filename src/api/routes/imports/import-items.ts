@@ -10,7 +10,7 @@ import type { Codec } from "../../../lib/codec.ts";
 import type { Position } from "../../../lib/units.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import { itemsTable } from "../../../market/tables/rows.ts";
-import { accessSince, integritySince, stockSince } from "../../../market/versions.ts";
+import { accessSince, correctionsSince, integritySince, stockSince } from "../../../market/versions.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import {
@@ -42,7 +42,7 @@ import { ImportPlan } from "./import-plan.ts";
 import { submitImport } from "./import-submission.ts";
 import { importSummary } from "./import-summary.ts";
 import { importLimits } from "./limits.ts";
-import type { FindItems, FindSources } from "./source-lookup.ts";
+import type { FindItems, FindRelatives, FindSources } from "./source-lookup.ts";
 import { setStockProblem } from "./stock-warnings.ts";
 
 export const importOptions = {
@@ -165,8 +165,13 @@ export class ItemImports {
     const plan = new ImportPlan(file, comparison, rulesOf(latestRules).itemsMax, locations);
     const find: FindItems = (keys) => this.#find("matching", keys, itemsTable.row, at);
     const findSources: FindSources = (keys) => this.#find("item-sources", keys, foundSource, at);
-    if (!(await plan.compare(find, hasIntegrityRules ? findSources : undefined)))
-      return respondProblem(exchange, readTimedOut);
+    const findRelatives: FindRelatives = (keys) => this.#find("item-relatives", keys, foundSource, at);
+    const isCompared = await plan.compare(
+      find,
+      hasIntegrityRules ? findSources : undefined,
+      rules >= correctionsSince ? findRelatives : undefined,
+    );
+    if (!isCompared) return respondProblem(exchange, readTimedOut);
     const early = plan.hasLinks
       ? unsupported(this.#context.replicas.rules, stockSince, "products, uses and locations")
       : undefined;
@@ -224,7 +229,7 @@ export class ItemImports {
 
   /** The rows in that state or a newer one. If they change once more, the market notices it. */
   async #find<Row>(
-    kind: "matching" | "item-sources",
+    kind: "matching" | "item-sources" | "item-relatives",
     keys: Keys,
     row: Codec<Row>,
     at: Position,

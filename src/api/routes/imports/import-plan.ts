@@ -8,10 +8,11 @@ import { ByteWriter } from "../../../lib/bytes.ts";
 import type { ItemId } from "../../../lib/units.ts";
 import { stockAt } from "../../../market/items/item-stock.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
 import type { FileWarning } from "../../spreadsheets/cells/file-notes.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
-import type { FileStock, ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
+import type { FileStock, ItemFileRow, TableVariant } from "../../spreadsheets/columns/item-row.ts";
 import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
 import { endOfTurn } from "../../spreadsheets/data-records.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
@@ -29,9 +30,16 @@ import { importLimits } from "./limits.ts";
 import { type ListedChange, listedChange } from "./listed-change.ts";
 import { quoted } from "./quoted.ts";
 import { missedOrdersWarning, saleNotes } from "./sale-warnings.ts";
-import { type Candidates, type FindItems, type FindSources, lookUpCandidates } from "./source-lookup.ts";
+import {
+  type Candidates,
+  type FindItems,
+  type FindRelatives,
+  type FindSources,
+  lookUpCandidates,
+} from "./source-lookup.ts";
 import { SourceMatcher } from "./source-matcher.ts";
 import { asMove, quantitiesOf } from "./stock-comparison.ts";
+import { TableMatcher } from "./table-matcher.ts";
 
 interface PlannedRow {
   readonly line: number;
@@ -73,7 +81,9 @@ export class ImportPlan {
   /** Rows that use an item which a later row may add. */
   readonly #waiting: PlannedRow[] = [];
   readonly #matcher: SourceMatcher;
+  readonly #tableMatcher = new TableMatcher();
   #findSources: FindSources | undefined;
+  #findRelatives: FindRelatives | undefined;
   /** The line of each item that the file is about. */
   readonly #lines = new Map<ItemId | string, number>();
   /** Questions about items that new rows may split up. They are asked unless the item has a row of its own. */
@@ -97,8 +107,9 @@ export class ImportPlan {
   }
 
   /** Returns false if the market's items could not be read. `findSources` is absent under rules without sources and moves. */
-  async compare(find: FindItems, findSources?: FindSources): Promise<boolean> {
+  async compare(find: FindItems, findSources?: FindSources, findRelatives?: FindRelatives): Promise<boolean> {
     this.#findSources = findSources;
+    this.#findRelatives = findRelatives;
     for (const store of this.#file.stores) {
       const problem = this.#locations.findOrAdd(store);
       if (typeof problem === "string") this.#report({ problem });
@@ -112,7 +123,6 @@ export class ImportPlan {
       if (row === endOfTurn) continue;
       if ("problem" in row) this.#report(row);
       else if ("isSkipped" in row) this.skipped++;
-      else if (this.#file.shop?.name === "table" && row.product) rows.push({ ...row, baseName: row.product });
       else rows.push(row);
       if (rows.length < importLimits.rowsPerComparison) continue;
       if (!(await this.#compareRows(rows, find))) return false;
@@ -127,8 +137,8 @@ export class ImportPlan {
     for (let start = 0; start < deferred.length; start += importLimits.rowsPerComparison)
       if (!(await this.#compareRows(deferred.slice(start, start + importLimits.rowsPerComparison), find)))
         return false;
-    for (const { row, item } of this.#matcher.omittedVariants()) {
-      const planned = this.#count(row, compareMatched(row, item, this.#options));
+    for (const { row, item, source } of this.#matcher.omittedVariants()) {
+      const planned = this.#count(row, compareMatched(row, item, this.#options), source);
       if (planned !== undefined) this.#waiting.push(planned);
     }
     for (const [id, question] of this.#splitItems) if (!this.#lines.has(id)) this.#report(question);
@@ -148,7 +158,7 @@ export class ImportPlan {
       this.hasLinks = true;
     }
     if (rows.length === 0) return true;
-    const found = await lookUpCandidates(rows, find, this.#findSources);
+    const found = await lookUpCandidates(rows, find, this.#findSources, this.#findRelatives);
     if (found === undefined) return false;
     const changes = rows.flatMap((row) => this.#compareRow(row, found) ?? []);
     const used = this.#links.unknown(
@@ -212,14 +222,35 @@ export class ImportPlan {
       if (typeof match === "string") return void this.#report({ line, problem: match });
       return match && this.#count(row, compareMatched(match.row, match.item, this.#options), match.source);
     }
-    const isCoded = row.coded !== undefined && found.items.named(row.coded.name) !== undefined;
-    const compared = compareRow(isCoded ? { ...row, ...row.coded } : row, found.items, this.#options);
+    if (row.variant !== undefined) return this.#compareVariant(row, row.variant, found);
+    const names = [row.coded, row.otherName === undefined ? undefined : { name: row.otherName }];
+    const known = names.find((one) => one && found.items.named(one.name));
+    const compared = compareRow({ ...row, ...known }, found.items, this.#options);
     const base = row.baseName === undefined ? undefined : found.items.named(row.baseName);
-    if (compared.kind === "added" && base && !isRetired(base) && (row.product || base.sku === undefined)) {
-      const problem = `The file lists ${quoted(base.name)} with several skus or options, and the market has it as one item, so its units may count twice. Give that item and one of these rows the same sku, or retire or rename the item.`;
-      this.#splitItems.set(base.id, { line, problem });
-    }
+    if (compared.kind === "added" && base && base.sku === undefined) this.#mayRepeat(line, base);
     return this.#count(row, compared);
+  }
+
+  #compareVariant(row: ItemFileRow, variant: TableVariant, found: Candidates): PlannedRow | undefined {
+    const { line } = row;
+    const match = this.#tableMatcher.match(row, variant, found);
+    if (typeof match === "string") return void this.#report({ line, problem: match });
+    if (match === undefined)
+      return this.#count(row, {
+        kind: "skipped",
+        note: "The row is skipped, because it is a product, whose variants are the items.",
+      });
+    const { source, note, rivals = [] } = match;
+    const compared = compareRow(match.row, found.items, this.#options);
+    if (compared.kind === "added") for (const item of rivals) this.#mayRepeat(line, item);
+    if (note && (compared.kind === "added" || compared.kind === "changed")) this.#file.notes.add(line, note);
+    return this.#count(row, compared, this.#findSources && source);
+  }
+
+  #mayRepeat(line: number, item: ItemRow): void {
+    if (isRetired(item)) return;
+    const problem = `The file may list ${quoted(item.name)} with several skus or options, or with other options than before, so its units may count twice. If a row is about that item, give both the same sku. Otherwise add that item's row to the file, or retire it.`;
+    this.#splitItems.set(item.id, { line, problem });
   }
 
   /** Counts and lists the row. Returns it if there is something to store. */

@@ -25,6 +25,8 @@ import {
 import { comparableText, type TextField } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
+import { withCode } from "../../spreadsheets/item-names.ts";
+import { isSame } from "./item-likeness.ts";
 import { changedTerms, datesProblem } from "./item-terms.ts";
 import { changedLinks, type LinksChange } from "./link-comparison.ts";
 import { quoted } from "./quoted.ts";
@@ -100,16 +102,19 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
   const { name, sku } = row;
   const { exported, ...foreign } = row;
   const bySku = sku === undefined || isSpoiledCode(sku) ? undefined : found.withSku(sku);
-  const byName = name === undefined ? undefined : found.named(name);
+  // An item keeps the sku in its name that it got beside another row of that name.
+  const isCoded =
+    !exported && bySku?.name.endsWith(")") && isSame(bySku.name, withCode(name ?? "", sku ?? ""));
+  const byName = name === undefined ? undefined : isCoded ? bySku : found.named(name);
   const before = exported?.isFrom(options.market) === true ? found.withId(exported.id) : undefined;
   const wrong = datesProblem(row, (before ?? bySku ?? byName)?.terms);
   if (wrong !== undefined) return impossible(wrong);
   if (exported !== undefined && before !== undefined) {
-    const isSame =
+    const isExported =
       byName === before ||
       exported.had("name", before.name) ||
       (before.sku !== undefined && exported.had("sku", before.sku));
-    if (!isSame)
+    if (!isExported)
       return impossible(
         `${quoted(name ?? sku ?? "")} was renamed since this file was exported. Export again.`,
       );

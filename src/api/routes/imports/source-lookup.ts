@@ -19,10 +19,16 @@ export type FindSources = (keys: {
   readonly products: readonly string[];
 }) => Promise<readonly FoundSource[] | undefined>;
 
+export type FindRelatives = (keys: {
+  readonly variants: readonly string[];
+  readonly products: readonly string[];
+}) => Promise<readonly FoundSource[] | undefined>;
+
 export interface Candidates {
   readonly items: FoundItems;
   readonly sources: ReadonlyMap<number, ItemSource | undefined>;
   readonly byHandle: ReadonlyMap<string | undefined, readonly ItemRow[]>;
+  readonly byVariant: ReadonlyMap<string | undefined, readonly ItemRow[]>;
   /** Some variants of each product, by the `nameKey` of its name. */
   readonly byProduct: ReadonlyMap<string, readonly ItemRow[]>;
 }
@@ -30,21 +36,38 @@ export interface Candidates {
 const distinct = <T>(values: readonly (T | undefined)[]): readonly T[] =>
   [...new Set(values)].filter((value) => value !== undefined);
 
-/** `findSources` is absent under rules that store no sources. */
+/** `findSources` and `findRelatives` are absent under rules that lack their queries. */
 export async function lookUpCandidates(
   rows: readonly ItemFileRow[],
   find: FindItems,
   findSources: FindSources | undefined,
+  findRelatives: FindRelatives | undefined,
 ): Promise<Candidates | undefined> {
-  const handles = distinct(rows.map(({ source }) => source?.stored.handle));
-  const names = rows.flatMap((row) => [row, row.coded, row.source?.plain, row.source?.coded]);
+  const variants = distinct(rows.map(({ source }) => source?.id?.variant));
+  const products = distinct(rows.flatMap(({ variant }) => [variant?.plain.product, variant?.coded.product]));
+  const relatives =
+    findRelatives && variants.length + products.length > 0 ? await findRelatives({ variants, products }) : [];
+  if (relatives === undefined) return undefined;
+  const identities = rows.flatMap(({ source, variant }) => source ?? variant ?? []);
+  const handles = distinct([
+    ...identities.map(({ stored }) => stored.handle),
+    ...rows.map(({ source }) => source?.former?.handle),
+    ...relatives.map(({ source }) => source?.handle),
+  ]);
+  const names = [
+    ...rows.flatMap((row) => [row, row.coded]),
+    ...identities.flatMap(({ plain, coded }) => [plain, coded]),
+  ];
   const ask: FindSources = findSources && handles.length > 0 ? findSources : async () => [];
   const related = await ask({ ids: [], handles, products: distinct(names.map((one) => one?.product)) });
   if (related === undefined) return undefined;
-  const sources = new Map(related.map(({ item, source }) => [item, source]));
+  const sources = new Map([...relatives, ...related].map(({ item, source }) => [item, source]));
   const items = await find({
     ids: distinct([...rows.map(({ exported }) => exported?.id), ...sources.keys()]),
-    names: distinct([...names.map((one) => one?.name), ...rows.map(({ baseName }) => baseName)]),
+    names: distinct([
+      ...names.map((one) => one?.name),
+      ...rows.flatMap(({ baseName, otherName, variant }) => [baseName, otherName, variant?.name]),
+    ]),
     skus: distinct(rows.flatMap(({ sku, formerSku }) => [sku, formerSku, ...exponentCodes(sku ?? "")])),
   });
   if (items === undefined) return undefined;
@@ -56,6 +79,7 @@ export async function lookUpCandidates(
     items: new FoundItems(items),
     sources,
     byHandle: Map.groupBy(items, ({ id }) => sources.get(id)?.handle),
+    byVariant: Map.groupBy(items, ({ id }) => sources.get(id)?.variant),
     byProduct: Map.groupBy(items, ({ links }) => nameKey(links?.product?.name ?? "")),
   };
 }

@@ -1,5 +1,5 @@
 /**
- * Decides which item each row of a shop's file is about: by its source, else by its sku, else by its name. A name finds
+ * Decides which item each row of a shop's file is about: by its source, its id, its sku, or else its name. A name finds
  * only items without a source in that system. Such rows are deferred until all others have their items, so that the order
  * of the rows does not matter.
  */
@@ -11,7 +11,9 @@ import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow, RowSource } from "../../spreadsheets/columns/item-row.ts";
 import { sourceKey } from "../../spreadsheets/file-sources.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
+import { tableSystem } from "../../spreadsheets/table-variant.ts";
 import { formerSkuQuestion } from "./item-comparison.ts";
+import { hasOtherSku, isSame, isSimilar, productOf } from "./item-likeness.ts";
 import { quoted } from "./quoted.ts";
 import type { Candidates } from "./source-lookup.ts";
 
@@ -30,15 +32,30 @@ type Answer = ItemRow | undefined | string;
 /** If more rows have the name of an item, their prices are not compared, and the import asks. */
 const claimsMax = 100;
 
-const productOf = (item: ItemRow | undefined): string | undefined => item?.links?.product?.name;
-
-const isSame = (a: string | undefined, b: string | undefined): boolean =>
-  a !== undefined && b !== undefined && nameKey(a) === nameKey(b);
-
 /** The item's source, if that is in the row's system. */
 function sourceOf(item: ItemRow, { stored }: RowSource, { sources }: Candidates): ItemSource | undefined {
   const source = sources.get(item.id);
   return source?.system === stored.system ? source : undefined;
+}
+
+function withSource(source: ItemSource | undefined, found: Candidates): ItemRow | undefined {
+  return (
+    source &&
+    found.byHandle.get(source.handle)?.find(({ id }) => found.sources.get(id)?.variant === source.variant)
+  );
+}
+
+/** The items that were imported with the same handle as this one, including itself. */
+function siblingsOf(item: ItemRow, source: RowSource, found: Candidates): readonly ItemRow[] {
+  return found.byHandle.get(sourceOf(item, source, found)?.handle ?? "") ?? [];
+}
+
+/** Whether the row has the item's title, or else its price and a similar title. */
+function isCorrection({ priceMinor }: ItemFileRow, { plain }: RowSource, item: ItemRow): boolean {
+  const product = productOf(item);
+  const [before, now] = product && plain.product ? [product, plain.product] : [item.name, plain.name];
+  if (isSame(before, now) || isSame(item.name, plain.name)) return true;
+  return (priceMinor ?? item.priceMinor) === item.priceMinor && isSimilar(before, now);
 }
 
 export class SourceMatcher {
@@ -53,10 +70,12 @@ export class SourceMatcher {
   /** The product of each handle, and all of those products. */
   readonly #products = new Map<string, string>();
   readonly #takenProducts = new Set<string>();
-  /** Deferred rows: by the id of the item that has their name, and new variants of products without a source. */
+  /** Deferred rows: by the id of the item that has their name, and variants that wait for their product. */
   readonly #claims = new Map<number, ItemFileRow[]>();
   readonly #newVariants: ItemFileRow[] = [];
   readonly #renamedVariants = new Map<number, Match>();
+  /** The name of the item whose stock the variants of each handle share. */
+  readonly #pools = new Map<string, string>();
   #mayDefer = true;
 
   constructor(file: ItemFile) {
@@ -70,16 +89,27 @@ export class SourceMatcher {
     if (first !== row.line) return `Line ${first} is about the same item. Delete one of them.`;
     this.#lines.set(key, first);
     const siblings = found.byHandle.get(source.stored.handle) ?? [];
-    const known = siblings.find(({ id }) => found.sources.get(id)?.variant === source.stored.variant);
-    let item = known ?? this.#bySku(row, source, found) ?? this.#unclaimed(source.coded.name, source, found);
+    const known = withSource(source.stored, found);
+    const identified = known ?? withSource(source.former, found) ?? this.#byId(row, source, found);
+    let item =
+      identified ?? this.#bySku(row, source, found) ?? this.#unclaimed(source.coded.name, source, found);
     if (item === undefined && this.#mayDefer && this.#defer(row, source, found)) return undefined;
-    item ??= this.#byName(row, source, found) ?? this.#variantQuestion(row, siblings, found);
+    const pool = row.usesPool && this.#pools.get(source.stored.handle);
+    if (row.usesPool && pool === undefined && this.#mayDefer) return void this.#newVariants.push(row);
+    item ??=
+      this.#byName(row, source, found) ??
+      this.#unclaimed(row.otherName ?? "", source, found) ??
+      this.#variantQuestion(row, siblings, found);
     if (typeof item === "string") return item;
     const byId = item || row.formerSku === undefined ? undefined : found.items.withSku(row.formerSku);
     if (byId && !sourceOf(byId, source, found)) return formerSkuQuestion(byId);
+    // The handle of a numeric id changes with the title.
+    const retitled = item && item === identified && !known ? siblingsOf(item, source, found) : [];
     const product =
-      row.product && this.#product(row.line, source, item ? [item, ...siblings] : siblings, found);
+      row.product &&
+      this.#product(row.line, source, item ? [item, ...siblings, ...retitled] : siblings, found);
     const name = item?.name ?? (row.name && this.#newName(row, source, product, found));
+    if (row.isPool && name) this.#pools.set(source.stored.handle, name);
     if (item !== undefined) this.#matchedIds.add(item.id);
     if (item !== undefined && row.name !== undefined && !isSame(name, source.plain.name)) {
       this.#sharedNames.add(nameKey(source.plain.name));
@@ -89,23 +119,52 @@ export class SourceMatcher {
           "The row is applied to an item of another name, which keeps its name.",
         );
     }
-    const isForeign = item && found.sources.get(item.id) !== sourceOf(item, source, found);
+    const system = item && found.sources.get(item.id)?.system;
+    const isForeign = ![undefined, tableSystem, source.stored.system].includes(system);
+    // A variant in a file without its product keeps that product's handle.
+    const keepsSource = known || isForeign || (identified && !row.product && productOf(item));
     return {
-      row: { ...this.#withoutTakenSku(row, item, found), ...(name && { name }), ...(product && { product }) },
+      row: {
+        ...this.#withoutTakenSku(row, item, found),
+        ...(name && { name }),
+        ...(product && { product }),
+        ...(pool && { uses: [{ name: pool, value: "1" }] }),
+      },
       item,
-      ...(!known && !isForeign && { source: source.stored }),
+      ...(!keepsSource && { source: source.stored }),
     };
   }
 
   /** Call it after the file's last row, and match these rows again. */
   takeDeferred(): readonly ItemFileRow[] {
     this.#mayDefer = false;
-    return [...this.#claims.values(), this.#newVariants].flat();
+    const rows = [...this.#claims.values(), this.#newVariants].flat();
+    return [...rows.filter((row) => row.isPool), ...rows.filter((row) => !row.isPool)];
   }
 
   /** A new title renames the whole product. These are the edits of the variants that the file lacks. */
   omittedVariants(): readonly Match[] {
     return [...this.#renamedVariants].flatMap(([id, match]) => (this.#matchedIds.has(id) ? [] : match));
+  }
+
+  /** Finds an item that was imported with the row's id and another title. It may be from another shop. */
+  #byId(row: ItemFileRow, source: RowSource, found: Candidates): Answer {
+    const { id, plain } = source;
+    if (id === undefined) return undefined;
+    const items = (found.byVariant.get(id.variant) ?? []).filter((item) => {
+      const before = sourceOf(item, source, found);
+      return before && !this.#file.sources?.has(before) && (id.isUnique || !hasOtherSku(item, row));
+    });
+    if (id.isUnique) return items[0];
+    if (row.sku !== undefined && found.items.withSku(row.sku))
+      return items.find(({ sku }) => sku === row.sku);
+    const [similar, other] = items.filter((item) => isCorrection(row, source, item));
+    if (similar !== undefined && other === undefined) return similar;
+    const item = similar ?? items.find((one) => !isRetired(one));
+    return (
+      item &&
+      `The row has the id of ${quoted(item.name)}, but another title. If it is about that item, give both the same sku, or rename the item to ${quoted(plain.name)} first. If it is from another shop, give both different skus.`
+    );
   }
 
   #bySku({ sku }: ItemFileRow, source: RowSource, found: Candidates): Answer {
@@ -160,15 +219,26 @@ export class SourceMatcher {
 
   /** A variant whose option was renamed looks like a new one, and its units would count twice. */
   #variantQuestion(row: ItemFileRow, siblings: readonly ItemRow[], found: Candidates): string | undefined {
-    if (row.priceMinor === undefined || row.source?.handle === undefined) return undefined;
-    const missing = siblings.find((item) => {
-      const source = found.sources.get(item.id);
-      return source && !this.#file.sources?.has(source) && !isRetired(item) && !(item.sku && row.sku);
-    });
+    if (row.priceMinor === undefined) return undefined;
+    const whole =
+      row.product === undefined
+        ? siblings.find((item) => productOf(item) && !isRetired(item) && !this.#isInFile(item, found))
+        : undefined;
+    if (whole !== undefined)
+      return `The row is a product, and the file lacks its variant ${quoted(whole.name)}, so units may count twice. Add the rows of its variants, or delete this row. If it no longer has variants, retire them.`;
+    if (row.source?.handle === undefined) return undefined;
+    const missing = siblings.find(
+      (item) => !this.#isInFile(item, found) && !isRetired(item) && !(item.sku && row.sku),
+    );
     return (
       missing &&
       `The row may be a new variant, or ${quoted(missing.name)} with other options. If it is that item, give both the same sku. Otherwise add that item's row to the file, or retire it.`
     );
+  }
+
+  #isInFile(item: ItemRow, found: Candidates): boolean {
+    const source = found.sources.get(item.id);
+    return source !== undefined && this.#file.sources?.has(source) === true;
   }
 
   /** Two handles never share a product, because they would share its limits and its sale. */
@@ -188,8 +258,16 @@ export class SourceMatcher {
     this.#products.set(source.stored.handle, product);
     this.#takenProducts.add(nameKey(product));
     if (current !== undefined && !isSame(current, product))
-      for (const item of variants)
-        if (productOf(item) === current) this.#renamedVariants.set(item.id, { row: { line, product }, item });
+      for (const item of variants.filter((one) => productOf(one) === current)) {
+        const before = sourceOf(item, source, found);
+        const moved = before && { ...before, handle: source.stored.handle };
+        const isFree = moved && !withSource(moved, found);
+        this.#renamedVariants.set(item.id, {
+          row: { line, product },
+          item,
+          ...(isFree && { source: moved }),
+        });
+      }
     return product;
   }
 

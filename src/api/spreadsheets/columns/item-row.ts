@@ -26,6 +26,10 @@ export interface CodedNames {
 /** What a row is in its shop. Unlike the row's name, this does not depend on other rows. */
 export interface RowSource {
   readonly stored: ItemSource;
+  /** The source that the same item has if it was imported in another form, or by version 0.4. */
+  readonly former?: ItemSource;
+  /** The `variant` of the item's source under any title. Other shops use the same id unless it is unique. */
+  readonly id?: { readonly variant: string; readonly isUnique: boolean };
   /** Absent if the item has an id of its own, instead of a handle and options. */
   readonly handle?: string;
   /** Its names without a code, and with its handle or id. */
@@ -33,11 +37,31 @@ export interface RowSource {
   readonly coded: CodedNames;
 }
 
-export interface RowCells {
-  /** The name in a plain table, if the sku or options were added to it. */
+/** What a row of a plain table says about its item, if the table has columns such as `Size`. */
+export interface TableVariant extends Pick<RowSource, "stored" | "plain" | "coded"> {
+  /** The name that its variants share. */
+  readonly name: string;
+  readonly options: readonly Pair[];
+  /** The row has no options, and so many rows of its name have some. `isProduct`: it seems only to describe them. */
+  readonly beside?: { readonly variants: number; readonly isProduct: boolean };
+}
+
+/** What finds a row's item, besides its name and sku. */
+interface RowIdentity {
+  /** The name in a plain table, if the sku was added to it. */
   readonly baseName?: string;
-  readonly source?: RowSource;
+  /** The name that the item gets beside other rows, or without them. */
+  readonly otherName?: string;
   readonly coded?: CodedNames;
+  readonly source?: RowSource;
+  readonly variant?: TableVariant;
+  /** The row is the stock that the variants of its product share, or is one of these variants. */
+  readonly isPool?: true;
+  readonly usesPool?: true;
+}
+
+export interface RowCells {
+  readonly identity?: RowIdentity;
   readonly cells: Readonly<ColumnCells>;
   /** The committed units that the shop has deducted from the quantity. */
   readonly committed?: number;
@@ -51,13 +75,9 @@ export interface FileStock {
 }
 
 /** Empty cells are absent. Texts are as in the file, but for white space at their ends, and line breaks. */
-export interface ItemFileRow {
-  /** The name in a plain table, if the sku or options were added to it. */
-  readonly baseName?: string;
+export interface ItemFileRow extends RowIdentity {
   readonly line: number;
   readonly name?: string;
-  readonly coded?: CodedNames;
-  readonly source?: RowSource;
   readonly sku?: string;
   /** Its `Product ID`, which version 0.3 stored as the sku although the file has skus. */
   readonly formerSku?: string;
@@ -196,8 +216,7 @@ export function readItemRow(
   return {
     line,
     ...texts,
-    ...(row.source && { source: row.source }),
-    ...(row.coded && { coded: row.coded }),
+    ...row.identity,
     ...(priceMinor !== undefined && { priceMinor }),
     ...stocks,
     ...(row.committed !== undefined && { committed: [{ location, quantity: row.committed }] }),

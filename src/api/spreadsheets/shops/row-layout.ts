@@ -2,13 +2,15 @@
 
 import { foldName } from "../../../market/values/names.ts";
 import type { Note } from "../cells/file-notes.ts";
+import { oneLine } from "../cells/fitted-text.ts";
 import { decimalMarkIn, readNumber, undecorated } from "../cells/numbers.ts";
 import type { Pair } from "../cells/pair-list.ts";
 import { no } from "../cells/yes-no.ts";
+import { nameKey } from "../columns/exported-item.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
 import { untrackedNote } from "../columns/item-row.ts";
 import { numberCell, shownAs, withoutNumberSign } from "../xlsx/workbook-cells.ts";
-import { noteOtherPrice, type ShopItem, type ShopReader, type ShopRow } from "./shop-format.ts";
+import { noteOtherPrice, type ShopItem, type ShopReader, type ShopRow, wholeIn } from "./shop-format.ts";
 
 /** Holds for a row whose cell under one of the headings matches. */
 type Condition = readonly [cell: RegExp, ...headings: string[]];
@@ -37,7 +39,7 @@ export interface RowLayout {
   readonly hasChoices?: Condition;
 }
 
-const keyOf = (text: string): string => foldName(text.normalize("NFC"));
+const keyOf = (text: string): string => nameKey(oneLine(text));
 
 const holds = (row: ShopRow, [cell, ...headings]: Condition | [] = []): boolean =>
   cell?.test(row(...headings)) === true;
@@ -91,11 +93,23 @@ interface Product {
   readonly isVariant: boolean;
 }
 
+/** What the rows of a product's variants have together. */
+interface Variants {
+  count: number;
+  units: number;
+  hasQuantity: boolean;
+  lacksPrice: boolean;
+  /** One of them has no name, or names its parent, so the product's row cannot be an item of its own. */
+  needsProduct: boolean;
+  readonly skus: Set<string>;
+}
+
+const priceOf = ({ price, priceMinor }: ColumnCells): string | undefined => price || (priceMinor ?? price);
+
 export class LayoutReader implements ShopReader {
   readonly #layout: RowLayout;
   readonly #products = new Map<string, Product>();
-  /** For each product with variants, whether any of them has a quantity. */
-  readonly #variants = new Map<string, boolean>();
+  readonly #variants = new Map<string, Variants>();
   /** Products with several rows. */
   readonly #repeated = new Set<string>();
   readonly #above = { survey: "", item: "" };
@@ -108,7 +122,7 @@ export class LayoutReader implements ShopReader {
     if (this.#skipped(row) !== undefined) return;
     const { options = [], tracking = [], parent } = this.#layout;
     const { key, isChild, isVariant } = this.#place(row, cells, "survey");
-    if (isVariant) this.#variants.set(key, this.#variants.get(key) || Boolean(cells.quantity));
+    if (isVariant) this.#addVariant(key, cells, isChild);
     const known = this.#products.get(key);
     if (isChild || known !== undefined) this.#repeated.add(key);
     if (isChild || !cells.name || (known !== undefined && (isVariant || !known.isVariant))) return;
@@ -134,16 +148,27 @@ export class LayoutReader implements ShopReader {
     const cells = isUntracked ? { ...own, quantity: "" } : own;
     if (product === undefined && isVariant)
       note("The variant's product is not in the file, so it is read as an item by itself.");
-    if (product === undefined || (!isVariant && !own.name)) return { id: "", cells };
+    const options = optionsOf(row, layout);
+    if (product === undefined || (!isVariant && !own.name)) return { id: "", cells, options };
     // In a plain table, a size or colour alone makes no variant: the row has the name that it has in any other table.
-    if (layout.parent && isVariant && !this.#repeated.has(key)) return { id: product.id, cells };
+    if (layout.parent && isVariant && !this.#repeated.has(key)) return { id: product.id, cells, options };
     const counts = product.keys.flatMap((one) => this.#variants.get(one) ?? []);
+    const beside = this.#besideVariants(product, counts);
     const isPooled =
+      beside === undefined &&
       !isUntracked &&
       !product.isVariant &&
       /\d/.test(product.cells.quantity ?? "") &&
-      (/product$/i.test(tracking) || !counts.includes(true));
-    if (isVariant) return this.#variant(row, cells, product, isPooled, note);
+      (/product$/i.test(tracking) || !counts.some(({ hasQuantity }) => hasQuantity));
+    if (isVariant)
+      return this.#variant(
+        row,
+        cells,
+        beside?.isProduct === false ? { ...product, isVariant } : product,
+        isPooled,
+        note,
+      );
+    if (beside !== undefined) return { id: `${key}\n\n${own.sku}`, hint: "", cells, beside };
     if (counts.length === 0) {
       if (holds(row, layout.hasChoices))
         note("The file has no rows for the product's variants, so it becomes one item.");
@@ -154,7 +179,44 @@ export class LayoutReader implements ShopReader {
     }
     if (!isPooled) return "it is a product, whose variants are the items";
     note("The product's stock becomes a retired item, which its variants use.");
-    return { id: product.id, cells: { price: "0", retired: "yes" } };
+    return { id: product.id, cells: { price: "0", retired: "yes" }, isPool: true };
+  }
+
+  #addVariant(key: string, cells: ColumnCells, isChild: boolean): void {
+    const variants = this.#variants.get(key) ?? {
+      count: 0,
+      units: 0,
+      hasQuantity: false,
+      lacksPrice: false,
+      needsProduct: false,
+      skus: new Set(),
+    };
+    this.#variants.set(key, variants);
+    variants.count++;
+    variants.units += wholeIn(cells.quantity ?? "");
+    variants.hasQuantity ||= Boolean(cells.quantity);
+    variants.lacksPrice ||= !priceOf(cells);
+    variants.needsProduct ||= isChild || !cells.name;
+    if (cells.sku && this.#layout.parent) variants.skus.add(cells.sku);
+  }
+
+  /**
+   * In a plain table, a row without options may be an item that only shares its name with variants. Returns `undefined` if
+   * the row is certainly their product, or their shared stock.
+   */
+  #besideVariants(
+    { cells, isVariant }: Product,
+    [variants, others]: readonly Variants[],
+  ): ShopItem["beside"] {
+    const { sku = "", quantity } = cells;
+    if (!this.#layout.parent || isVariant || variants === undefined || (others ?? variants) !== variants)
+      return undefined;
+    const { count, units, hasQuantity, lacksPrice, needsProduct, skus } = variants;
+    const isComplete = Boolean(priceOf(cells)) && quantity !== "" && !lacksPrice;
+    const isSharedStock = quantity && !hasQuantity && priceOf(cells) !== undefined && !(sku && isComplete);
+    if (needsProduct || skus.has(sku) || isSharedStock) return undefined;
+    const isTotal = units > 0 && wholeIn(quantity ?? "") === units && (count > 1 || sku === "");
+    return { variants: count, isProduct: !isComplete || isTotal || (sku === "" && units === 0) };
   }
 
   #variant(row: ShopRow, own: ColumnCells, product: Product, isPooled: boolean, note: Note): ShopItem {
@@ -169,7 +231,7 @@ export class LayoutReader implements ShopReader {
     );
     const options = given.length > 0 ? given : [{ name: "Variant", value: own.sku || own.name || "" }];
     const cells = { ...own };
-    if (optionList !== undefined || own.name === name) cells.name = "";
+    if (optionList !== undefined || keyOf(own.name ?? "") === keyOf(name)) cells.name = "";
     // A sibling's price is its own, and so are its terms if each row is complete.
     const terms =
       product.isVariant && own.name

@@ -6,6 +6,7 @@ import type { Note } from "../cells/file-notes.ts";
 import type { Pair } from "../cells/pair-list.ts";
 import { no, yes } from "../cells/yes-no.ts";
 import type { ColumnCells, ItemColumn } from "../columns/item-columns.ts";
+import type { TableVariant } from "../columns/item-row.ts";
 
 /** The cell under the first of these headings that the file has; otherwise empty. */
 export type ShopRow = (...headings: readonly string[]) => string;
@@ -25,6 +26,13 @@ export interface ShopItem {
     /** What stands after the product's name. Default: the values of the options. */
     readonly label?: string;
   };
+  /** The options of a plain table's row that is the only one of its name, and therefore no variant. */
+  readonly options?: readonly Pair[];
+  readonly beside?: TableVariant["beside"];
+  /** The name that the item gets beside other rows, or without them. */
+  readonly otherName?: string;
+  /** The item is the stock that its product's variants share. */
+  readonly isPool?: true;
   /** The `id` and name of the item whose stock it shares, instead of having its own. */
   readonly pool?: { readonly id: string; readonly name: string; readonly hint: string };
 }
@@ -53,6 +61,8 @@ export interface ShopFormat {
   readonly values?: Readonly<Partial<Record<ItemColumn, (cell: string, row: ShopRow, note: Note) => string>>>;
   /** Headings that restrict selling, and that `values` applies. */
   readonly applies?: readonly string[];
+  /** Each item has an id that no other shop uses, and products have none. */
+  readonly hasTokens?: true;
   /** The file has only stocks, of items that exist. */
   readonly isInventory?: true;
   /** The file's stores have all units of the shop, also those that another file has put at `default`. */

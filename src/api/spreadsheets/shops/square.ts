@@ -1,19 +1,28 @@
 /** Square's item library. Each row is a variation of the item that it names, with several columns for each store. */
-import { noteOtherPrice, numberedPairs, type ShopFormat, type ShopReader } from "./shop-format.ts";
+import {
+  noteOtherPrice,
+  numberedPairs,
+  type ShopFormat,
+  type ShopReader,
+  type ShopRow,
+} from "./shop-format.ts";
 
 const optionsMax = 6;
+
+const isRegular = (row: ShopRow): boolean =>
+  /^(?:regular)?$/i.test(row("Variation Name")) && row("Option Value 1") === "";
 
 function open(): ShopReader {
   /** Items that have variations other than the one that Square gives to every item. */
   const products = new Set<string>();
   return {
     survey(row, { name = "" }) {
-      if (!/^(?:regular)?$/i.test(row("Variation Name")) || row("Option Value 1") !== "") products.add(name);
+      if (!isRegular(row)) products.add(name);
     },
     item(row, { name: product = "" }, note) {
       const [id, label] = [row("Token"), row("Variation Name")];
       noteOtherPrice(row, note, "Online Sale Price");
-      if (!products.has(product)) return { id };
+      if (!products.has(product)) return { id, otherName: `${product} - Regular` };
       const named = numberedPairs(optionsMax, (n) => ({
         name: row(`Option Name ${n}`) || `Option ${n}`,
         value: row(`Option Value ${n}`),
@@ -22,6 +31,7 @@ function open(): ShopReader {
       return {
         id,
         cells: { name: "" },
+        ...(isRegular(row) && { otherName: product }),
         variant: { productId: product, product, options, ...(label !== "" && { label }) },
       };
     },
@@ -43,6 +53,7 @@ export const square: ShopFormat = {
     // The seller enters such a price at the till.
     price: (cell) => (/^vari(?:able|es)$/i.test(cell) ? "" : cell),
   },
+  hasTokens: true,
   listsAllStores: true,
   storeOf: (heading) => /^current[ _]?quantity[ _](.+)$/is.exec(heading)?.[1],
   storeValue(cell, store, row, note) {

@@ -42,7 +42,7 @@ function open(): ShopReader {
         if (!cells.quantity || !(shared.has(id) || shared.has(row("SKU"))))
           return "it is a product, whose variants are the items";
         note("The product's stock becomes a retired item, which its variants use.");
-        return { id, hint: row("ID"), cells: { price: "0", retired: "yes" } };
+        return { id, hint: row("ID"), cells: { price: "0", retired: "yes" }, isPool: true };
       }
       if (cells.price !== row("Sale price")) noteOtherPrice(row, note, "Sale price");
       if (!is("variation", row)) return { id, hint: row("ID") };

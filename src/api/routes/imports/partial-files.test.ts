@@ -1,0 +1,117 @@
+/** Examples of files that list only some of a market's items, or list them under corrected titles. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { allItems, imported, refusal, setStock, warningsOf } from "./import.test-support.ts";
+
+const file =
+  (headings: string) =>
+  (...rows: readonly string[]): string =>
+    [headings, ...rows].join("\n");
+const sizes = file("name,size,price,quantity");
+const colours = file("name,sku,color,price,quantity");
+const both = file("name,size,color,price,quantity");
+const woo = file("ID,Type,SKU,Name,Regular price,Stock,Parent,Attribute 1 name,Attribute 1 value(s)");
+const square = file("Token,Item Name,Variation Name,Price,Quantity");
+const wix = file("handleId,fieldType,name,sku,price,inventory,productOptionName1,productOptionDescription1");
+const polos = sizes("Polo,S,9,1", "Polo,M,9,2");
+const bowls = ["Bowl,B1,,30,5", "Bowl,B2,red,32,3"] as const;
+
+/** The files are imported in turn. The outcome is each item's name, price and stock, or the question about the last file. */
+const cases: Readonly<Record<string, readonly [files: readonly string[], outcome: string | RegExp]>> = {
+  "one size of several": [
+    [polos, sizes("Polo,M,9,7"), "name,Größe,quantity\npolo,s,4"],
+    "Polo - S 9 4; Polo - M 9 7",
+  ],
+  "a later size": [
+    [sizes("Vest,S,9,1"), sizes("Vest,XL,12,2"), sizes("Vest,S,8,1")],
+    "Vest 8 1; Vest - XL 12 2",
+  ],
+  "a later size beside the first": [
+    [sizes("Vest,S,9,1"), sizes("Vest,XL,12,2", "Vest,S,9,3")],
+    "Vest 9 3; Vest - XL 12 2",
+  ],
+  "an item beside a variant of its name": [
+    [colours(...bowls), colours(bowls[0]), colours(bowls[1])],
+    "Bowl 30 5; Bowl - red 32 3",
+  ],
+  "an item after a variant of its name": [
+    [colours(bowls[1]), colours(bowls[0]), colours(...bowls)],
+    "Bowl 32 3; Bowl (B1) 30 5",
+  ],
+  "a count that leaves a variant empty": [
+    [colours(...bowls), "name,color,quantity\nBowl,,4\nBowl,red,"],
+    "Bowl 30 4; Bowl - red 32 3",
+  ],
+  "a row with the total of its variants": [[`${polos}\nPolo,,9,3`], "Polo - S 9 1; Polo - M 9 2"],
+  "a product's row without its variants": [[polos, sizes("Polo,,9,3")], /does not say which/],
+  "a no-break space": [
+    [sizes("Polo\u00a0top,S,9,1", "Polo top,M,9,2", "POLO  top,L,9,3")],
+    "Polo top - S 9 1; Polo top - M 9 2; Polo top - L 9 3",
+  ],
+  "a variant with a name of its own": [
+    ["name,product,options,price\nRed 42,Air,color=red; size=42,9", both("Air,42,red,8,3")],
+    "Red 42 8 3",
+  ],
+  "a count with fewer options": [
+    [both("Tee,S,red,9,1", "Tee,M,red,9,1"), "name,size,quantity\nTee,M,5"],
+    "Tee - S / red 9 1; Tee - M / red 9 5",
+  ],
+  "an added column of options": [[polos, both("Polo,S,red,9,1", "Polo,M,red,9,2")], /may count twice/],
+  "one of several skus of a name": [
+    [colours("Mug,A,,1,1", "Mug,B,,2,2"), colours("Mug,C,,3,3"), "name,sku,quantity\nMug,B,7"],
+    "Mug (A) 1 1; Mug (B) 2 7; Mug 3 3",
+  ],
+  "a corrected title": [[woo("11,simple,,Kettel,9,5"), woo("11,simple,,Kettle,9,4")], "Kettel 9 4"],
+  "an id with another title": [
+    [woo("11,simple,,Kettle,9,5"), woo("11,simple,,Rug,9,4")],
+    /has the id of "Kettle"/,
+  ],
+  "an id of another shop": [
+    [woo("11,simple,K,Kettle,9,5"), woo("11,simple,R,Rug,9,4")],
+    "Kettle 9 5; Rug 9 4",
+  ],
+  "a corrected title of a shared stock": [
+    [
+      woo("1,variable,,Cofee,,9", "2,variation,,Cofee,5,,id:1,Size,S"),
+      woo(
+        "3,variation,,Coffee,6,,id:1,Size,L",
+        "2,variation,,Coffee,5,,id:1,Size,S",
+        "1,variable,,Coffee,,8",
+      ),
+    ],
+    "Cofee 0 8; Cofee - S 5 8; Coffee - L 6 8",
+  ],
+  "Square's regular variation, alone and beside another": [
+    [
+      square("A,Tea,Regular,2,1", ",Bun,Regular,2,1"),
+      square("A,Tea,Regular,2,1", "B,Tea,Large,3,1", ",Bun,Regular,2,4", ",Bun,Large,3,1"),
+      square("A,Chai,Regular,2,5"),
+    ],
+    "Tea 2 5; Bun 2 4; Tea - Large 3 1; Bun - Large 3 1",
+  ],
+  "a shop's product without its variants": [
+    [wix("p,Product,Cap,C,9,3,Size,S", "p,Variant,,C1,,3,,S"), wix("p,Product,Cap,C,9,3,Size,S")],
+    /lacks its variant "Cap - S"/,
+  ],
+};
+
+for (const [what, [files, outcome]] of Object.entries(cases))
+  test(`a row finds its item, or the import asks: ${what}`, async (t) => {
+    const world = await worldFor(t);
+    const others = (await allItems(world)).length;
+    for (const text of files.slice(0, -1)) await imported(world, text, setStock);
+    const answer = await refusal(world, files.at(-1) ?? "", setStock);
+    if (outcome instanceof RegExp) return assert.match(answer, outcome);
+    const items = (await allItems(world))
+      .slice(others)
+      .map(({ name, price, quantity }) => `${name} ${price} ${quantity}`);
+    return assert.deepEqual([answer, items.join("; ")], ["none", outcome]);
+  });
+
+test("an item whose size is unknown takes that of the first row of its name, with a warning", async (t) => {
+  const world = await worldFor(t);
+  await imported(world, "name,price\nVest,9");
+  assert.match(await warningsOf(world, sizes("Vest,S,8,1")), /options were not known/);
+  assert.match(await warningsOf(world, sizes("Vest,XL,12,1")), /added as another variant/);
+});

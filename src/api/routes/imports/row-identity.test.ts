@@ -1,0 +1,124 @@
+/** For every format: a row means the same item, whatever else is in the file. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { byDepth } from "../../../lib/depth.test-support.ts";
+import { type World, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { shopNames } from "../../spreadsheets/shops/shop-header.ts";
+import { allItems, imported, refusal, setStock } from "./import.test-support.ts";
+import { type FileFormat, fileFormats, type Variant, writeFile } from "./shop-files.test-support.ts";
+
+const sizes = ["S", "M", "L", "XL"] as const;
+
+const products = fc.array(fc.record({ sizes: fc.subarray(sizes.slice(0, -1)), hasSkus: fc.boolean() }), {
+  minLength: 2,
+  maxLength: 3,
+});
+
+/** A step edits one product in the shop, and imports those rows that have a rank, in its order. */
+const step = fc.record({
+  edit: fc.constantFrom("none", "title", "variant"),
+  product: fc.nat(2),
+  ranks: fc.array(fc.option(fc.nat(9), { freq: 2 }), { minLength: 12, maxLength: 12 }),
+});
+type ValueOf<Arbitrary> = Arbitrary extends fc.Arbitrary<infer Value> ? Value : never;
+
+/** Each history has products and prices of its own, so that all can share a market. A price identifies its variant. */
+async function runHistory(
+  world: World,
+  format: FileFormat,
+  run: number,
+  given: ValueOf<typeof products>,
+  steps: readonly ValueOf<typeof step>[],
+): Promise<void> {
+  const first = 1_000 + 100 * run;
+  const variantOf = (product: number, size: string, title: string, hasSku: boolean): Variant => {
+    const id = product + 2 + (sizes as readonly string[]).indexOf(size);
+    return { product, id, title, size, sku: hasSku ? `s${id}` : "", units: 1 };
+  };
+  const shop = given.flatMap((one, i) =>
+    (one.sizes.length === 0 || format.hasNoVariants ? [""] : one.sizes).map((size) =>
+      variantOf(first + 10 * i, size, `Kettel ${first + i}`, one.hasSkus || format.needsSkus === true),
+    ),
+  );
+  const catalog = format.catalog ?? format;
+  const others = (await allItems(world)).length;
+  const items = async () => (await allItems(world)).slice(others);
+  await imported(world, writeFile(catalog, shop));
+  for (const [i, { edit, product, ranks }] of steps.entries()) {
+    const edited = shop.filter((variant) => variant.product === first + 10 * (product % given.length));
+    const last = edited.at(-1) as Variant;
+    if (edit === "title" && (last.sku || !format.hasNoIds))
+      for (const variant of edited) variant.title = variant.title.replace("Kettel", "Kettle");
+    const isAdded = edit === "variant" && !format.catalog && last.size !== "" && last.size !== "XL";
+    if (isAdded) shop.push(variantOf(last.product, "XL", last.title, last.sku !== ""));
+    const rankOf = (variant: Variant): number | null =>
+      ranks[shop.indexOf(variant)] ?? (variant === shop.at(-1) && isAdded ? 0 : null);
+    let rows = shop
+      .filter((row) => rankOf(row) !== null)
+      .sort((a, b) => Number(rankOf(a)) - Number(rankOf(b)));
+    if (rows.length === 0) rows = [last];
+    const before = await items();
+    const send = (): Promise<string> => {
+      for (const row of rows) row.units = 2 + i;
+      return refusal(world, writeFile(format, rows), setStock);
+    };
+    let answer = await send();
+    if (isAdded && /may be a new variant/.test(answer)) {
+      rows = [...new Set([...rows, ...edited])];
+      answer = await send();
+    }
+    // Etsy has no ids, and its listings may share a sku.
+    if (format.name === "etsy" && /"Kettel.* another title/.test(answer)) {
+      assert.deepEqual(await items(), before);
+      return;
+    }
+    assert.equal(answer, "none", writeFile(format, rows));
+    const after = await items();
+    assert.deepEqual(
+      after.map(({ price, quantity }) => [price, quantity]),
+      shop.map(({ id, units }) => [id, units]),
+    );
+    for (const [k, item] of before.entries()) {
+      if (rows.some(({ id }) => id === item.price)) continue;
+      // A corrected title renames the product of all its variants.
+      const product = after[k]?.product?.replace("Kettle", "Kettel");
+      assert.deepEqual(
+        { ...after[k], product },
+        { ...item, product: item.product?.replace("Kettle", "Kettel") },
+      );
+    }
+  }
+}
+
+/** Every run includes a single row, an added variant and a corrected title, with and without skus. */
+const examples = [false, true].map((hasSkus): [ValueOf<typeof products>, ValueOf<typeof step>[]] => [
+  [
+    { sizes: ["S", "M"], hasSkus },
+    { sizes: ["S"], hasSkus },
+  ],
+  [
+    { edit: "variant", product: 1, ranks: [null, 0] },
+    { edit: "title", product: 0, ranks: [0, null, 1] },
+  ],
+]);
+
+test("after some of its rows, a corrected title or an added variant, no item exists twice and no other has changed", async (t) => {
+  assert.deepEqual(
+    shopNames.filter((name) => !fileFormats.some((format) => format.name === name)),
+    [],
+  );
+  for (const format of fileFormats)
+    await t.test(`${format.name}: ${format.headings.slice(0, 30)}`, async (t) => {
+      const world = await worldFor(t);
+      const sample = writeFile(format, [{ product: 1, id: 2, title: "A", size: "", sku: "a", units: 1 }]);
+      assert.equal((await imported(world, sample, "?dryRun=true")).format, format.name);
+      let runs = 0;
+      const property = fc.asyncProperty(
+        products,
+        fc.array(step, { minLength: 1, maxLength: 4 }),
+        (given, steps) => runHistory(world, format, runs++, given, steps),
+      );
+      await fc.assert(property, { examples, numRuns: byDepth(1, 3, 40), endOnFailure: true });
+    });
+});

@@ -1,0 +1,188 @@
+/**
+ * Decides which item a row of a plain table is about, if the table has columns such as `Size`. The row's sku decides, or
+ * else its name and options together. The other rows of the file decide only what a new item is called.
+ *
+ * The only row of a name becomes an item without a product. Its options are therefore stored as its source.
+ */
+import type { ItemSource } from "../../../features/imports/sources.ts";
+import { isRetired } from "../../../market/items/item-table.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import type { Pair } from "../../spreadsheets/cells/pair-list.ts";
+import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
+import type { ItemFileRow, TableVariant } from "../../spreadsheets/columns/item-row.ts";
+import { sourceKey } from "../../spreadsheets/file-sources.ts";
+import { withCode } from "../../spreadsheets/item-names.ts";
+import { optionDigests, storedOptions, tableSystem } from "../../spreadsheets/table-variant.ts";
+import { hasOtherSku, isSame, productOf } from "./item-likeness.ts";
+import { quoted } from "./quoted.ts";
+import type { Candidates } from "./source-lookup.ts";
+
+export interface TableMatch {
+  /** It has the name of its item, if there is one. */
+  readonly row: ItemFileRow;
+  /** To be stored with the item. */
+  readonly source?: ItemSource | undefined;
+  /** The row adds an item, which may repeat one of these unless each has a row of its own. */
+  readonly rivals?: readonly ItemRow[];
+  /** A warning, for the case that the row changes anything. */
+  readonly note?: string | undefined;
+}
+
+/** `fewer`: the row has only some of the item's options. `unclear`: the options differ, but do not contradict each other. */
+type Relation = "same" | "other" | "fewer" | "unclear";
+
+function relation(row: readonly Pair[], item: readonly Pair[]): Relation {
+  const named = row.map(({ name }) => item.find((option) => option.name === name)?.value);
+  if (row.some(({ value }, i) => (named[i] ?? value) !== value)) return "other";
+  if (row.length < item.length && !named.includes(undefined)) return "fewer";
+  // An option may have another heading than before, such as `Colour` for `Color`.
+  const isEqual = row.every(({ value }, i) => (named[i] ?? item[i]?.value) === value);
+  return isEqual && row.length === item.length ? "same" : "unclear";
+}
+
+/** The items that came from rows with the same name, by how their options relate to the row's. */
+type Relatives = Readonly<Partial<Record<Relation, readonly ItemRow[]>>>;
+
+interface Search {
+  readonly row: ItemFileRow;
+  readonly variant: TableVariant;
+  readonly found: Candidates;
+  /** The row's name and product as a variant, and the variants that this product has in the market. */
+  readonly names: TableVariant["plain"];
+  readonly variants: readonly ItemRow[];
+  readonly relatives: Relatives;
+}
+
+const unknownOptions =
+  "The row is applied to the item of its name, whose size or other options were not known. If it is another variant, give it another name.";
+
+export class TableMatcher {
+  readonly #matchedIds = new Set<number>();
+  readonly #addedSources = new Set<string>();
+  readonly #options = new WeakMap<ItemRow, readonly Pair[]>();
+
+  /** Returns a question as sentences, and `undefined` if the row is a product and not an item. */
+  match(row: ItemFileRow, variant: TableVariant, found: Candidates): TableMatch | string | undefined {
+    const search = this.#search(row, variant, found);
+    const { variants, relatives, names } = search;
+    const bySku = row.sku === undefined ? undefined : found.items.withSku(row.sku);
+    const item = bySku ?? this.#byOptions(search) ?? byName(search);
+    if (variant.beside?.isProduct && !(item && variants.length > 0 && !variants.includes(item)))
+      return undefined;
+    if (item === undefined) return this.#added(search);
+    if (row.isPool && variants.length > 0 && !isRetired(item))
+      return `The row may be about ${quoted(item.name)}, or be the stock that its variants share. Give the variants quantities, or delete their rows.`;
+    this.#matchedIds.add(item.id);
+    const isRelative = Object.values(relatives).some((items) => items.includes(item));
+    const isKnown =
+      isRelative || [variant.name, names.name, row.coded?.name].some((name) => isSame(name, item.name));
+    const product = row.product && ((isRelative && productOf(item)) || productFor(search));
+    // A row with fewer options must not remove the others.
+    const hasFewer = relatives.fewer?.includes(item);
+    const options = hasFewer ? item.links?.product?.options : undefined;
+    const system = found.sources.get(item.id)?.system ?? tableSystem;
+    const needsSource = isKnown && !hasFewer && !product && !productOf(item) && system === tableSystem;
+    const isGuess = !bySku && !isRelative && variant.options.length > 0 && isSame(item.name, variant.name);
+    return {
+      row: {
+        ...row,
+        ...(isKnown && { name: item.name }),
+        ...(product && { product, ...(options && { options }) }),
+      },
+      source: needsSource ? this.#freeSource(search) : undefined,
+      note: isGuess ? unknownOptions : undefined,
+    };
+  }
+
+  #search(row: ItemFileRow, variant: TableVariant, found: Candidates): Search {
+    const { plain, coded, stored } = variant;
+    const variantsOf = ({ product }: typeof plain) =>
+      (product && found.byProduct.get(nameKey(product))) || [];
+    const names = variantsOf(coded).length > 0 ? coded : plain;
+    const variants = variantsOf(names);
+    const singles = (names === plain && found.byHandle.get(stored.handle)) || [];
+    const own = storedOptions(stored);
+    const relatives = Object.groupBy(new Set([...variants, ...singles]), (item) =>
+      relation(own, this.#optionsOf(item, found)),
+    );
+    return { row, variant, found, names, variants, relatives };
+  }
+
+  #optionsOf(item: ItemRow, { sources }: Candidates): readonly Pair[] {
+    const [source, given = []] = [sources.get(item.id), item.links?.product?.options];
+    const options =
+      this.#options.get(item) ??
+      (given.length === 0 && source?.system === tableSystem ? storedOptions(source) : optionDigests(given));
+    this.#options.set(item, options);
+    return options;
+  }
+
+  #byOptions({
+    row,
+    variant,
+    found,
+    names,
+    relatives: { same = [], fewer = [] },
+  }: Search): ItemRow | undefined {
+    const coded = row.coded && found.items.named(row.coded.name);
+    if (coded !== undefined) return coded;
+    // The file has several rows with this name and these options, and has told them apart by a code.
+    if (![variant.name, variant.plain.name].some((name) => isSame(name, row.name)))
+      return same.find((item) => row.coded && !this.#matchedIds.has(item.id) && !hasOtherSku(item, row));
+    // A row without a price cannot add an item, so it need not list all options.
+    const [item, other] = same.length === 0 && row.priceMinor === undefined ? fewer : same;
+    return other === undefined ? item : same.find(({ name }) => isSame(name, names.name));
+  }
+
+  #added(search: Search): TableMatch | string {
+    const { row, variant, found, names, variants, relatives } = search;
+    const { options, beside } = variant;
+    const { same = [], other = [], fewer = [], unclear = [] } = relatives;
+    const base = found.items.named(variant.name);
+    const rivals = [...same, ...fewer, ...unclear].filter((item) => !hasOtherSku(item, row));
+    const hasSiblings = other.length + fewer.length + unclear.length > 0;
+    const joins = options.length > 0 && !row.product && hasSiblings && same.length === 0;
+    const isBaseRelative = Object.values(relatives).some((items) => items.some((item) => item === base));
+    if (base && !isBaseRelative && (row.product || joins || base.sku === undefined)) rivals.push(base);
+    if (joins) {
+      const note = "The market has this name with other options, so the row is added as another variant.";
+      return { row: { ...row, ...names, options }, rivals, note };
+    }
+    if (row.product) return { row: names === variant.coded ? { ...row, ...names } : row, rivals };
+    const isTaken = found.items.named(row.name ?? "") !== undefined;
+    const mayBeProduct = variants.length > 0 && (!row.sku || (beside?.variants ?? 0) < variants.length);
+    if ((options.length === 0 && mayBeProduct) || (isTaken && !row.sku))
+      return `The market has ${quoted(variant.name)} with options, and the row does not say which it means. Add its options. If it is another item, give it another name; if it is the whole product, delete it.`;
+    return {
+      row: isTaken ? { ...row, name: withCode(variant.name, row.sku ?? "") } : row,
+      source: isSame(row.name, variant.name) ? this.#freeSource(search) : undefined,
+      rivals,
+      note:
+        beside &&
+        "The row has no options, and is added as an item beside the variants of its name. If it only sums them up, delete it.",
+    };
+  }
+
+  /** The row's source, unless an item has it already. */
+  #freeSource({ variant: { stored }, found }: Search): ItemSource | undefined {
+    const isStored = found.byHandle
+      .get(stored.handle)
+      ?.some(({ id }) => found.sources.get(id)?.variant === stored.variant);
+    if (isStored || this.#addedSources.has(sourceKey(stored))) return undefined;
+    this.#addedSources.add(sourceKey(stored));
+    return stored;
+  }
+}
+
+const productFor = ({ row, variant, names }: Search): string | undefined =>
+  names === variant.coded ? names.product : row.product;
+
+/** Finds an item whose options the market does not know, or whose product has another name by now. */
+function byName({ row, variant, found, names, relatives }: Search): ItemRow | undefined {
+  if (!isSame(row.name, variant.name))
+    return found.items.named(names === variant.coded ? names.name : (row.name ?? ""));
+  const known = Object.values(relatives).flat();
+  const item =
+    found.items.named(names.name) ?? (known.length === 0 ? found.items.named(variant.name) : undefined);
+  return item && !known.includes(item) ? item : undefined;
+}
