@@ -13,10 +13,14 @@ async function chooseInTerminal(flags: FlagsOf<"init">, defaultName: string): Pr
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   // Unlike `question`, the iterator keeps pasted lines, and ends at Ctrl-C and Ctrl-D.
   const lines = terminal[Symbol.asyncIterator]();
+  let isOpen = true;
+  terminal.once("close", () => {
+    isOpen = false;
+  });
   try {
     return await chooseShop(flags, defaultName, async (prompt) => {
       terminal.setPrompt(prompt);
-      terminal.prompt();
+      if (isOpen) terminal.prompt();
       const line = await lines.next();
       if (!line.done) return line.value;
       process.stderr.write("\n");
