@@ -5,6 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
+import { bazaar } from "../../lab/harness/processes.ts";
 import { root, signalGroup, Terminal } from "./terminal.test-support.ts";
 
 test("the guide leads to a closed market with a paid order", async (t) => {
@@ -31,6 +32,10 @@ test("the guide leads to a closed market with a paid order", async (t) => {
   assert.partialDeepStrictEqual(mug, { volume: 2, committed: 2, coversBundles: true });
   const shown = dataOf(await call(`${url}/items/Mug`));
   assert.deepEqual([shown.quantity, shown.volume], [18, undefined]);
+  assert.match(
+    (await bazaar("doctor", "--data", terminal.data)).stdout,
+    /^notice +archive: .* shares a disk/m,
+  );
 
   await t.test("a restart makes no second key, and undoes no change of the defaults", async () => {
     dataOf(await call(`${url}/item-defaults`, { token, method: "PATCH", body: { coversBundles: false } }));

@@ -25,6 +25,8 @@ export interface Facts {
   readonly metrics: readonly ProcessMetrics[];
   /** Why the file system of this host's data directory is unsuitable. */
   readonly fileSystemProblem: string | undefined;
+  /** Whether the archive is where `init` put it: beside the data directory, on the same disk. */
+  readonly isArchiveBesideData?: boolean;
   /** As the API lists them, or why it did not. */
   readonly keys: readonly { readonly status: string; readonly scopes: readonly string[] }[] | string;
   /** These two only lead to suggestions, so nothing counts as unchecked without them. */
@@ -198,6 +200,21 @@ const archive: Check = ({ cluster }) => {
   }));
 };
 
+const archiveDisk: Check = ({ isArchiveBesideData }) => {
+  if (!isArchiveBesideData) return [];
+  return [
+    {
+      topic: "archive",
+      severity: "notice",
+      title: "The archive shares a disk with the data",
+      meaning: "It can undo a mistake, but it would be lost with that disk.",
+      remedy: {
+        advice: "Set `archive` to a directory on another disk, or to s3://BUCKET/PATH (docs/backups.md).",
+      },
+    },
+  ];
+};
+
 const diskSpace: Check = ({ cluster: { disks = [] } }) =>
   disks.filter(isDiskShort).map((disk) => ({
     topic: "disks",
@@ -298,6 +315,7 @@ const checks: readonly Check[] = [
   ...[
     logWrites,
     archive,
+    archiveDisk,
     openFiles,
     purchaseCounts,
     failingWebhooks,

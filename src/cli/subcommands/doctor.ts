@@ -1,5 +1,6 @@
 /** `doctor`: gathers facts from the running market, only by reading, and prints what doctor-checks.ts finds in them. */
 
+import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { ask, askStatus } from "../../processes/supervisor/control/control-client.ts";
@@ -8,6 +9,7 @@ import { fileSystemProblem } from "../../processes/supervisor/data-directory/fil
 import { asInvoked } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { diagnose, type Facts, type Report } from "../diagnosis/doctor-checks.ts";
+import { shopPaths } from "../new-shop/shop-files.ts";
 
 /** A paused front-end accepts the connection, and never answers. */
 const replyWithinMs = 10_000;
@@ -24,6 +26,14 @@ async function read<Data>(data: string, path: string): Promise<Data | string> {
   }
 }
 
+/** Archives in other places are not examined, because a network mount may hang. */
+async function isArchiveBeside(data: string, { processes }: Facts["cluster"]): Promise<boolean> {
+  const beside = resolve(data, "..", shopPaths.archive);
+  if (!processes.some(({ archive }) => archive?.location === beside && archive.problem === undefined))
+    return false;
+  return (await stat(beside).catch(() => undefined))?.dev === (await stat(data)).dev;
+}
+
 async function gather(data: string): Promise<Facts> {
   const cluster = await askStatus(data);
   const [metrics, keys, webhooks, access, retiredItems] = await Promise.all([
@@ -36,6 +46,7 @@ async function gather(data: string): Promise<Facts> {
   return {
     ...{ cluster, keys, webhooks, access, retiredItems },
     metrics: metrics.kind === "metrics" ? metrics.processes : [],
+    isArchiveBesideData: await isArchiveBeside(data, cluster),
     fileSystemProblem: fileSystemProblem(resolve(data)),
   };
 }
