@@ -42,6 +42,7 @@ const used = [
   ...["WaitingListRemoval", "RemovedEntries", "OfferState", "SaleChange", "Admission"],
   ...[
     "NewFulfillment",
+    "TrackingChange",
     "NewRefund",
     "RefundReversal",
     "NewExchange",

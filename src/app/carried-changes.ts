@@ -96,6 +96,26 @@ function copyUndoing(
   };
 }
 
+function copyTracking(
+  { order, texts }: RecordedEvent<"tracking-changed">,
+  { state, target }: CarryContext,
+): Copy {
+  const shipped = eventsOfKind(state, "order-fulfilled").find(({ position }) => position === target);
+  const tracking = unlessErased(texts, state)?.tracking;
+  return {
+    command: shipped && {
+      kind: "change-tracking",
+      order,
+      fulfillment: shipped.id,
+      ...(tracking !== undefined && { tracking }),
+    },
+    isExact: true,
+  };
+}
+
+const positionOfFulfillment = ({ id }: { readonly id: number }, source: OrderState) =>
+  eventsOfKind(source, "order-fulfilled")[id - 1]?.position;
+
 function copyRefund(change: RecordedEvent<"order-refunded">, { state }: CarryContext): Copy {
   const refundMinor = Math.min(change.refundMinor, refundable(state));
   const isExact = refundMinor === change.refundMinor;
@@ -192,11 +212,8 @@ function copyCancellation(change: ValueOf<typeof orderCancelled>, { state, chang
 
 const carriers: { readonly [Change in CarriedChange as Change["kind"]]: Carrier<Change> } = {
   "order-fulfilled": { group: "fulfillments", copy: copyFulfillment },
-  "fulfillment-cancelled": {
-    group: "fulfillments",
-    target: ({ id }, source) => eventsOfKind(source, "order-fulfilled")[id - 1]?.position,
-    copy: copyUndoing,
-  },
+  "fulfillment-cancelled": { group: "fulfillments", target: positionOfFulfillment, copy: copyUndoing },
+  "tracking-changed": { group: "fulfillments", target: positionOfFulfillment, copy: copyTracking },
   "order-refunded": { group: "refunds", copy: copyRefund },
   "refund-reversed": {
     group: "refunds",

@@ -73,6 +73,7 @@ export const policies = {
     "reverse-refund": [],
     fulfill: [],
     "cancel-fulfillment": [],
+    "change-tracking": [],
     "annotate-order": [],
     "skip-orders": [],
 

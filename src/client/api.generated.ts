@@ -1099,6 +1099,18 @@ export interface components {
         };
         /**
          * @example {
+         *       "id": 1,
+         *       "tracking": "DHL 0035"
+         *     }
+         */
+        readonly TrackingChange: {
+            readonly id: number;
+            readonly tracking: string | null;
+            /** @description Why the stock changes. The feed shows it. */
+            readonly note?: string;
+        };
+        /**
+         * @example {
          *       "refundMinor": 1
          *     }
          */

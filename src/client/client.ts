@@ -201,6 +201,16 @@ export class BazaarClient {
     );
   }
 
+  /** Correct a fulfilment's tracking text, or remove it with `null`. Requires the scope `checkout`. */
+  async changeTracking(
+    number: number,
+    change: O.TrackingChange,
+    key = this.#api.newKey(),
+  ): Promise<O.OrderChangeResult> {
+    const path = `/orders/${number}/fulfillments/tracking`;
+    return await this.#api.change("POST", path, change, key, reply.changedOrder);
+  }
+
   /** Record a refund without goods. Bazaar moves no money. Requires the scope `checkout`. */
   async refundOrder(number: number, wish: O.RefundWish, key = this.#api.newKey()): Promise<O.RefundResult> {
     return await this.#api.change("POST", `/orders/${number}/refunds`, wish, key, reply.refundedOrder);

@@ -23,6 +23,8 @@ export type FulfillmentWish = Api["NewFulfillment"];
 
 export type FulfillmentCancellation = Pick<Fulfillment, "id"> & Pick<FulfillmentWish, "note">;
 
+export type TrackingChange = Api["TrackingChange"];
+
 /** A refund without goods. */
 export type OrderRefund = Api["OrderRefund"];
 

@@ -708,6 +708,27 @@ export function parseRefundReversed(value: unknown) {
   };
 }
 
+export const optionalOfTrackingChanged_fulfillment = {
+  tracking: f.text,
+};
+
+export function parseTrackingChanged_fulfillment(value: unknown) {
+  const from = f.fields(value, "TrackingChanged.fulfillment");
+  return {
+    number: f.integer(from, "number"),
+    id: f.integer(from, "id"),
+    ...f.optionalFields(from, optionalOfTrackingChanged_fulfillment),
+  };
+}
+
+export function parseTrackingChanged(value: unknown) {
+  const from = f.fields(value, "TrackingChanged");
+  return {
+    kind: f.word<"tracking-changed">(from, "kind"),
+    fulfillment: f.nested(parseTrackingChanged_fulfillment)(from, "fulfillment"),
+  };
+}
+
 export function parseOrderChanged_changed(value: unknown) {
   const from = f.fields(value, "OrderChanged.changed");
   return {
@@ -1150,6 +1171,7 @@ export const changeParsers = {
   "fulfillment-cancelled": parseFulfillmentCancelled,
   "order-refunded": parseOrderRefunded,
   "refund-reversed": parseRefundReversed,
+  "tracking-changed": parseTrackingChanged,
   "order-changed": parseOrderChanged,
   "units-returned": parseUnitsReturned,
   "hold-made": parseHoldMade,

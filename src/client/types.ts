@@ -606,6 +606,10 @@ interface CarriedChange {
 export type OrderEvent =
   | { readonly kind: "order-fulfilled"; readonly fulfillment: OfOrder<Api["Fulfillment"]> }
   | { readonly kind: "fulfillment-cancelled"; readonly fulfillment: OfOrder<Pick<Api["Fulfillment"], "id">> }
+  | {
+      readonly kind: "tracking-changed";
+      readonly fulfillment: OfOrder<Pick<Api["Fulfillment"], "id" | "tracking">>;
+    }
   | { readonly kind: "order-refunded"; readonly refund: OfOrder<Api["OrderRefund"]> }
   | { readonly kind: "refund-reversed"; readonly reversal: Reversal }
   /** `metadata` is all that the order has now. */

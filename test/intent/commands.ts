@@ -242,6 +242,7 @@ export const commands: { readonly [Kind in Command["kind"]]: Drawn<Kind> | strin
   "reverse-refund": unrelated,
   fulfill: unrelated,
   "cancel-fulfillment": unrelated,
+  "change-tracking": unrelated,
   "annotate-order": unrelated,
   "annotate-hold": unrelated,
   "set-item-defaults": unrelated,

@@ -301,6 +301,7 @@ export function apiTable(definition: MarketDefinition, isStandalone = false): re
     ofMissingOrder("POST", "/refunds/reverse", { refundId: 1 }),
     ofMissingOrder("POST", "/fulfillments", {}),
     ofMissingOrder("POST", "/fulfillments/cancel", { id: 1 }),
+    ofMissingOrder("POST", "/fulfillments/tracking", { id: 1, tracking: null }),
     ofMissingOrder("POST", "/exchange", {
       return: [{ line: 0, quantity: 1 }],
       lines: [{ id: 1, quantity: 1 }],

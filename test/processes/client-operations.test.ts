@@ -52,10 +52,12 @@ test("the typed client manages webhooks, ships orders and imports items", async 
     fulfilled: 1,
     unfulfilled: 1,
   });
+  await client.changeTracking(0, { id: 1, tracking: "UPS 2" });
   await client.cancelFulfillment(0, { id: 1 });
   await client.changeItem("Hoodie", { onHand: 4, expected: 5 });
   assert.partialDeepStrictEqual((await client.changes({ after })).changes, [
     { kind: "order-fulfilled", fulfillment: { number: 0, ...parcel }, stock: [{ committed: -1 }] },
+    { kind: "tracking-changed", fulfillment: { number: 0, id: 1, tracking: "UPS 2" } },
     { kind: "fulfillment-cancelled", fulfillment: { number: 0, id: 1 } },
     { kind: "item-changed", counted: true, item: { committed: 2, onHand: 4 } },
   ]);

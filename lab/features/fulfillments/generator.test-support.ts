@@ -14,6 +14,12 @@ export const generator: CommandGenerator<typeof fulfillments> = {
       ...(isPart && { lines: [{ line: 0, quantity: 1 }], tracking: "DHL 1" }),
     })),
   },
+  "change-tracking": {
+    weight: 1,
+    arbitrary: fc
+      .tuple(requestId, earlyOrder)
+      .map(([id, order]) => ({ kind: "change-tracking", id, order, fulfillment: 1, tracking: "UPS 2" })),
+  },
   "cancel-fulfillment": {
     weight: 2,
     arbitrary: fc

@@ -2,9 +2,9 @@
 
 import { optional, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { fulfillmentCancelled, orderFulfilled } from "../../market/changes/event-changes.ts";
+import { fulfillmentCancelled, orderFulfilled, trackingChanged } from "../../market/changes/event-changes.ts";
 import { committedParts, countUnits, orderUnits, splitUnits } from "../../market/changes/order-units.ts";
-import { command } from "../../market/core/command.ts";
+import { command, noItems } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { recordEvent } from "../../market/state/transaction.ts";
@@ -14,6 +14,7 @@ import { eventsOfKind, lineQuantities, type OrderEvent } from "../../market/tabl
 import type { OrderState } from "../../market/tables/rows.ts";
 import { lineIndex, text } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
+import { correctionsSince } from "../../market/versions.ts";
 import { erasedWith, eventCommand, eventLimitRefusal, tooManyEvents } from "./amendments.ts";
 import { reversibleOrder } from "./cancel-order.ts";
 import { reversalRefusals, stateReply } from "./replies.ts";
@@ -31,6 +32,15 @@ function shippingLimitRefusal(state: OrderState, kind: OrderEvent["kind"]) {
     : ({ reason: "too-many-changes" } as const);
 }
 
+/** The order's fulfilments that were not undone. */
+function standingFulfillments(state: OrderState) {
+  const undone = new Set(eventsOfKind(state, "fulfillment-cancelled").map(({ id }) => id));
+  return eventsOfKind(state, "order-fulfilled").filter(({ id }) => !undone.has(id));
+}
+
+const trackingField = optional(2, text("a tracking text"));
+const unknownFulfillment = refusal("fulfillment-not-found", 212, {});
+
 const fulfill = command({
   ...eventCommand,
   kind: "fulfill",
@@ -39,7 +49,7 @@ const fulfill = command({
     order: varint<OrderNumber>(),
     /** Absent: all units that are still to ship. */
     lines: optional(1, lineQuantities),
-    tracking: optional(2, text("a tracking text")),
+    tracking: trackingField,
   },
   problem: ({ lines = [] }) => (repeatsLine(lines) ? "a line that is shipped twice" : undefined),
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
@@ -89,7 +99,7 @@ const cancelFulfillment = command({
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   refusals: [
     ...reversalRefusals,
-    refusal("fulfillment-not-found", 212, {}),
+    unknownFulfillment,
     refusal("fulfillment-returned", 213, {}),
     tooManyEvents,
   ],
@@ -98,9 +108,8 @@ const cancelFulfillment = command({
     const state = reversibleOrder(transaction, order);
     if ("reason" in state) return state;
     const kind = "fulfillment-cancelled";
-    const shipped = eventsOfKind(state, "order-fulfilled")[id - 1];
-    if (shipped === undefined || eventsOfKind(state, kind).some((undone) => undone.id === id))
-      return { reason: "fulfillment-not-found" } as const;
+    const shipped = standingFulfillments(state).find((each) => each.id === id);
+    if (shipped === undefined) return { reason: "fulfillment-not-found" } as const;
     const kept = orderUnits(state).flatMap(({ fulfilled }) =>
       fulfilled.filter(({ fulfillment }) => fulfillment === id),
     );
@@ -113,9 +122,33 @@ const cancelFulfillment = command({
   describe: ({ order, fulfillment }) => `undo fulfillment ${fulfillment} of order ${order}`,
 });
 
+const changeTracking = command({
+  ...eventCommand,
+  kind: "change-tracking",
+  code: 246,
+  since: correctionsSince,
+  body: { order: varint<OrderNumber>(), fulfillment: varint(), tracking: trackingField },
+  affects: noItems,
+  refusals: [...reversalRefusals, unknownFulfillment, tooManyEvents],
+  changes: [trackingChanged],
+  decide(transaction, { order, fulfillment: id, tracking }) {
+    const state = reversibleOrder(transaction, order);
+    if ("reason" in state) return state;
+    if (!standingFulfillments(state).some((each) => each.id === id))
+      return { reason: "fulfillment-not-found" } as const;
+    const texts = {
+      ...erasedWith(transaction, state.order.customer),
+      ...(tracking !== undefined && { tracking }),
+    };
+    const event = { kind: "tracking-changed", order, id, texts } as const;
+    return eventLimitRefusal(state, event.kind) ?? stateReply(recordEvent(transaction, state, event));
+  },
+  describe: ({ order, fulfillment }) => `change the tracking of fulfillment ${fulfillment} of order ${order}`,
+});
+
 export const fulfillments = {
   name: "fulfillments",
   tables: [],
-  commands: [fulfill, cancelFulfillment],
+  commands: [fulfill, cancelFulfillment, changeTracking],
   queries: [],
 } as const satisfies Feature;

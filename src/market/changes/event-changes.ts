@@ -27,6 +27,15 @@ export const fulfillmentCancelled = change({
   show: ({ order, id }) => shown("fulfillment", order, { id }),
 });
 
+export const trackingChanged = change({
+  kind: "tracking-changed",
+  code: 246,
+  fields: eventFields.tracked,
+  personal: "texts",
+  movements: () => [],
+  show: ({ order, id, texts }) => shown("fulfillment", order, { id, tracking: texts.tracking }),
+});
+
 export const orderRefunded = change({
   kind: "order-refunded",
   code: 192,
@@ -59,6 +68,7 @@ export const eventChanges = [
   fulfillmentCancelled,
   orderRefunded,
   refundReversed,
+  trackingChanged,
   orderChanged,
 ] as const;
 

@@ -17,6 +17,17 @@ export const currentMetadata = (history: OrderHistory): Metadata | undefined =>
 export const metadataOwner = (history: OrderHistory): string | undefined =>
   history.order.customer ?? eventsOfKind(history, "order-changed").at(-1)?.texts.customer;
 
+/** The tracking text of each fulfilment after its last correction, keyed by id. Undone fulfilments are included. */
+export function currentTracking({ events = [] }: Pick<OrderHistory, "events">): ReadonlyMap<number, string> {
+  const texts = new Map<number, string>();
+  for (const event of events) {
+    if (event.kind !== "order-fulfilled" && event.kind !== "tracking-changed") continue;
+    if (event.texts?.tracking === undefined) texts.delete(event.id);
+    else texts.set(event.id, event.texts.tracking);
+  }
+  return texts;
+}
+
 export function shownReturn({
   lines,
   restocked,
@@ -68,6 +79,7 @@ export function shownHistory(history: OrderHistory): object {
   const { adjustments, holdReference, exchange } = order.details ?? {};
   const grandTotalMinor = grandTotal(order);
   const { ofReturns, withoutGoods, ofCancellation } = shownRefunds(history);
+  const tracking = currentTracking(history);
   const undone = new Map(eventsOfKind(history, "fulfillment-cancelled").map(({ id, at }) => [id, iso(at)]));
   return {
     cancelledAt,
@@ -95,6 +107,7 @@ export function shownHistory(history: OrderHistory): object {
     fulfillments: ifAny(eventsOfKind(history, "order-fulfilled"))?.map((event) => ({
       at: iso(event.at),
       ...shownFulfillment(event),
+      tracking: tracking.get(event.id),
       cancelledAt: undone.get(event.id),
     })),
   };

@@ -61,6 +61,7 @@ export const eventFields = {
   refunded: { order, refundMinor: varint(), texts: optional(1, texts), ...refundTarget, afterCancellation },
   reversed: { order, refundId: varint(), refundMinor: varint(), afterCancellation },
   changed: { order, texts },
+  tracked: { order, id: varint(), texts },
 };
 
 const when = { position: varint<Position>(), at: varint() };
@@ -71,6 +72,7 @@ const orderEvent = union("an order's event", ({ kind }) => kind, [
   member("kind", "order-refunded", 3, { ...eventFields.refunded, ...when }),
   member("kind", "order-changed", 4, { ...eventFields.changed, ...when }),
   member("kind", "refund-reversed", 5, { ...eventFields.reversed, ...when }),
+  member("kind", "tracking-changed", 6, { ...eventFields.tracked, ...when }),
 ]);
 export type OrderEvent = Described<typeof orderEvent>;
 export const orderEvents = list(orderEvent, 1);

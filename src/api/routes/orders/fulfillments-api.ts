@@ -4,7 +4,7 @@ import { featureApi } from "../../http/feature-api.ts";
 import { noteField, route, submit } from "../../http/route.ts";
 import { integerIn, text } from "../../http/schemas/fields.ts";
 import { annotate, describe, object, optional } from "../../http/schemas/reader.ts";
-import { integer } from "../../http/schemas/replies.ts";
+import { integer, nullable } from "../../http/schemas/replies.ts";
 import { ofUnits } from "../items/refusals.ts";
 import { counter, onOrder } from "./amendments-api.ts";
 import { distinctLines, lineUnits } from "./return-fields.ts";
@@ -42,6 +42,23 @@ export const api = featureApi({
       handle(call) {
         const { note, id } = call.body;
         submit(call, { kind: "cancel-fulfillment", order: call.parameter, fulfillment: id }, { note });
+      },
+    }),
+    route("POST /orders/:number/fulfillments/tracking", {
+      ...onOrder,
+      summary: "Correct the tracking text of a fulfillment. `null` removes it.",
+      body: annotate(
+        object("a change of tracking", { id: integerIn(1), tracking: nullable(text), ...noteField }),
+        {
+          title: "TrackingChange",
+          examples: [{ id: 1, tracking: "DHL 0035" }],
+        },
+      ),
+      changes: { commands: ["change-tracking"], counter },
+      handle(call) {
+        const { note, id, tracking } = call.body;
+        const change = { order: call.parameter, fulfillment: id, ...(tracking !== null && { tracking }) };
+        submit(call, { kind: "change-tracking", ...change }, { note });
       },
     }),
   ],

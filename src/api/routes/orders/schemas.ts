@@ -186,6 +186,7 @@ export const eventSchemas = {
   "fulfillment-cancelled": { fulfillment: reply({ number: integer, id: integer }) },
   "order-refunded": { refund: reply({ number: integer, refundMinor: integer }, refundDetails) },
   "refund-reversed": { reversal: reply({ number: integer, refundId: integer, refundMinor: integer }) },
+  "tracking-changed": { fulfillment: reply({ number: integer, id: integer }, { tracking: string }) },
   "order-changed": { changed: reply({ number: integer, metadata: metadataReply }) },
 };
 
