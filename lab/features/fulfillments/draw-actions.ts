@@ -26,6 +26,7 @@ const atTheShelf = [
   "exchange",
   "exchange",
 ] as const;
+const refundTargets = [{}, {}, { of: "goods" }, { of: "shipping" }, { of: "fee" }, { line: 0 }] as const;
 /** Only the latest orders are changed, so that changes of one order race and follow each other. */
 const changedOrders = 4;
 
@@ -40,6 +41,11 @@ export function drawRound(schedule: Schedule, shop: Shop): readonly Action[] {
   const kinds = isCounting ? atTheDesk : [...atTheDesk, ...atTheShelf];
   for (let i = isCounting ? 1 : schedule.between(3, 7); i > 0 && open.length > 0; i--)
     actions.push(drawChange(schedule, schedule.pick(kinds), ...schedule.pick(open)));
+  const refunded = [...shop.orders].filter(([, { till }]) => till.refunds.length > 0).slice(-changedOrders);
+  if (refunded.length > 0 && schedule.chance(0.5)) {
+    const corrected = schedule.pick(refunded);
+    actions.push(drawChange(schedule, "reverse", ...corrected), drawChange(schedule, "refund", ...corrected));
+  }
   return actions;
 }
 
@@ -68,10 +74,16 @@ function drawBasket(schedule: Schedule): Basket {
     { kind: "discount", amountMinor: -amount() },
     { kind: "discount", amountMinor: -amount(), line: line() },
     { kind: "tax", amountMinor: amount() },
-    { kind: "tax", amountMinor: amount(), line: line() },
+    { kind: "tax", amountMinor: amount(), label: "VAT" },
+    { kind: "tax", amountMinor: amount(), line: line(), label: "VAT" },
+    { kind: "tax", amountMinor: amount(), line: line(), label: "VAT", included: true },
+    { kind: "tax", amountMinor: amount(), of: "shipping", label: "VAT" },
     { kind: "tax", amountMinor: amount(), included: true },
   ];
   const adjustments = schedule.chance(0.2) ? [] : possible.filter(() => schedule.chance(0.5));
+  const shipping = adjustments.find(({ kind }) => kind === "shipping");
+  if (shipping && schedule.chance(0.3))
+    adjustments.push({ kind: "discount", amountMinor: -shipping.amountMinor, of: "shipping" });
   return {
     lines,
     ...(adjustments.length > 0 && { adjustments }),
@@ -102,7 +114,9 @@ function drawChange(
     case "exchange":
       return { kind, number, back: drawReturn(schedule, order), basket: drawBasket(schedule) };
     case "refund":
-      return { kind, number, refundMinor: drawRefund(schedule, order) };
+      return { kind, number, refundMinor: drawRefund(schedule, order), target: schedule.pick(refundTargets) };
+    case "reverse":
+      return { kind, number, refundId: schedule.between(1, order.till.refunds.length) };
     case "cancel":
       return { kind, number };
     case "edit": {

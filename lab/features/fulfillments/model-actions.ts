@@ -30,6 +30,13 @@ export interface Adjustment {
   readonly amountMinor: number;
   readonly line?: number;
   readonly included?: true;
+  readonly label?: string;
+  readonly of?: "shipping";
+}
+
+export interface RefundTarget {
+  readonly of?: "goods" | "shipping" | "fee";
+  readonly line?: number;
 }
 
 export interface Basket {
@@ -56,7 +63,8 @@ export type OrderAction = { readonly number: number } & Readonly<
   | { kind: "undo"; id: number }
   | { kind: "return"; back: Return }
   | { kind: "exchange"; back: Return; basket: Basket }
-  | { kind: "refund"; refundMinor: number }
+  | { kind: "refund"; refundMinor: number; target: RefundTarget }
+  | { kind: "reverse"; refundId: number }
   | { kind: "cancel" }
   | { kind: "edit"; metadata: Readonly<Record<string, string | null>> }
 >;
@@ -80,6 +88,20 @@ export interface ShownLine extends Line, Sources {
   readonly fulfilled?: number;
 }
 
+export interface ShownTax {
+  readonly label?: string;
+  readonly included?: boolean;
+  readonly amountMinor: number;
+}
+
+interface ShownRefund {
+  readonly refundId: number;
+  readonly refundMinor: number;
+  readonly breakdown: Readonly<Record<`${"goods" | "discount" | "shipping" | "fee"}Minor`, number>> & {
+    readonly taxes: readonly ShownTax[];
+  };
+}
+
 /** An order has a `number`, and a hold an `id`. */
 export interface Shown {
   readonly number: number;
@@ -89,7 +111,10 @@ export interface Shown {
   readonly grandTotalMinor?: number;
   readonly refundMinor?: number;
   readonly refundedMinor?: number;
-  readonly returns?: readonly { readonly refundMinor: number }[];
+  readonly returns?: readonly ShownRefund[];
+  readonly refunds?: readonly ShownRefund[];
+  readonly refundId?: number;
+  readonly refundBreakdown?: ShownRefund["breakdown"];
   readonly exchange?: { readonly differenceMinor: number };
   readonly fulfillment?: string;
   readonly metadata?: object;

@@ -23,7 +23,7 @@ function portion(amount: number, weights: readonly number[], line: number): numb
 /** What the buyer has paid for so many units of a line, rounded down. No discount may make a line free. */
 export function paidFor(basket: Basket, line: number, units: number): number {
   const of = (kind: Adjustment["kind"], at?: number): number =>
-    added(basket, (each) => each.kind === kind && each.line === at);
+    added(basket, (each) => each.kind === kind && each.line === at && each.of === undefined);
   const reduced = basket.lines.map((each, i) => priceOf(each) + of("discount", i));
   const net = reduced.map((value, i) => value - portion(-of("discount"), reduced, i));
   const gross = (net[line] ?? 0) + portion(of("tax"), net, line) + of("tax", line);

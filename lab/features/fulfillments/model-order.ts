@@ -1,8 +1,9 @@
 /** The shop's own record of an order: where each unit is, and how much of the payment the shop still has. */
 import { present } from "../../../src/lib/assert.ts";
 import { type Basket, goods, type LineUnits, type Return, sum } from "./model-actions.ts";
-import { chargeFor, paidFor, priceOf } from "./model-cash.ts";
+import { paidFor, priceOf } from "./model-cash.ts";
 import type { Piece } from "./model-shelf.ts";
+import { Till } from "./model-till.ts";
 
 export interface Unit {
   readonly line: number;
@@ -15,7 +16,7 @@ export interface Unit {
 export class Order {
   readonly basket: Basket;
   readonly units: readonly Unit[];
-  balanceMinor: number;
+  readonly till: Till;
   metadata: object;
   parcels = 0;
   isCancelled = false;
@@ -23,8 +24,12 @@ export class Order {
   constructor(basket: Basket, units: readonly Unit[]) {
     this.basket = basket;
     this.units = units;
-    this.balanceMinor = chargeFor(basket);
+    this.till = new Till(basket);
     this.metadata = basket.metadata ?? {};
+  }
+
+  get balanceMinor(): number {
+    return this.till.balanceMinor;
   }
 
   ships(line: number): boolean {
@@ -47,20 +52,24 @@ export class Order {
     return lines.flatMap(({ line, quantity }) => open(line).slice(0, quantity));
   }
 
-  /** The last units of the named states, and their refund. Undefined if the return is impossible or ambiguous. */
-  toReturn(back: Return): { readonly units: readonly Unit[]; readonly refundMinor: number } | undefined {
+  /** The last units of the named states, their share of each line, and their refund. Undefined if the return is impossible or ambiguous. */
+  toReturn(
+    back: Return,
+  ):
+    | { readonly units: readonly Unit[]; readonly shares: readonly number[]; readonly refundMinor: number }
+    | undefined {
     const units: Unit[] = [];
-    let share = 0;
+    const shares = this.basket.lines.map(() => 0);
     for (const { line, quantity, fulfilled } of back.lines) {
       const meant = this.kept(line, fulfilled);
       const states = new Set(meant.map(({ parcel }) => parcel === undefined));
       if (meant.length < quantity || states.size > 1) return undefined;
       units.push(...meant.slice(-quantity));
       const before = this.units.filter((unit) => unit.line === line && unit.isReturned).length;
-      share += paidFor(this.basket, line, before + quantity) - paidFor(this.basket, line, before);
+      shares[line] = paidFor(this.basket, line, before + quantity) - paidFor(this.basket, line, before);
     }
-    const { refundMinor = Math.min(share, this.balanceMinor) } = back;
-    return refundMinor > this.balanceMinor ? undefined : { units, refundMinor };
+    const { refundMinor = Math.min(sum(shares), this.balanceMinor) } = back;
+    return refundMinor > this.balanceMinor ? undefined : { units, shares, refundMinor };
   }
 
   get fulfillment(): string | undefined {

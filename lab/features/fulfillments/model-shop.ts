@@ -17,6 +17,7 @@ import {
 import { chargeFor } from "./model-cash.ts";
 import { Order, type Unit } from "./model-order.ts";
 import { type Piece, Shelf } from "./model-shelf.ts";
+import { nameOfTax } from "./model-till.ts";
 
 /** What an action does once the market has accepted it. Undefined: the market must refuse it. */
 type Effect = ((shown: Shown) => void) | undefined;
@@ -33,6 +34,12 @@ export interface ShownStock {
 export interface ReportTotal {
   readonly netMinor: number;
   readonly revenueMinor: number;
+  readonly taxes: readonly {
+    readonly label?: string;
+    readonly included: boolean;
+    readonly collectedMinor: number;
+    readonly refundedMinor: number;
+  }[];
 }
 
 function compare(what: string, shown: unknown, actual: unknown): void {
@@ -68,6 +75,7 @@ export class Shop {
     const order = present(this.orders.get(number), `order ${number} in the shop`);
     compare(`the payment of order ${number}`, grandTotalMinor, chargeFor(order.basket));
     compare(`the cash of order ${number}`, grandTotalMinor - refundedMinor, order.balanceMinor);
+    order.till.check({ ...shown, number, totalMinor });
     compare(`the metadata of order ${number}`, shown.metadata ?? {}, order.metadata);
     compare(`the fulfillment of order ${number}`, shown.fulfillment, order.fulfillment);
     compare(
@@ -105,10 +113,20 @@ export class Shop {
   }
 
   /** The report of all days includes the other shoppers. They pay and get back list prices, so their cash is their revenue. */
-  checkReport({ netMinor, revenueMinor }: ReportTotal): void {
+  checkReport({ netMinor, revenueMinor, taxes }: ReportTotal): void {
     const orders = [...this.orders.values()];
     const ofOthers = revenueMinor - sum(orders.map((order) => order.revenueMinor));
     compare("the cash balance", netMinor - ofOthers, sum(orders.map(({ balanceMinor }) => balanceMinor)));
+    const kept = Map.groupBy(
+      orders.flatMap(({ till }) => till.taxes),
+      ({ name }) => name,
+    );
+    for (const field of ["collectedMinor", "refundedMinor"] as const)
+      compare(
+        `${field} of each tax`,
+        Object.fromEntries(taxes.map((tax) => [nameOfTax(tax), tax[field]])),
+        Object.fromEntries(Array.from(kept, ([name, all]) => [name, sum(all.map((tax) => tax[field]))])),
+      );
   }
 
   #effect(action: Exclude<Action, OrderAction>): Effect {
@@ -130,7 +148,7 @@ export class Shop {
 
   #change(action: OrderAction): Effect {
     const order = present(this.orders.get(action.number), "a changed order");
-    if (order.isCancelled && action.kind !== "edit") return undefined;
+    if (order.isCancelled && !["edit", "refund", "reverse"].includes(action.kind)) return undefined;
     switch (action.kind) {
       case "ship":
         return this.#ship(order, order.toShip(action.lines));
@@ -144,9 +162,11 @@ export class Shop {
         return this.#cancel(order);
       case "refund":
         if (action.refundMinor > order.balanceMinor) return undefined;
-        return () => {
-          order.balanceMinor -= action.refundMinor;
-        };
+        return () => order.till.refund(action.refundMinor, action.target);
+      case "reverse": {
+        const refund = order.till.refunds[action.refundId - 1];
+        return refund?.state === "paid" ? () => order.till.reverse(refund) : undefined;
+      }
       case "edit":
         return () => {
           const entries = Object.entries({ ...order.metadata, ...action.metadata });
@@ -188,7 +208,7 @@ export class Shop {
     if (plan === undefined) return undefined;
     return ({ number, returns }) => {
       compare(`the refund for a return of order ${number}`, returns?.at(-1)?.refundMinor, plan.refundMinor);
-      order.balanceMinor -= plan.refundMinor;
+      order.till.refundReturn(plan.refundMinor, plan.shares, "paid");
       this.#takeBack(plan.units, back);
     };
   }
@@ -206,7 +226,7 @@ export class Shop {
     return (shown) => {
       const difference = chargeFor(basket) - plan.refundMinor;
       compare(`the difference to pay for order ${shown.number}`, shown.exchange?.differenceMinor, difference);
-      order.balanceMinor -= plan.refundMinor;
+      order.till.refundReturn(plan.refundMinor, plan.shares, "credited");
       this.#takeBack(plan.units, back);
       const metadata = { ...order.metadata, ...basket.metadata };
       this.#sell(shown.number, this.#pick({ ...basket, metadata }, shown));
@@ -217,7 +237,7 @@ export class Shop {
     if (order.kept(undefined, true).length > 0) return undefined;
     return ({ number, refundMinor }) => {
       compare(`the refund for cancelling order ${number}`, refundMinor, order.balanceMinor);
-      order.balanceMinor = 0;
+      order.till.refund(order.balanceMinor);
       order.isCancelled = true;
       this.#takeBack(order.kept(), { restock: true });
     };

@@ -101,6 +101,24 @@ const ofCash: MutantTable = {
     from: 'kind: "refund", refundId: ++lastId',
     to: 'kind: "refund", refundId: ++lastId, refundMinor: 0',
   },
+  "refunded-tax-stays-in-report": {
+    rule: "the report has each tax that the till has refunded",
+    file: "market/revenue/revenue-sums.ts",
+    from: "refundedMinor: tax.amountMinor",
+    to: "refundedMinor: 0",
+  },
+  "return-refunds-other-tax": {
+    rule: "a return refunds the taxes of its own lines",
+    file: "market/changes/refund-breakdown.ts",
+    from: "[values]",
+    to: "[unlimited(this.#parts)]",
+  },
+  "refund-reversed-twice": {
+    rule: "a refund is reversed at most once",
+    file: "features/orders/amendments.ts",
+    from: "refundSteps(state).findLast(",
+    to: "refundSteps(state).find(",
+  },
   "return-refunds-too-much": {
     rule: "refunds never exceed the payment",
     file: "features/orders/returns.ts",

@@ -40,7 +40,12 @@ export function requestOf(clients: Clients, action: Action): Request {
       return sent("POST", `/orders/${number}/exchange`, { ...back, return: back.lines, ...basket });
     }
     case "refund":
-      return sent("POST", `/orders/${action.number}/refunds`, { refundMinor: action.refundMinor });
+      return sent("POST", `/orders/${action.number}/refunds`, {
+        refundMinor: action.refundMinor,
+        ...action.target,
+      });
+    case "reverse":
+      return sent("POST", `/orders/${action.number}/refunds/reverse`, { refundId: action.refundId });
     case "cancel":
       return sent("POST", `/orders/${action.number}/cancel`, {});
     case "edit":

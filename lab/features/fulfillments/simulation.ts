@@ -31,6 +31,7 @@ const situations: Readonly<Record<string, string>> = {
   return: "a return was refunded",
   exchange: "units were exchanged",
   refund: "money was refunded without goods",
+  reverse: "a refund was reversed",
   cancel: "a cancellation refunded the rest",
   edit: "an order's metadata was changed",
   "order-fulfilled": "a shipped order could not be cancelled",
@@ -97,7 +98,6 @@ class MailOrder implements Participant {
     const shop = this.#shop;
     const day = (offsetMs: number): string => new Date(epochMs + offsetMs).toISOString().slice(0, 10);
     const report = `/reports/sales?from=${day(-yearMs)}&to=${day(yearMs)}`;
-    shop.checkReport((await this.#read<{ total: ReportTotal }>(report)).total);
     await Promise.all([
       this.#checkShelf(),
       ...["unfulfilled", "partial", "fulfilled"].map(async (state) =>
@@ -107,6 +107,7 @@ class MailOrder implements Participant {
         shop.checkOrder(await this.#read(`/orders/${number}`)),
       ),
     ]);
+    shop.checkReport((await this.#read<{ total: ReportTotal }>(report)).total);
   }
 
   async #work(): Promise<void> {
