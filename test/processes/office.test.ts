@@ -407,6 +407,9 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
       .click();
     await submit("Edit notes", { note: "too small" }, "Save");
     await row(/^Notes changed/).waitFor();
+    await submit("Refund", { "Refund amount": "40.90" });
+    await submit("Reverse", {});
+    await row(/Shipping €4\.46.*€40\.90 reversed/).waitFor();
     await submit("Refund", { "Refund amount": "4.90" });
     await told("Refund €4.90");
     await submit("Exchange", { "Hoodie M": "1", "New items": "Hoodie L" });
@@ -420,6 +423,32 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await tab.getByText("too small").waitFor();
     await tab.close();
   });
+
+  await t.test(
+    "the overview has the included tax, less what a refund of the shipping gave back",
+    async () => {
+      const vat = { kind: "tax", label: "VAT 19%", included: true };
+      const adjustments = [
+        { kind: "shipping", amountMinor: 595 },
+        { ...vat, amountMinor: 399 },
+        { ...vat, amountMinor: 95, of: "shipping" },
+      ];
+      await api("POST", "orders", { name: "Hoodie M", quantity: 1, adjustments, customer: "taxed" });
+      await show("Orders");
+      await row(/taxed/).getByRole("link").first().click();
+      await click("Refund");
+      await dialog.getByLabel("Refund amount").fill("5.95");
+      await dialog.getByLabel("Applies to").selectOption("the shipping");
+      await click("Refund", dialog);
+      await row(/Shipping €5\.95; VAT 19%, included €0\.95/).waitFor();
+      await show("Overview");
+      await main.getByRole("link", { name: "Last month" }).click();
+      await main.getByText("No tax was collected").waitFor();
+      await main.getByRole("link", { name: "7 days" }).click();
+      await row(/^VAT 19%, included €4\.94 €0\.95 €3\.99/).waitFor();
+      await looksRight("taxes");
+    },
+  );
 
   await t.test("a key that may only read is offered no change, and the market refuses each", async () => {
     await click("Sign out", page.getByRole("banner"));

@@ -22,7 +22,8 @@ import {
   Link,
   List,
 } from "./pieces.tsx";
-import { Exchange, Refund, ReturnUnits, toRefund } from "./returns.tsx";
+import { Refund, Refunds } from "./refunds.tsx";
+import { Exchange, ReturnUnits, toRefund } from "./returns.tsx";
 import { Fulfillments } from "./shipping.tsx";
 
 type Order = Api["Order"];
@@ -101,9 +102,11 @@ function Payment({ order }: { readonly order: Order }): JSX.Element {
   const rows: (readonly [string, number])[] = [
     ["Subtotal", totalMinor],
     ...adjustments.map(
-      ({ kind, label, included, amountMinor }) =>
+      ({ kind, label, included, of, amountMinor }) =>
         [
-          [adjustmentNames[kind], label, included && "included"].filter(Boolean).join(", "),
+          [adjustmentNames[kind], label, of && "on shipping", included && "included"]
+            .filter(Boolean)
+            .join(", "),
           amountMinor,
         ] as const,
     ),
@@ -167,6 +170,7 @@ const eventNames: Readonly<Record<string, string>> = {
   "order-fulfilled": "Fulfilled",
   "fulfillment-cancelled": "Fulfillment cancelled",
   "order-refunded": "Refund without goods",
+  "refund-reversed": "Refund reversed",
   "order-changed": "Notes changed",
 };
 
@@ -251,6 +255,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
               />
             </Section>
             {(order.adjustments ?? order.exchange) && <Payment order={order} />}
+            <Refunds order={order} />
             {(order.fulfillment ?? order.fulfillments) && <Fulfillments order={order} />}
             <Notes order={order} />
             <Section title="History">

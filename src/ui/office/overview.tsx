@@ -8,6 +8,7 @@ import { Filters } from "./forms.tsx";
 import { lowStock, unitsOf } from "./item-list.tsx";
 import { type Api, useOffice, useRead, withQuery } from "./office.ts";
 import { Await, DescriptionList, ExportButton, Heading, itemLink, Link, List } from "./pieces.tsx";
+import { taxText } from "./refunds.tsx";
 import { WebhookWarning } from "./webhooks.tsx";
 
 interface Sums {
@@ -16,17 +17,15 @@ interface Sums {
   readonly units: number;
 }
 type Period = Sums & { readonly since: string };
-interface Report {
-  readonly total: Sums & { readonly returnedMinor: number } & Partial<Record<keyof typeof cashNames, number>>;
-  readonly periods: readonly Period[];
-  readonly bestSellers: readonly (Omit<Sums, "orders"> & { readonly id: number; readonly name: string })[];
-}
+type Report = Api["SalesReport"];
+type Tax = NonNullable<Report["total"]["taxes"]>[number];
 
 const cashNames = {
   discountMinor: "Discounts",
   shippingMinor: "Shipping",
   feeMinor: "Fees",
-  taxMinor: "Taxes",
+  taxMinor: "Added taxes",
+  includedTaxMinor: "Included taxes",
   paidMinor: "Gross payments",
   refundedMinor: "Refunds",
   netMinor: "Net payments",
@@ -34,8 +33,55 @@ const cashNames = {
 
 const refreshMs = 15_000;
 const lowShown = 10;
-/** The first and the last day, counted from today. */
-const presets = { Today: [0, 0], Yesterday: [-1, -1], "7 days": [-6, 0], "30 days": [-29, 0] } as const;
+/** The first and the last day, given today. */
+const presets = {
+  Today: (day) => [day, day],
+  Yesterday: (day) => [addDays(day, -1), addDays(day, -1)],
+  "7 days": (day) => [addDays(day, -6), day],
+  "30 days": (day) => [addDays(day, -29), day],
+  "Last month": (day) => {
+    const last = addDays(firstOfMonth(day), -1);
+    return [firstOfMonth(last), last];
+  },
+} as const satisfies Readonly<Record<string, (day: string) => readonly [string, string]>>;
+
+const firstOfMonth = (day: string): string => `${day.slice(0, -2)}01`;
+
+function Taxes({
+  taxes,
+  from,
+  to,
+}: {
+  readonly taxes: readonly Tax[];
+  readonly from: string;
+  readonly to: string;
+}): JSX.Element {
+  const { money } = useOffice();
+  const path = withQuery("orders", {
+    format: "csv",
+    payments: "true",
+    breakdown: "taxes",
+    ...periodOf(from, to),
+  });
+  return (
+    <Section
+      title="Taxes on these days"
+      aside={<ExportButton label="Export taxes" file={`taxes-${from}-${to}.csv`} path={path} />}
+    >
+      <List<Tax>
+        label="Taxes"
+        rows={taxes}
+        empty="No tax was collected or refunded on these days."
+        columns={[
+          ["Tax", (tax) => taxText(tax.other ? { ...tax, label: "All others" } : tax)],
+          ["Collected", ({ collectedMinor }) => money(collectedMinor), "number"],
+          ["Refunded", ({ refundedMinor }) => money(refundedMinor), "number"],
+          ["Net", ({ netMinor }) => money(netMinor), "number"],
+        ]}
+      />
+    </Section>
+  );
+}
 
 /** A sum, above a bar for each period. The pointer or the arrow keys choose a bar to read. */
 function Bars(props: {
@@ -93,7 +139,7 @@ export function Overview(): JSX.Element {
       const given = query.get(name) ?? query.get("from");
       // A preset is kept as such, so that its bookmark moves with the date.
       const days = presets[(query.get("days") ?? "Today") as keyof typeof presets] ?? presets.Today;
-      return isDay(given) ? given : addDays(today(), days[name === "from" ? 0 : 1]);
+      return isDay(given) ? given : days(today())[name === "from" ? 0 : 1];
     })
     .sort();
   const by = from === to ? "hour" : "day";
@@ -116,7 +162,12 @@ export function Overview(): JSX.Element {
         <ExportButton
           label="Export payments and refunds"
           file={`payments-${from}-${to}.csv`}
-          path={withQuery("orders", { format: "csv", payments: "true", ...periodOf(from, to) })}
+          path={withQuery("orders", {
+            format: "csv",
+            payments: "true",
+            breakdown: "parts",
+            ...periodOf(from, to),
+          })}
         />
       </Heading>
       {may("admin") && <WebhookWarning />}
@@ -161,6 +212,7 @@ export function Overview(): JSX.Element {
                 />
               </Section>
             )}
+            {data.total.taxes && <Taxes taxes={data.total.taxes} from={from} to={to} />}
           </>
         )}
       </Await>

@@ -1,4 +1,4 @@
-/** The dialogs that give units or money back: return, exchange and refund. */
+/** The dialogs that take units back: return and exchange. */
 import type { JSX } from "preact";
 import { lineShares } from "../../market/changes/line-shares.ts";
 import { formatInteger, plural } from "../shared/format.ts";
@@ -6,7 +6,7 @@ import { amountOf, noteOf, type Values } from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";
 import { PurchaseFields, purchaseOf } from "./new-order.tsx";
 import { type Api, useOffice, useRead } from "./office.ts";
-import { netPayment, returnedOf } from "./order-list.tsx";
+import { returnedOf } from "./order-list.tsx";
 
 type Order = Api["Order"];
 type OfOrder = { readonly order: Order };
@@ -149,23 +149,6 @@ export function Exchange({ order }: OfOrder): JSX.Element {
         />
       )}
       <Field label="Another customer" name="customer" hint="Only to hand the units on" />
-      <NoteField />
-    </DialogButton>
-  );
-}
-
-export function Refund({ order }: OfOrder): JSX.Element {
-  const { request, money, caller } = useOffice();
-  const run = async (values: Values): Promise<string> => {
-    const refundMinor = amountOf("refund", values.refund ?? "", caller.decimals);
-    if (refundMinor > netPayment(order))
-      throw new Error(`Only ${money(netPayment(order))} is left to refund.`);
-    await request("POST", `orders/${order.number}/refunds`, { refundMinor, ...noteOf(values) });
-    return `The refund is recorded. ${toRefund(money(refundMinor))}`;
-  };
-  return (
-    <DialogButton label="Refund" title="Refund without goods" run={run}>
-      <Field label="Refund amount" name="refund" required hint={`Up to ${money(netPayment(order))}`} />
       <NoteField />
     </DialogButton>
   );
