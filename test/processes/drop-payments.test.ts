@@ -244,6 +244,9 @@ test("the example shop turns every payment into one order or one refund", async 
       assert.deepEqual(await refunded(session), [100, 100]);
       await refundInDashboard(session, 50);
       await operator.refundOrder(number, { refundMinor: 50 });
+      await operator.refundOrder(number, { refundMinor: 70, reference: "du_chargeback" });
+      assert.equal((await operator.reverseRefund(number, { refundId: 1 })).kind, "changed");
+      await operator.refundOrder(number, { refundMinor: 100 });
       await operator.returnUnits(number, { lines });
       await act(session, "repeat");
       assert.deepEqual(await refunded(session), [100, 100, 50, 13_410]);
