@@ -29,6 +29,7 @@ import { hiddenItem, hiddenLines } from "../features/access/hidden-items.ts";
 import { beforeRetake } from "../features/holds/payments.ts";
 import { importLock } from "../features/imports/import-lock.ts";
 import { endErasedOffers } from "../features/waiting-lists/erasure.ts";
+import { exchangeForOffer } from "../features/waiting-lists/exchange-offer.ts";
 import {
   dropRefundedEntry,
   offerDeadline,
@@ -68,7 +69,7 @@ export const policies = {
     place: [waitingListPriority, saleAdmission, endBoughtEntries],
     cancel: [],
     "return-units": [],
-    exchange: [waitingListPriorityOnExchange, saleAdmissionOnExchange, endBoughtEntries],
+    exchange: [exchangeForOffer, waitingListPriorityOnExchange, saleAdmissionOnExchange, endBoughtEntries],
     refund: [],
     "reverse-refund": [],
     fulfill: [],

@@ -1200,6 +1200,8 @@ export interface components {
             }[];
             /** @description What the buyer is to pay, or to get if negative. If it is another amount, nothing happens. */
             readonly differenceMinor?: number;
+            /** @description The id of the customer's offer from a waiting list. The new order takes its units at its prices; `lines` must match it. */
+            readonly offer?: string;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };

@@ -1251,6 +1251,7 @@ export const refusalDetails = {
   "fulfillment-not-found": { parsers: {}, required: [] },
   "fulfillment-returned": { parsers: {}, required: [] },
   "order-fulfilled": { parsers: {line: f.number}, required: ["line"] },
+  "offer-mismatch": { parsers: {}, required: [] },
   "difference-changed": { parsers: {differenceMinor: f.number}, required: ["differenceMinor"] },
   "hold-not-found": { parsers: {}, required: [] },
   "hold-expired": { parsers: {}, required: [] },

@@ -103,10 +103,15 @@ export function confirmHold(
 
 /** Turns an active hold into an order, at the prices of the hold. */
 export function orderHeld(transaction: Transaction, hold: HoldRow, request: Confirmation): Placed {
+  return sellHeld(transaction, hold, () => addHeldOrder(transaction, hold, request, hold.lines));
+}
+
+/** Moves an active hold's units to its customer, and ends it with the order that `place` records. */
+export function sellHeld(transaction: Transaction, hold: HoldRow, place: () => Placed): Placed {
   for (const line of hold.lines) tradeLine(transaction, line, "held", "customers");
   // The order is newer than every limit, even if the hold is not.
   countLines(transaction, hold.lines, hold.customer, 1, transaction.market.position, countedAt(hold));
-  const placed = addHeldOrder(transaction, hold, request, hold.lines);
+  const placed = place();
   endHold(transaction, hold, "confirmed", placed.order);
   return placed;
 }

@@ -100,6 +100,8 @@ export function takingPolicies<Refusals>({ refusals, applies, decide: check }: T
   const exchanging: Policy<AnyCommand & ExchangeRequest, Refusals> = {
     refusals,
     decide(transaction, command, decide) {
+      // An offer takes no free units.
+      if (command.offer !== undefined) return decide(command);
       const exchange = applies(transaction.market) ? planExchange(transaction, command) : undefined;
       if (exchange === undefined || "reason" in exchange) return decide(command);
       const { admission, lines: requested } = command;

@@ -19,8 +19,10 @@ import { adjustmentsSince } from "../../market/tables/order-details.ts";
 import { type OrderLine, partsOf } from "../../market/tables/order-line.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
+import { hash } from "../../market/values/field-codecs.ts";
 import { inheritMetadata } from "../../market/values/metadata.ts";
 import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
+import { correctionsSince } from "../../market/versions.ts";
 import { countLines } from "../customers/purchases.ts";
 import { reversibleOrder } from "./cancel-order.ts";
 import {
@@ -31,7 +33,7 @@ import {
   shapeProblem,
   stockWork,
 } from "./order-request.ts";
-import { addOrder, adjustmentsRefusal, selectLines, totalOf } from "./place-order.ts";
+import { addOrder, adjustmentsRefusal, type Placed, selectLines, totalOf } from "./place-order.ts";
 import { invalidAdjustments, lineRefusals, placedReply, reversalRefusals } from "./replies.ts";
 import {
   applyReturn,
@@ -51,8 +53,15 @@ const exchangeBody = {
   adjustments: orderBody.adjustments,
   /** What the shop has agreed with the buyer, as a check. */
   expected: optional(1024, record("an expected difference", difference)),
+  /** The customer's offer from a waiting list, whose units the new order takes instead of free ones. */
+  offer: optional(2048, hash),
 };
 export type ExchangeRequest = RecordOf<typeof exchangeBody>;
+
+export interface OfferedUnits {
+  /** Set by the policy that has checked `offer`. `sell` moves and counts the units, calls `place`, and ends the offer. */
+  readonly offered?: { readonly lines: readonly OrderLine[]; sell(place: () => Placed): Placed };
+}
 
 export interface ExchangePlan extends ReturnPlan {
   /** The customer of the new order. */
@@ -89,7 +98,7 @@ function inheritedTexts(state: OrderState, request: ExchangeRequest) {
   return { ...(reference !== undefined && { reference }), ...(metadata && { metadata }) };
 }
 
-function decideExchange(transaction: Transaction, request: ExchangeRequest) {
+function decideExchange(transaction: Transaction, request: ExchangeRequest & OfferedUnits) {
   const { market } = transaction;
   const plan = planExchange(transaction, request);
   if ("reason" in plan) return plan;
@@ -106,7 +115,7 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest) {
     returned: isKept ? returned : [],
     since: state.order.position,
   };
-  const lines = selectLines(market, "buy", purchase, basket);
+  const lines = request.offered?.lines ?? selectLines(market, "buy", purchase, basket);
   if ("reason" in lines) return lines;
   const invalid = adjustmentsRefusal(lines, request);
   if (invalid !== undefined) return invalid;
@@ -115,21 +124,25 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest) {
   if (request.expected !== undefined && request.expected.differenceMinor !== differenceMinor)
     return { reason: "difference-changed", differenceMinor } as const;
   applyReturn(transaction, plan, newOrderNumber(market));
+  const place = (): Placed =>
+    addOrder(
+      transaction,
+      "buy",
+      { ...purchase, exchange: { of: request.order, creditMinor } },
+      lines,
+      totalMinor,
+    );
+  if (request.offered !== undefined) return request.offered.sell(place);
   for (const line of lines) tradeLine(transaction, line, "free", "customers");
   countLines(transaction, lines, customer, 1, market.position);
-  return addOrder(
-    transaction,
-    "buy",
-    { ...purchase, exchange: { of: request.order, creditMinor } },
-    lines,
-    totalMinor,
-  );
+  return place();
 }
 
 const exchange = command({
   kind: "exchange",
   code: 230,
-  since: (request) => adjustmentsSince(request.adjustments),
+  since: (request) =>
+    request.offer === undefined ? adjustmentsSince(request.adjustments) : correctionsSince,
   from: "client",
   body: exchangeBody,
   problem: (request) => shapeProblem(request) ?? returnProblem(request.returned),
@@ -137,6 +150,8 @@ const exchange = command({
   affects(request, writeSet) {
     writeSet.addItemsOfOrder(request.order);
     affectsLines(request, writeSet);
+    // An offer may hold parts that its item no longer uses.
+    if (request.offer !== undefined) writeSet.all = true;
     writeSet.forecast.orders++;
   },
   work: (request) => unknownLinesWork + orderWork(request),
@@ -151,7 +166,8 @@ const exchange = command({
   ],
   changes: [unitsReturned, orderPlaced],
   decide: decideExchange,
-  describe: (request) => `exchange units of order ${request.order} for ${describeLines(request)}`,
+  describe: (request) =>
+    `exchange units of order ${request.order} for ${request.offer ? "the offered " : ""}${describeLines(request)}`,
 });
 
 export const exchanges = {

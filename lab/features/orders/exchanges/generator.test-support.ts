@@ -2,18 +2,22 @@
 
 import fc from "fast-check";
 import type { exchanges } from "../../../../src/features/orders/exchanges.ts";
+import type { Hash128 } from "../../../../src/lib/hash128.ts";
 import { type CommandGenerator, earlyOrder } from "../../generator.test-support.ts";
 import { placeCommand } from "../generator.test-support.ts";
+
+const offerId = fc.nat(30).map((word): Hash128 | undefined => (word <= 6 ? [word, 0, 0, 9] : undefined));
 
 export const generator: CommandGenerator<typeof exchanges> = {
   exchange: {
     weight: 5,
     arbitrary: fc
-      .tuple(placeCommand, earlyOrder, fc.boolean())
-      .map(([{ side: _, ...purchase }, order, restock]) => ({
+      .tuple(placeCommand, earlyOrder, fc.boolean(), offerId)
+      .map(([{ side: _, ...purchase }, order, restock, offer]) => ({
         ...purchase,
         kind: "exchange",
         order,
+        ...(offer && { offer }),
         returned: { lines: [{ line: 0, quantity: 1 }], restock },
       })),
   },

@@ -1,5 +1,6 @@
 /** Exchanges over HTTP. */
 
+import { parseHash } from "../../../lib/hash128.ts";
 import { operators } from "../../http/exchange/caller.ts";
 import { reject } from "../../http/exchange/http-exchange.ts";
 import { featureApi } from "../../http/feature-api.ts";
@@ -9,7 +10,10 @@ import {
   annotate,
   convert,
   describe,
+  field,
   Invalid,
+  invalid,
+  mustBe,
   object,
   optional,
   publishAs,
@@ -19,7 +23,7 @@ import { invalidTicket, withAdmission } from "../waiting-room/ticket.ts";
 import { orderCounter } from "./api.ts";
 import { amountFields, lineForms, lineList, orderTexts, purchaseFields, readOrder } from "./order-body.ts";
 import { readReturn, returnedLines, returnFields, writeOffWithLocation } from "./return-fields.ts";
-import { orderInPath, placedOrder } from "./schemas.ts";
+import { orderInPath, placedOrder, secret } from "./schemas.ts";
 
 const fields = {
   return: returnedLines,
@@ -34,6 +38,15 @@ const fields = {
       integerIn(-Number.MAX_SAFE_INTEGER),
     ),
   ),
+  offer: optional(
+    describe(
+      "The id of the customer's offer from a waiting list. The new order takes its units at its prices; `lines` must match it.",
+      field(
+        { extends: secret },
+        (id) => (typeof id === "string" && parseHash(id)) || mustBe("an offer's id", id),
+      ),
+    ),
+  ),
   ...noteField,
 };
 
@@ -42,11 +55,14 @@ const newExchange = convert(object("an exchange", fields), (body) => {
   if (returned instanceof Invalid) return returned;
   if (order instanceof Invalid) return order;
   const { side: _, ...purchase } = order;
-  const { differenceMinor, note } = body;
+  const { differenceMinor, offer, note } = body;
+  if (offer && purchase.sourcing)
+    return invalid("an offer already has its locations; leave out the choice of locations");
   return {
     request: {
       returned,
       ...purchase,
+      ...(offer && { offer }),
       ...(differenceMinor !== undefined && { expected: { differenceMinor } }),
     },
     note,
@@ -80,6 +96,12 @@ export const api = featureApi({
     }),
   ],
   refusals: {
+    "offer-mismatch": {
+      status: 409,
+      meaning: "The `offer` of an exchange is not an offer of its lines to its customer.",
+      message:
+        "This hold is not an offer of exactly these lines to this customer, so nothing was exchanged. Compare its customer, items, quantities and prices with the exchange.",
+    },
     "difference-changed": {
       status: 409,
       meaning: "The exchange has another `differenceMinor` than the request expects.",

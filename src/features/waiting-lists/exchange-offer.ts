@@ -1,0 +1,58 @@
+/**
+ * Lets a customer exchange units for those of their own offer. The offer is confirmed in the same command. If it were released
+ * first, its units would go to the next customer on the list.
+ */
+import type { AnyCommand } from "../../market/core/command.ts";
+import type { Policy } from "../../market/core/policy.ts";
+import { type Market, resolveItem } from "../../market/state/market.ts";
+import { refusal } from "../../market/state/reply.ts";
+import { isSameCustomer } from "../../market/values/customer-key.ts";
+import { paymentDigest, refusalCause } from "../holds/payment-outcomes.ts";
+import { holdEnded, inactiveRefusals, refundRefusal } from "../holds/replies.ts";
+import { findActive, sellHeld } from "../holds/rules.ts";
+import type { HoldRow } from "../holds/tables.ts";
+import { type ExchangeRequest, type OfferedUnits, planExchange } from "../orders/exchanges.ts";
+
+const refusals = [...inactiveRefusals, refundRefusal, refusal("offer-mismatch", 231, {})] as const;
+
+function matches(market: Market, offer: HoldRow, { lines }: ExchangeRequest, customer?: string): boolean {
+  if (!offer.marks?.isOffer || customer === undefined || !isSameCustomer(offer.customer, customer))
+    return false;
+  return (
+    lines.length === offer.lines.length &&
+    lines.every(({ item, quantity, limitMinor = Number.POSITIVE_INFINITY }, i) => {
+      const offered = offer.lines[i];
+      return (
+        offered?.quantity === quantity &&
+        offered.id === resolveItem(market, item)?.id &&
+        offered.priceMinor <= limitMinor
+      );
+    })
+  );
+}
+
+export const exchangeForOffer: Policy<
+  AnyCommand & ExchangeRequest & OfferedUnits,
+  (typeof refusals)[number]
+> = {
+  refusals,
+  changes: [holdEnded],
+  decide(transaction, request, decide) {
+    if (request.offer === undefined) return decide(request);
+    const plan = planExchange(transaction, request);
+    // The command itself refuses this.
+    if ("reason" in plan) return decide(request);
+    const offer = findActive(transaction.market, request.offer);
+    if ("reason" in offer) return offer;
+    if (!matches(transaction.market, offer, request, plan.customer)) return { reason: "offer-mismatch" };
+    const { reference = "" } = request;
+    const cause = refusalCause(offer, reference);
+    if (cause !== undefined) return { reason: "refund-due", cause };
+    // The exchange counts as the offer's payment, so any other payment for it is due for a refund.
+    const paid = { ...offer, marks: { ...offer.marks, payment: paymentDigest(offer, reference) } };
+    return decide({
+      ...request,
+      offered: { lines: offer.lines, sell: (place) => sellHeld(transaction, paid, place) },
+    });
+  },
+};
