@@ -201,7 +201,7 @@ const changeItem = command({
   describe: (request) => describeEdit(asEdit(request)),
 });
 
-/** Two rows: whether an export needs the column `hidden`, and whether it needs those of shipping. */
+/** Three rows: whether an export needs the column `hidden`, those of shipping, and `covers bundles`. */
 const exportColumns = query({
   kind: "export-columns",
   code: 140,
@@ -210,6 +210,7 @@ const exportColumns = query({
   run: (market) => [
     market.items.some(isHidden),
     market.items.some((item) => requiresShipping(item) || item.committed),
+    market.items.some((item) => item.terms?.coversBundles),
   ],
 });
 

@@ -87,6 +87,22 @@ test("edits of an export change only what was edited, also after a sale, and onl
   assert.match(await refusal(world, file, "?location=north"), /each location has its own column/);
 });
 
+test("a column says whether an item covers its bundles, and an export from before leaves that alone", async (t) => {
+  const world = await worldFor(t);
+  const covered = async (): Promise<readonly string[]> =>
+    Object.entries(await itemsOf(world)).flatMap(([name, cells]) => (cells["covers bundles"] ? name : []));
+  await imported(world, "name,price\nLP,9");
+  const earlier = await exportOf(world);
+  const headers = { "content-type": "application/json" };
+  await world.get("/item-defaults", { method: "PATCH", headers, body: '{"coversBundles":true}' });
+  await imported(world, "name,price,covers bundles\nLP,9,yes\nCD,5,no\nMC,4,");
+  assert.deepEqual(await covered(), ["LP", "MC"]);
+  const file = await exportOf(world);
+  for (const unedited of [earlier, file]) assert.equal((await imported(world, unedited)).changed, 0);
+  await imported(world, file.replace(/^(LP,.*),yes,/m, "$1,,"));
+  assert.deepEqual(await covered(), ["MC"]);
+});
+
 test("a row says where its units are, or else the option does", async (t) => {
   const world = await worldFor(t);
   const file = "name,price,location,quantity\nA,1,NORTH,2\nB,1,,3\n";

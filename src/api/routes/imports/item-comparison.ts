@@ -203,9 +203,10 @@ function newItem(row: ItemFileRow, options: ComparisonOptions): Comparison {
   if (typeof links === "string") return impossible(links);
   const change = changedTerms(row, undefined, new Set());
   if (typeof change === "string") return impossible(change);
-  // There is nothing to remove from a new item, except the market's default.
+  // There is nothing to remove from a new item, except the market's defaults.
   const terms = {
     ...(row.terms?.requiresShipping !== undefined && { requiresShipping: false }),
+    ...(row.terms?.coversBundles !== undefined && { coversBundles: false }),
     ...change,
   } as ItemTerms;
   const item = {

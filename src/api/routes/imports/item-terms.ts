@@ -21,6 +21,7 @@ function readTerm(
     case "retired":
     case "hidden":
     case "requiresShipping":
+    case "coversBundles":
       if (yes.test(cell)) return { value: true };
       return no.test(cell) ? { value: null } : `"${column}" must be yes or no, not ${JSON.stringify(cell)}.`;
     case "maxPerOrder":

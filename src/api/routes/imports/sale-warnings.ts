@@ -15,6 +15,7 @@ export function saleNotes(change: ItemDifference): readonly string[] {
     priceMinor === 0 && "The price falls to 0, so the item is given away.",
     terms.retired === null && "The item was retired, and goes on sale again.",
     terms.hidden === null && "The item was hidden, and becomes visible to buyers.",
+    terms.coversBundles === null && "The item's dates and limits no longer apply to the bundles that use it.",
     terms.requiresShipping === null &&
       "The item no longer requires shipping, so its later orders are not listed as orders to ship.",
   ].filter((note) => note !== false);

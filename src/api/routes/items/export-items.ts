@@ -36,7 +36,7 @@ export async function* exportItems(
     for await (const items of reads.items()) yield items.map((item) => `${renderer.item(item)}\n`).join("");
     return;
   }
-  const [all, [hasLinks], [hidden, requiresShipping]] = await Promise.all([
+  const [all, [hasLinks], [hidden, requiresShipping, coversBundles]] = await Promise.all([
     reads.rows({ kind: "locations" }, locationRow, stockSince),
     reads.rows({ kind: "has-links" }, boolean, stockSince),
     reads.rows({ kind: "export-columns" }, boolean, integritySince),
@@ -44,7 +44,7 @@ export async function* exportItems(
   const locations = all.length > 1 ? all.map(({ name }) => name) : [defaultLocation];
   const shownTerms = [
     ...fixedTermColumns,
-    ...flagColumns.filter((flag) => ({ hidden, requiresShipping })[flag]),
+    ...flagColumns.filter((flag) => ({ hidden, requiresShipping, coversBundles })[flag]),
   ];
   const links = hasLinks ? linkColumns : [];
   const decimalComma = mark === "comma";

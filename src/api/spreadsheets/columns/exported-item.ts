@@ -106,7 +106,7 @@ export function parseExported(cell: string): ExportedItem | undefined {
       return [...places].some(([location, stock]) => stock.quantity > 0 && !known.has(location));
     },
     had: (field, text) =>
-      field === "hidden" || field === "requiresShipping"
+      field === "hidden" || field === "requiresShipping" || field === "coversBundles"
         ? text === (flags.includes(field) ? "yes" : undefined)
         : fingerprint(text) === (fingerprints[fields.indexOf(field)] ?? fingerprint(undefined)),
   };

@@ -143,6 +143,7 @@ export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...strin
   retired: ["retired", "discontinued", "ausgelaufen", "archived"],
   hidden: ["hidden"],
   requiresShipping: ["requires shipping"],
+  coversBundles: ["covers bundles"],
   maxPerOrder: ["max per order", "maximum per order"],
   maxPerCustomer: ["max per customer", "maximum per customer"],
   availableFrom: ["available from"],

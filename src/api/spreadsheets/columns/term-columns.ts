@@ -12,7 +12,7 @@ export const fixedTermColumns = [
 ] as const satisfies readonly (keyof ItemTerms)[];
 
 /** An export has each of these only if some item needs it. */
-export const flagColumns = ["hidden", "requiresShipping"] as const;
+export const flagColumns = ["hidden", "requiresShipping", "coversBundles"] as const;
 
 export const termColumns = [...fixedTermColumns, ...flagColumns] as const;
 

@@ -240,6 +240,7 @@ export class LayoutReader implements ShopReader {
             "retired",
             "hidden",
             "requiresShipping",
+            "coversBundles",
             "maxPerOrder",
             "maxPerCustomer",
             "availableFrom",
