@@ -7,6 +7,7 @@
  */
 import { hash, timingSafeEqual } from "node:crypto";
 import { formatHash, type Hash128 } from "../../../lib/hash128.ts";
+import { type Hmac, hmacWith } from "../../../lib/hmac.ts";
 import { type OrderNumber, type SessionId, sessionId } from "../../../lib/units.ts";
 import type { ClientKeyId, KeyId, RequestId } from "../../../market/values/request-id.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
@@ -39,20 +40,10 @@ export type ClientKey =
 const tagsPerHmac = 8;
 const issuedPattern = /^bz-([0-9]{1,16})-([0-9]{1,16})(?:-([0-9]{1,5}))?-([0-9a-f]{8})$/;
 
-const blockBytes = 64;
-
-/** The key, padded to a block, with every byte XORed with `turn` (RFC 2104). */
-function padded(key: Buffer, turn: number): Buffer {
-  const block = Buffer.alloc(blockBytes, turn);
-  for (const [i, byte] of key.entries()) block[i] = byte ^ turn;
-  return block;
-}
-
 /** Issues and verifies the keys of one cluster. */
 export class IdempotencyKeys {
   readonly #restorations: readonly Restoration[];
-  readonly #inner: Buffer;
-  readonly #outer: Buffer;
+  readonly #hmac: Hmac;
   /** The tags of the block that was used last: new sequences count up. */
   #session = -1;
   #block = -1;
@@ -61,9 +52,7 @@ export class IdempotencyKeys {
   /** `secret`: 64 hexadecimal digits; `restorations`: of the market. */
   constructor(secret: string, restorations: readonly Restoration[] = []) {
     this.#restorations = restorations;
-    const key = Buffer.from(secret, "hex");
-    this.#inner = padded(key, 0x36);
-    this.#outer = padded(key, 0x5c);
+    this.#hmac = hmacWith(Buffer.from(secret, "hex"));
   }
 
   issue(session: SessionId, sequence: number): string {
@@ -105,15 +94,6 @@ export class IdempotencyKeys {
   #batchTag(session: number, first: number, count: number, content: Hash128 | undefined): string {
     const whole = content === undefined ? "" : `:${formatHash(content)}`;
     return this.#hmac(`many:${session}:${first}:${count}${whole}`).slice(0, 8);
-  }
-
-  /**
-   * HMAC-SHA256 from two one-shot hashes: an `Hmac` object for each would cost ten times as much, mostly in
-   * garbage collection.
-   */
-  #hmac(text: string): string {
-    const digest = hash("sha256", Buffer.concat([this.#inner, Buffer.from(text)]), "buffer");
-    return hash("sha256", Buffer.concat([this.#outer, digest]), "hex");
   }
 
   /**

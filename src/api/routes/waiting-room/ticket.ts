@@ -2,10 +2,11 @@
  * A ticket says that a customer joined a sale's queue at some second. It is signed with the market's secret, so every
  * front-end can check it, and none stores it. It does not show the customer's lot.
  */
-import { createHmac, hash, timingSafeEqual } from "node:crypto";
+import { hash } from "node:crypto";
 import type { Admission } from "../../../features/orders/admission.ts";
 import { lotDigits } from "../../../features/waiting-room/admission.ts";
 import { formatHash, type Hash128, parseHash } from "../../../lib/hash128.ts";
+import { hmacWith, isSameSignature } from "../../../lib/hmac.ts";
 import { salesSince } from "../../../market/versions.ts";
 import { type ErrorKind, type Problem, problem, unsupported } from "../../http/exchange/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
@@ -43,27 +44,36 @@ export const seedOf = (keys: Keys, nonce: Hash128): string =>
 
 export const hashOfSeed = (seed: string): string => hash("sha256", seed);
 
-/** `customer`: from `customerKey`. */
-export const lotOf = (seed: string, customer: string): number =>
-  Number.parseInt(createHmac("sha256", seed).update(customer).digest("hex").slice(0, lotDigits), 16);
+/** Returns the function that draws a customer's lot. `customer`: from `customerKey`. */
+export function lotsOf(seed: string): (customer: string) => number {
+  const hmac = hmacWith(seed);
+  return (customer) => Number.parseInt(hmac(customer).slice(0, lotDigits), 16);
+}
 
-const signed = (keys: Keys, text: string): string =>
-  `${text}.${keys.secretFor(`ticket:${text}`).toString("base64url", 0, signatureBytes)}`;
+export const lotOf = (seed: string, customer: string): number => lotsOf(seed)(customer);
+
+const signatureOf = (keys: Keys, text: string): string =>
+  keys.secretFor(`ticket:${text}`).toString("base64url", 0, signatureBytes);
 
 export function issueTicket(keys: Keys, { sale, arrival, customer }: Omit<Admission, "lot">): string {
-  return signed(keys, `${formatHash(sale)}.${arrival}.${Buffer.from(customer).toString("base64url")}`);
+  const text = `${formatHash(sale)}.${arrival}.${Buffer.from(customer).toString("base64url")}`;
+  return `${text}.${signatureOf(keys, text)}`;
+}
+
+/** What a ticket says, and its signed text. */
+export interface Ticket extends Omit<Admission, "lot"> {
+  readonly text: string;
 }
 
 /** Undefined if the market has not issued it. */
-export function readTicket(keys: Keys, ticket: string): Omit<Admission, "lot"> | undefined {
-  const [nonce = "", arrival = "", customer = ""] = ticket.split(".");
-  const [given, expected] = [
-    Buffer.from(ticket),
-    Buffer.from(signed(keys, `${nonce}.${arrival}.${customer}`)),
-  ];
-  const sale =
-    given.length === expected.length && timingSafeEqual(given, expected) ? parseHash(nonce) : undefined;
-  return sale && { sale, arrival: Number(arrival), customer: Buffer.from(customer, "base64url").toString() };
+export function readTicket(keys: Keys, text: string): Ticket | undefined {
+  const end = text.lastIndexOf(".");
+  if (!isSameSignature(text.slice(end + 1), signatureOf(keys, text.slice(0, end)))) return undefined;
+  const [nonce = "", arrival = "", encoded = ""] = text.split(".");
+  const sale = parseHash(nonce);
+  return (
+    sale && { sale, arrival: Number(arrival), customer: Buffer.from(encoded, "base64url").toString(), text }
+  );
 }
 
 /** The request with what its ticket says. Whether that admits it is for the market's rules to decide. */
@@ -74,6 +84,7 @@ export function withAdmission<T extends object>(
   if (request.ticket === undefined) return request;
   const read = readTicket(keys, request.ticket);
   if (read === undefined) return forged;
-  const admission = { ...read, lot: lotOf(seedOf(keys, read.sale), read.customer) };
+  const { sale, arrival, customer } = read;
+  const admission = { sale, arrival, customer, lot: lotOf(seedOf(keys, sale), customer) };
   return unsupported(replicas.rules, salesSince, "tickets") ?? { ...request, admission };
 }

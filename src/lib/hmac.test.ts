@@ -1,0 +1,12 @@
+import assert from "node:assert/strict";
+import { createHmac } from "node:crypto";
+import { test } from "node:test";
+import { hmacWith } from "./hmac.ts";
+
+test("an HMAC equals Node's for keys and texts of any length and script, in any order", () => {
+  const texts = ["a".repeat(2_000), "€".repeat(342), "€".repeat(341), "ann", "", "😀\ud800"];
+  for (const key of ["", "k".repeat(64), "k".repeat(65), "é".repeat(33), Buffer.alloc(32, 0xff)]) {
+    const hmac = hmacWith(key);
+    for (const text of texts) assert.equal(hmac(text), createHmac("sha256", key).update(text).digest("hex"));
+  }
+});

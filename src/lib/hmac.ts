@@ -1,0 +1,38 @@
+/**
+ * HMAC-SHA256 (RFC 2104) from two one-shot hashes over reused buffers. Node's `Hmac` object for each text costs more,
+ * mostly in garbage collection, and a waiting buyer's request needs up to three HMACs.
+ */
+import { hash, timingSafeEqual } from "node:crypto";
+
+const blockBytes = 64;
+const digestBytes = 32;
+/** A longer text gets a buffer of its own. */
+const textBytesMax = 1_024;
+
+/** The default encoding is `hex`. */
+export type Hmac = (text: string, encoding?: "hex" | "base64url") => string;
+
+/** Prepares a key for many texts. Texts, and a key that is one, are taken as UTF-8. */
+export function hmacWith(key: string | Buffer): Hmac {
+  const bytes = Buffer.byteLength(key) > blockBytes ? hash("sha256", key, "buffer") : Buffer.from(key);
+  const inner = Buffer.alloc(blockBytes + textBytesMax, 0x36);
+  const outer = Buffer.alloc(blockBytes + digestBytes, 0x5c);
+  bytes.forEach((byte, i) => {
+    inner[i] = byte ^ 0x36;
+    outer[i] = byte ^ 0x5c;
+  });
+  return (text, encoding = "hex") => {
+    const message =
+      3 * text.length <= textBytesMax
+        ? inner.subarray(0, blockBytes + inner.write(text, blockBytes))
+        : Buffer.concat([inner.subarray(0, blockBytes), Buffer.from(text)]);
+    outer.write(hash("sha256", message, "binary"), blockBytes, "binary");
+    return hash("sha256", outer, encoding);
+  };
+}
+
+/** Compares in a time that does not depend on where the texts differ. */
+export function isSameSignature(given: string, expected: string): boolean {
+  const [a, b] = [Buffer.from(given), Buffer.from(expected)];
+  return a.length === b.length && timingSafeEqual(a, b);
+}
