@@ -880,6 +880,8 @@ export interface components {
             readonly available?: number;
             /** @description Units in holds, which may come back. */
             readonly held?: number;
+            /** @description How many units one admission can take, if that is limited. */
+            readonly unitsPerBuyer?: number;
             /** @description Only in a presale: how many admissions the shop's server has issued. */
             readonly issued?: number;
             /** @description An estimate of the buyers in the queue. */
@@ -907,6 +909,8 @@ export interface components {
             readonly opensAt?: string;
             /** @description Whether the shop's server may issue admissions. */
             readonly presale?: boolean;
+            /** @description How many units one admission can take. A buyer is admitted only when so many are free for them. */
+            readonly unitsPerBuyer?: number;
             /** @description How long an admitted buyer has to order or to make a hold; by default 120. */
             readonly admissionSeconds?: number;
         };

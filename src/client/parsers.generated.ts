@@ -394,6 +394,7 @@ export function parseStockMovement(value: unknown) {
 
 export const optionalOfSale = {
   seed: f.text,
+  unitsPerBuyer: f.integer,
   issued: f.integer,
 };
 
@@ -1276,6 +1277,7 @@ export const refusalDetails = {
   "product-exists": { parsers: {product: f.text}, required: ["product"] },
   "product-not-found": { parsers: {product: f.text}, required: ["product"] },
   "not-admitted": { parsers: {sale: f.text, why: f.word<"no-ticket" | "other-customer" | "waiting" | "missed" | "used">}, required: ["sale","why"] },
+  "admission-limit": { parsers: {sale: f.text, requested: f.number, available: f.number}, required: ["sale","requested","available"] },
   "item-protected": { parsers: {name: f.text, why: f.word<"leaves-sale" | "two-sales" | "loses-terms" | "held" | "too-large">, by: f.text}, required: ["name","why","by"] },
   "sale-exists": { parsers: {sale: f.text}, required: ["sale"] },
   "sale-overlaps": { parsers: {sale: f.text, name: f.text}, required: ["sale","name"] },

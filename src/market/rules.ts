@@ -73,6 +73,8 @@ export const kernelRules = ruleSet(
     countsWriteOffs: false,
     /** Whether a variant is counted like its siblings if it joins while their limit per customer is removed. */
     countsAllVariants: false,
+    /** Whether an even exchange may take units after their `availableUntil`. */
+    allowsLateExchanges: false,
   },
   {
     [batchKeysSince]: { cleansReferencedNames: true, keysCoverBatches: true },
@@ -81,7 +83,7 @@ export const kernelRules = ruleSet(
     [customerKeysSince]: { clockStepMsMax: 30_000 },
     [stockSince]: { reportsHeldUnits: true, erasesNotesOfCommands: true },
     [integritySince]: { countsWriteOffs: true, countsAllVariants: true },
-    [correctionsSince]: {},
+    [correctionsSince]: { allowsLateExchanges: true },
   },
 );
 

@@ -47,6 +47,14 @@ export const productNamed = (catalog: Catalog, name: string): Goods | undefined 
 
 export const withProduct = (item: Item): readonly Goods[] => (item.product ? [item, item.product] : [item]);
 
+/** The item's uses whose dates and limits apply to it. */
+export const coveredUses = (catalog: Catalog, { uses }: Item): Item["uses"] =>
+  uses.filter(({ id }) => withProduct(itemOf(catalog, id)).some(({ terms }) => terms.coversBundles));
+
+/** All goods whose dates and limits apply to the item. */
+export const limitingGoods = (catalog: Catalog, item: Item): readonly Goods[] =>
+  [item, ...coveredUses(catalog, item)].flatMap(({ id }) => withProduct(itemOf(catalog, id)));
+
 const newGoods = (name: string): Goods => ({ name, terms: {}, sales: new Set() });
 
 /** A sale of a product includes its variants, and a sale of a quota includes its users. */

@@ -4,7 +4,7 @@ import type { HoldRow } from "../../src/features/holds/tables.ts";
 import type { EntryRow } from "../../src/features/waiting-lists/tables.ts";
 import type { OrderLine } from "../../src/market/tables/order-line.ts";
 import type { OrderRow } from "../../src/market/tables/rows.ts";
-import { isSameName, itemOf, withProduct } from "./catalog.ts";
+import { isSameName, itemOf, limitingGoods, withProduct } from "./catalog.ts";
 import { type Entry, type Hold, type Model, moveStock, recordIntent, unitsOf } from "./model.ts";
 import { inBothCatalogs, limitRefusalFaults, takingFaults } from "./takings.ts";
 
@@ -67,7 +67,7 @@ function* judgeOffer(model: Model, hold: Hold): Iterable<string> {
   if (entry === undefined) return;
   hold.entry = entry;
   model.entries = model.entries.filter((each) => each !== entry);
-  const terms = withProduct(itemOf(model.catalog, entry.item)).map((goods) => goods.terms);
+  const terms = limitingGoods(model.catalog, itemOf(model.catalog, entry.item)).map((goods) => goods.terms);
   const isEligible = ({ isBuyer }: Entry) =>
     !terms.some(({ maxPerCustomer, hidden }) => maxPerCustomer || (hidden && isBuyer));
   const ahead = model.entries.filter(

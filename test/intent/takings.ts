@@ -2,8 +2,18 @@
 import type { Command } from "../../src/app/schema.ts";
 import { arrivalMax } from "../../src/features/orders/admission.ts";
 import type { OrderLine } from "../../src/market/tables/order-line.ts";
-import { type Catalog, type Goods, isSameName, itemOf, resolve, withProduct } from "./catalog.ts";
-import { type Model, type Purchase, purchasesOf, type Sale, unitsOf } from "./model.ts";
+import {
+  type Catalog,
+  coveredUses,
+  type Goods,
+  type Item,
+  isSameName,
+  itemOf,
+  limitingGoods,
+  resolve,
+  withProduct,
+} from "./catalog.ts";
+import { type Model, type Purchase, purchasesOf, type Sale } from "./model.ts";
 
 export interface Taking {
   readonly how: "a request" | "an offer" | "a late payment";
@@ -24,17 +34,29 @@ export function inBothCatalogs(
   );
 }
 
+/** The units of matching items in the lines, including those in bundles that were covered when they were taken. */
+function unitsIn(catalog: Catalog, lines: readonly OrderLine[], matches: (item: Item) => boolean): number {
+  let sum = 0;
+  for (const { id, quantity, uses = [] } of lines) {
+    const inside = uses.filter((use) => use.covered && matches(itemOf(catalog, use.id)));
+    sum +=
+      quantity * (inside.reduce((all, { units }) => all + units, 0) || Number(matches(itemOf(catalog, id))));
+  }
+  return sum;
+}
+
 /** The units of the goods that the customer has, and how many of them were taken under the limit. */
 function unitsOwned(model: Model, catalog: Catalog, goods: Goods, customer: string) {
   const owned = { all: 0, underLimit: 0 };
   for (const { lines, takenAt } of purchasesOf(model, customer)) {
-    for (const { id, quantity } of lines) {
-      const item = itemOf(catalog, id);
-      if (!withProduct(item).includes(goods)) continue;
-      owned.all += quantity;
-      const starts = goods === item ? [goods.limitedAt] : [goods.limitedAt, item.joinedAt];
-      if (starts.every((start) => start !== undefined && start <= takenAt)) owned.underLimit += quantity;
-    }
+    const belongs = (item: Item) => withProduct(item).includes(goods);
+    const starts = (item: Item) => (goods === item ? [goods.limitedAt] : [goods.limitedAt, item.joinedAt]);
+    owned.all += unitsIn(catalog, lines, belongs);
+    owned.underLimit += unitsIn(
+      catalog,
+      lines,
+      (item) => belongs(item) && starts(item).every((start) => start !== undefined && start <= takenAt),
+    );
   }
   return owned;
 }
@@ -69,6 +91,10 @@ function isEvenExchange(
   return taken > 0 && taken <= Math.max(used, Number(isOfSale(returned)));
 }
 
+/** The most units that an exchange can return with one unit of the order's first line. */
+const unitsReturned = ({ orders }: Model, order: number): number =>
+  orders[order]?.lines[0]?.uses?.reduce((sum, { units }) => sum + units, 0) ?? 1;
+
 function* termsFaults(
   model: Model,
   catalog: Catalog,
@@ -78,16 +104,18 @@ function* termsFaults(
   for (const item of added.map(({ id }) => itemOf(catalog, id))) {
     const hasPrice = added.some(({ id, priceMinor }) => id === item.id && priceMinor === item.priceMinor);
     if (!hasPrice && how !== "a late payment") yield `${how} got an outdated price`;
-    for (const goods of withProduct(item)) {
+    const counted = added.flatMap(({ uses = [] }) => uses.filter(({ covered }) => covered));
+    if (coveredUses(catalog, item).some(({ id }) => !counted.some((use) => use.id === id)))
+      yield `${how} took a bundle that its contents do not count`;
+    for (const goods of limitingGoods(catalog, item)) {
       const { retired, hidden, availableFrom, availableUntil, maxPerOrder, maxPerCustomer } = goods.terms;
+      const units = unitsIn(catalog, lines, (each) => withProduct(each).includes(goods));
+      const isSwap = command.kind === "exchange" && units <= unitsReturned(model, command.order);
       const isInTime =
-        model.time >= (availableFrom ?? 0) && !(availableUntil && model.time >= availableUntil);
+        model.time >= (availableFrom ?? 0) && (isSwap || !(availableUntil && model.time >= availableUntil));
       const isHidden = hidden && how === "a request" && command.by?.buyer !== undefined;
-      if (retired || !isInTime || isHidden) yield `${how} took an item that is not for sale`;
-      const units = catalog.reduce(
-        (sum, each) => sum + (withProduct(each).includes(goods) ? unitsOf(lines, each.id) : 0),
-        0,
-      );
+      if (!isInTime || ((retired || isHidden) && withProduct(item).includes(goods)))
+        yield `${how} took an item that is not for sale`;
       if (maxPerOrder && units > maxPerOrder) yield `${how} exceeded a limit per order`;
       if (
         maxPerCustomer &&
@@ -124,9 +152,12 @@ export function* limitRefusalFaults(model: Model, command: Command): Iterable<st
   if ((command.kind !== "place" && command.kind !== "hold") || model.former) return;
   const { catalog } = model;
   const requested = new Map<Goods, number>();
-  for (const { item, quantity } of command.lines)
-    for (const goods of withProduct(resolve(catalog, item)))
-      requested.set(goods, (requested.get(goods) ?? 0) + quantity);
+  for (const { item, quantity } of command.lines) {
+    const own = resolve(catalog, item);
+    for (const { id, units } of [{ id: own.id, units: 1 }, ...coveredUses(catalog, own)])
+      for (const goods of withProduct(itemOf(catalog, id)))
+        requested.set(goods, (requested.get(goods) ?? 0) + quantity * units);
+  }
   for (const [goods, units] of requested) {
     const { maxPerCustomer } = goods.terms;
     if (maxPerCustomer && goods.hasLostVariant) return;

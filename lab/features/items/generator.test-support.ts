@@ -76,6 +76,7 @@ export const terms: fc.Arbitrary<TermsChange> = fc.record(
   {
     hidden: fc.constantFrom(true as const, null, null, null),
     requiresShipping: fc.constantFrom(true, true, null),
+    coversBundles: fc.constantFrom(true, true, null),
     retired: fc.constantFrom(true as const, null, null, null),
     maxPerOrder: nullable(fc.integer({ min: 1, max: 30 })),
     maxPerCustomer: nullable(fc.integer({ min: 1, max: 30 })),

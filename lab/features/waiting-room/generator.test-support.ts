@@ -8,12 +8,20 @@ import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 const name = fc.constantFrom("drop", "Drop", "late");
 
 const create: fc.Arbitrary<CommandOf<"create-sale">> = fc
-  .tuple(requestId, name, fc.constantFrom("Äpfel", "Äpfel", "Lamp", "Nothing"), fc.boolean(), fc.boolean())
-  .map(([id, sale, item, isLater, presale]) => ({
+  .tuple(
+    requestId,
+    name,
+    fc.constantFrom("Äpfel", "Äpfel", "Lamp", "Nothing"),
+    fc.boolean(),
+    fc.boolean(),
+    fc.nat(2),
+  )
+  .map(([id, sale, item, isLater, presale, unitsPerBuyer]) => ({
     ...({ kind: "create-sale", id, name: sale, items: [item], products: [], admissionSeconds: 10 } as const),
     ...({ nonce: [1, 2, 3, 4], seedHash: "00" } as const),
     ...(isLater && { opensAt: 1_800_000_000_000 }),
     ...(presale && { presale }),
+    ...(unitsPerBuyer > 0 && { unitsPerBuyer }),
   }));
 
 const change: fc.Arbitrary<CommandOf<"change-sale">> = fc

@@ -22,6 +22,7 @@ interface Sale {
   readonly products: readonly string[];
   readonly opensAt: string;
   readonly admissionSeconds: number;
+  readonly unitsPerBuyer?: number;
   readonly seedHash: string;
   readonly seed?: string;
   readonly admitted: number;
@@ -53,6 +54,7 @@ function described(sale: Sale): string {
     units: available === undefined ? "" : `${available} available, ${held} held`,
     waiting: waiting === undefined ? "" : `about ${waiting}`,
     admitted: `${admitted}, for ${admissionSeconds} s each; ${buyers} of them took units`,
+    "per buyer": sale.unitsPerBuyer === undefined ? "" : `at most ${sale.unitsPerBuyer}`,
     presale: sale.issued === undefined ? "" : `${sale.issued} issued`,
     "seed hash": sale.seedHash,
     seed: sale.seed ?? "",
@@ -96,18 +98,21 @@ async function perform(flags: Flags, [action, name]: readonly string[]): Promise
     product: products,
     "opens-at": opensAt,
     "admission-seconds": admissionSeconds,
+    "units-per-buyer": unitsPerBuyer,
   } = flags;
   const goods = { ...(items.length > 0 && { items }), ...(products.length > 0 && { products }) };
   const hasGoods = items.length + products.length > 0;
   if (action === "create" && name !== undefined) {
     if (!hasGoods)
       throw usageFailure("Say what the sale sells: --item NAME or --product NAME, once for each.");
-    const body = { name, ...goods, opensAt, admissionSeconds };
+    const body = { name, ...goods, opensAt, admissionSeconds, unitsPerBuyer };
     const sale = await callAsOperator<Sale>(data, { method: "POST", path: "-/sales", body });
     return [sale, described(sale)];
   }
-  if (action !== "create" && (hasGoods || (opensAt ?? admissionSeconds) !== undefined))
-    throw usageFailure("--item, --product, --opens-at and --admission-seconds are for `sale create`.");
+  if (action !== "create" && (hasGoods || (opensAt ?? admissionSeconds ?? unitsPerBuyer) !== undefined))
+    throw usageFailure(
+      "--item, --product, --opens-at, --admission-seconds and --units-per-buyer are for `sale create`.",
+    );
   if (action === "list" && name === undefined) {
     const sales = await allSales(await operatorOf(data));
     return [sales, listed(sales)];

@@ -5,7 +5,7 @@ import type { Hash128 } from "../../lib/hash128.ts";
 import type { ItemId } from "../../lib/units.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
-import { stricterTerms } from "../../market/items/item-terms.ts";
+import { effectiveTerms } from "../../market/items/bundle-terms.ts";
 import { type Item, indexOf, itemWithId, type Market, resolveItem } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
@@ -143,8 +143,9 @@ function refund(transaction: Transaction, hold: HoldRow): void {
 
 function saleEnded(market: Market, { lines }: HoldRow): OneOf<typeof saleEndedRefusals> | undefined {
   for (const [line, { id }] of lines.entries()) {
-    const { name, terms, links } = itemWithId(market, id);
-    const { retired, availableUntil: until } = stricterTerms(terms, links?.product?.terms ?? {});
+    const item = itemWithId(market, id);
+    const { name } = item;
+    const { retired, availableUntil: until } = effectiveTerms(market.items, item);
     if (retired) return { reason: "item-retired", line, id, name };
     if (until !== undefined && market.time >= until) return { reason: "not-on-sale", line, id, name, until };
   }

@@ -2,8 +2,8 @@
 
 import { integer, record } from "../../lib/codec.ts";
 import type { ItemId, Position } from "../../lib/units.ts";
+import { coversBundles } from "../../market/items/bundle-terms.ts";
 import { variantsOf } from "../../market/items/item-table.ts";
-import type { StoredTerms } from "../../market/items/item-terms.ts";
 import { ruleSet } from "../../market/rules.ts";
 import type { Market } from "../../market/state/market.ts";
 import { itemWithId, rowsOf } from "../../market/state/market.ts";
@@ -15,6 +15,7 @@ import { customerKey } from "../../market/values/customer-key.ts";
 import { existingItemId, text } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
 import { customerKeysSince, journalSince, stockSince } from "../../market/versions.ts";
+import { type Limited, subjectsOf, weightOf } from "./limit-subjects.ts";
 
 export const customerRules = ruleSet(
   {
@@ -61,9 +62,6 @@ export function customerId(market: Market, customer: string): string {
   return customerRules.of(market).comparesCustomerKeys ? customerKey(customer) : customer;
 }
 
-/** An item's id, or a product's folded name. */
-export type Limited = ItemId | string;
-
 const countsOf = (limited: Limited): Table<{ readonly units: number }> =>
   typeof limited === "number" ? purchasesTable : productPurchasesTable;
 
@@ -93,7 +91,7 @@ function addUnits(transaction: Transaction, limited: Limited, customer: string, 
  */
 export function countLines(
   transaction: Transaction,
-  lines: readonly Pick<OrderLine, "id" | "quantity">[],
+  lines: readonly OrderLine[],
   given: string | undefined,
   sign: number,
   since: Position,
@@ -101,17 +99,14 @@ export function countLines(
 ): void {
   if (given === undefined) return;
   const { market } = transaction;
-  for (const { id, quantity } of lines) {
-    const { terms, links } = itemWithId(market, id);
-    if (counts(terms, countedAt, since))
-      addUnits(transaction, id, customerId(market, given), sign * quantity);
-    if (links?.product !== undefined && counts(links.product.terms, countedAt, since))
-      addUnits(transaction, foldName(links.product.name), customerId(market, given), sign * quantity);
+  for (const line of lines) {
+    for (const subject of subjectsOf(market, line)) {
+      const weight = weightOf(market, subject, line, since) - weightOf(market, subject, line, countedAt);
+      if (weight > 0)
+        addUnits(transaction, subject.key, customerId(market, given), sign * weight * line.quantity);
+    }
   }
 }
-
-const counts = (terms: StoredTerms | undefined, after: number, through: number): boolean =>
-  terms?.countedSince !== undefined && terms.countedSince > after && terms.countedSince <= through;
 
 /** The customer's limits begin anew. `customer`: from `customerId`. */
 export function resetPurchases(transaction: Transaction, customer: string): void {
@@ -159,12 +154,13 @@ export function forgetEndedSales(transaction: Transaction): void {
   const { purchaseCountsKept } = customerRules.of(market);
   if (purchaseCounts(market) <= purchaseCountsKept) return;
   const hasEnded = (limited: Limited): boolean => {
-    const terms =
-      typeof limited === "number"
-        ? market.items[limited - 1]?.terms
-        : variantsOf(market, limited)[0]?.links?.product?.terms;
+    const items = typeof limited === "number" ? [itemWithId(market, limited)] : variantsOf(market, limited);
+    const terms = typeof limited === "number" ? items[0]?.terms : items[0]?.links?.product?.terms;
     const { retired, maxPerCustomer, availableUntil = Number.POSITIVE_INFINITY } = terms ?? {};
-    return retired === true || maxPerCustomer === undefined || market.time >= availableUntil;
+    const limitsBundles = items.some((item) => coversBundles(item) && market.users.has(item.id));
+    return (
+      (retired === true && !limitsBundles) || maxPerCustomer === undefined || market.time >= availableUntil
+    );
   };
   const items = Array.from(rowsOf(market, purchasesTable).groups.keys(), Number).sort(
     (a, b) => a - b,

@@ -3,6 +3,7 @@
  * item is summed over all lines first, because several lines may take the same item, directly or through `uses`.
  */
 import type { ItemId } from "../../lib/units.ts";
+import { coversBundles } from "../../market/items/bundle-terms.ts";
 import { defaultLocation, stockAt, stocksOf } from "../../market/items/item-stock.ts";
 import { isHidden } from "../../market/items/item-table.ts";
 import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
@@ -81,14 +82,28 @@ export function allocate(
   const allocated = lines.map((line): OrderLine => {
     const { uses, hasNoStock } = itemWithId(market, line.id).links ?? {};
     const own = hasNoStock ? { from: [] } : take(line.id, line.quantity);
-    const used = uses?.map(({ id, units }) => {
-      const item = itemWithId(market, id);
-      const use = { id, name: item.name, units, ...take(id, units * line.quantity) };
-      return isHidden(item) ? { ...use, hidden: true as const } : use;
-    });
+    const used = uses?.map((use) => ({
+      ...lineUseOf(market, use),
+      ...take(use.id, use.units * line.quantity),
+    }));
     return { ...line, ...own, ...(used && { uses: used }) };
   });
   return partsOf(allocated).length > requestLimits.partsPerOrder ? tooManyParts : allocated;
+}
+
+/** What a line stores about an item that it uses, apart from the locations. */
+export function lineUseOf(
+  market: Market,
+  { id, units }: { readonly id: ItemId; readonly units: number },
+): NonNullable<OrderLine["uses"]>[number] {
+  const item = itemWithId(market, id);
+  return {
+    id,
+    name: item.name,
+    units,
+    ...(isHidden(item) && { hidden: true }),
+    ...(coversBundles(item) && { covered: true }),
+  };
 }
 
 /** A choice that `allocate` has accepted, as it is stored. */

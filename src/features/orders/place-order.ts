@@ -97,7 +97,7 @@ export function selectLines(
     (items[i] as Item).requested += (requests[i] as LineRequest).quantity;
   const refusal =
     checkLines(market, side, items, requests, isAllocated, basket) ??
-    checkTerms(market, side, items, customer, basket);
+    checkTerms(market, side, items, lines, customer, basket);
   for (const item of items) item.requested = 0;
   if (refusal !== undefined) return refusal;
   return totalOf(lines) > orderRules.of(market).totalMinorMax
@@ -133,13 +133,13 @@ function checkTerms(
   market: Market,
   side: Side,
   items: readonly Item[],
+  lines: readonly OrderLine[],
   customer: string | undefined,
   basket: Basket | undefined,
 ): Refusal | undefined {
   for (let i = 0; i < items.length; i++) {
     const { terms, links } = items[i] as Item;
-    const refusal =
-      (terms ?? links?.product?.terms) && termsRefusal(market, { side, customer, items, basket }, i);
+    const refusal = (terms ?? links) && termsRefusal(market, { side, customer, lines, basket }, i);
     if (refusal !== undefined) return refusal;
   }
   return undefined;

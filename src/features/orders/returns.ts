@@ -180,7 +180,13 @@ export function applyReturn(
       ...takeBack(transaction, given, restock, target),
     };
   });
-  countLines(transaction, lines, order.customer, -1, order.position);
+  countLines(
+    transaction,
+    plan.lines.map(({ given }) => given),
+    order.customer,
+    -1,
+    order.position,
+  );
   const row = {
     order: order.number,
     position: transaction.market.position,

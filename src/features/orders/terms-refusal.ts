@@ -1,13 +1,13 @@
-/** Which requests the terms of an item or of its product refuse: retirement, sale dates and limits. */
+/** Which requests the terms of an item, of its product or of what it uses refuse: retirement, sale dates and limits. */
 
-import type { Position } from "../../lib/units.ts";
+import type { ItemId, Position } from "../../lib/units.ts";
 import type { Side } from "../../market/definition/definition.ts";
-import type { StoredTerms } from "../../market/items/item-terms.ts";
+import { isHidden } from "../../market/items/item-table.ts";
 import { type Item, itemWithId, type Market } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
-import { foldName } from "../../market/values/names.ts";
-import { isFullOfCounts, type Limited, unitsBought } from "../customers/purchases.ts";
+import { type Subject, subjectsOf, weightOf } from "../customers/limit-subjects.ts";
+import { isFullOfCounts, unitsBought } from "../customers/purchases.ts";
 import type { termsRefusals } from "./replies.ts";
 
 /** The lines of a hold that a request changes, or of an order from which it exchanges units. */
@@ -23,95 +23,98 @@ export interface Basket {
 export interface TermsRequest {
   readonly side: Side;
   readonly customer: string | undefined;
-  /** The item of each line. `requested` has its units. */
-  readonly items: readonly Item[];
+  /** With the units that they use. */
+  readonly lines: readonly OrderLine[];
   readonly basket: Basket | undefined;
-}
-
-/** An item or a product. */
-interface Subject {
-  readonly key: Limited;
-  readonly product?: string;
-  readonly requested: number;
-  /** Its terms, if the item is one of its items. */
-  termsOf(item: Item): StoredTerms | undefined;
 }
 
 type Refusal = OneOf<typeof termsRefusals>;
 
 /** Why the line's units are refused, if so. */
 export function termsRefusal(market: Market, request: TermsRequest, line: number): Refusal | undefined {
-  const item = request.items[line] as Item;
-  const { id: key, requested, links } = item;
-  const own = { key, requested, termsOf: (each: Item) => (each === item ? item.terms : undefined) };
-  const refusal = subjectRefusal(market, request, line, own);
-  const product = links?.product;
-  if (refusal !== undefined || product?.terms === undefined) return refusal;
-  const termsOf = ({ links: other }: Item) =>
-    other?.product?.name === product.name ? other.product.terms : undefined;
-  const variants = [...new Set(request.items)].filter(termsOf);
-  const units = variants.reduce((sum, variant) => sum + variant.requested, 0);
-  return subjectRefusal(market, request, line, {
-    key: foldName(product.name),
-    product: product.name,
-    requested: units,
-    termsOf,
-  });
+  const taken = request.lines[line] as OrderLine;
+  const { id, name } = itemWithId(market, taken.id);
+  for (const subject of subjectsOf(market, taken)) {
+    const { retired, availableFrom: from, availableUntil: until } = subject.terms;
+    if (retired && subject.item.id === id) return { reason: "item-retired", line, id, name };
+    if (request.side === "sell") continue;
+    const isLate =
+      until !== undefined && market.time >= until && !isEvenExchange(market, request, subject.item);
+    if (isLate || (from !== undefined && market.time < from)) {
+      const dates = { ...(from !== undefined && { from }), ...(until !== undefined && { until }) };
+      return { reason: "not-on-sale", line, id, name, ...dates };
+    }
+    const refusal = limitRefusal(market, request, line, subject);
+    if (refusal !== undefined) return refusal;
+  }
+  return undefined;
 }
 
-function subjectRefusal(
+/** Variants of one product can replace each other. So can items without a product whose sale ends at the same time. */
+const exchangeGroupOf = ({ links, terms }: Item): string | number | undefined =>
+  links?.product?.name ?? terms?.availableUntil;
+
+/** Whether the request is an exchange that returns as many units of the item's group as it takes. */
+function isEvenExchange(market: Market, { lines, basket }: TermsRequest, item: Item): boolean {
+  if (basket?.returned === undefined || !market.rules.allowsLateExchanges) return false;
+  const isAlike = (id: ItemId): boolean => exchangeGroupOf(itemWithId(market, id)) === exchangeGroupOf(item);
+  const unitsIn = (some: readonly OrderLine[]): number =>
+    some.reduce((sum, { id, quantity, uses = [] }) => {
+      const used = uses.reduce((units, use) => units + (isAlike(use.id) ? use.units : 0), 0);
+      return sum + quantity * Math.max(used, isAlike(id) ? 1 : 0);
+    }, 0);
+  return unitsIn(lines) <= unitsIn(basket.returned);
+}
+
+function limitRefusal(
   market: Market,
-  request: TermsRequest,
+  { customer, lines, basket }: TermsRequest,
   line: number,
   subject: Subject,
 ): Refusal | undefined {
-  const { side, customer, basket } = request;
-  const item = request.items[line] as Item;
-  const terms = subject.termsOf(item);
-  if (terms === undefined) return undefined;
-  const { id, name } = item;
-  const { retired, maxPerOrder, maxPerCustomer, availableFrom: from, availableUntil: until } = terms;
-  if (retired) return { reason: "item-retired", line, id, name };
-  if (side === "sell") return undefined;
-  const { time: now } = market;
-  if ((from !== undefined && now < from) || (until !== undefined && now >= until)) {
-    const dates = { ...(from !== undefined && { from }), ...(until !== undefined && { until }) };
-    return { reason: "not-on-sale", line, id, name, ...dates };
-  }
-  const { kept, counted } = basket === undefined ? { kept: 0, counted: 0 } : unitsIn(market, basket, subject);
-  const requested = subject.requested + kept;
-  const { product } = subject;
-  const limited = { line, id, name, requested };
+  const { maxPerOrder, maxPerCustomer } = subject.terms;
+  if ((maxPerOrder ?? maxPerCustomer) === undefined) return undefined;
+  const taken = lines[line] as OrderLine;
+  const unitsIn = (some: readonly OrderLine[] = [], takenAt?: Position): number =>
+    some.reduce((sum, each) => sum + each.quantity * weightOf(market, subject, each, takenAt), 0);
+  const requested = unitsIn(lines) + unitsIn(basket?.kept);
   if (maxPerOrder !== undefined && requested > maxPerOrder)
     return {
       reason: "max-quantity-exceeded",
-      ...limited,
-      available: maxPerOrder,
-      ...(product && { product }),
+      line,
+      ...excessFacts(market, subject, taken, requested, maxPerOrder),
     };
   if (maxPerCustomer === undefined) return undefined;
-  if (customer === undefined) return { reason: "customer-required", line, id, name };
+  if (customer === undefined) return { reason: "customer-required", line, id: taken.id, name: taken.name };
   const bought = unitsBought(market, subject.key, customer);
   if (bought === 0 && isFullOfCounts(market))
     return { reason: "out-of-range", what: "the number of customers" };
+  const counted =
+    basket === undefined
+      ? 0
+      : unitsIn([...basket.kept, ...(basket.returned ?? basket.dropped)], basket.since);
   const available = Math.max(0, maxPerCustomer - Math.max(0, bought - counted));
   return requested > available
-    ? { reason: "customer-limit", ...limited, available, ...(product && { product }) }
+    ? { reason: "customer-limit", line, ...excessFacts(market, subject, taken, requested, available) }
     : undefined;
 }
 
-/** The subject's units that stay in the basket, and those of the basket that the customer's count includes. */
-function unitsIn(market: Market, { kept, dropped, returned = dropped, since }: Basket, { termsOf }: Subject) {
-  const sum = (lines: readonly OrderLine[], counts: (terms: StoredTerms) => boolean): number =>
-    lines.reduce((units, { id, quantity }) => {
-      const terms = termsOf(itemWithId(market, id));
-      return terms !== undefined && counts(terms) ? units + quantity : units;
-    }, 0);
+/** The limit of a hidden item is restated in units of the bundle, so that buyers do not learn of the item. */
+function excessFacts(
+  market: Market,
+  subject: Subject,
+  line: OrderLine,
+  requested: number,
+  available: number,
+) {
+  const { item, product } = subject;
+  if (item.id === line.id || !isHidden(item))
+    return { id: item.id, name: item.name, requested, available, ...(product && { product }) };
+  const weight = weightOf(market, subject, line);
   return {
-    kept: sum(kept, () => true),
-    counted: sum(
-      [...kept, ...returned],
-      ({ countedSince }) => countedSince !== undefined && since >= countedSince,
-    ),
+    id: line.id,
+    name: line.name,
+    requested: Math.ceil(requested / weight),
+    available: Math.floor(available / weight),
   };
 }

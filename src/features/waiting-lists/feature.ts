@@ -24,6 +24,7 @@ import { unitsRefusal } from "../access/buyer-rules.ts";
 import { buyerLimit } from "../access/replies.ts";
 import { describeHold } from "../holds/replies.ts";
 import { holdsTable } from "../holds/tables.ts";
+import { lineUseOf } from "../orders/allocate.ts";
 import { setOrderTexts } from "../orders/place-order.ts";
 import { termsRefusals } from "../orders/replies.ts";
 import { termsRefusal } from "../orders/terms-refusal.ts";
@@ -40,10 +41,10 @@ const common = { since: salesSince, loads: nothing } as const;
 
 /** What would refuse the customer if the units were there. */
 function termsProblem(market: Market, item: Item, quantity: number, customer: string) {
-  item.requested = quantity;
-  const refusal = termsRefusal(market, { side: "buy", customer, items: [item], basket: undefined }, 0);
-  item.requested = 0;
-  return refusal;
+  const { id, name, priceMinor, links } = item;
+  const uses = links?.uses?.map((use) => lineUseOf(market, use));
+  const lines = [{ id, name, quantity, priceMinor, ...(uses && { uses }) }];
+  return termsRefusal(market, { side: "buy", customer, lines, basket: undefined }, 0);
 }
 
 /** Such a customer could keep the units for ever, because each end of their hold would bring them a new offer. */

@@ -6,8 +6,9 @@
 import { firstWhere } from "../../lib/binary-search.ts";
 import type { ValueOf } from "../../lib/codec.ts";
 import { type ItemId, ticks } from "../../lib/units.ts";
+import { isOnSale } from "../../market/items/bundle-terms.ts";
 import { availableUnits, stocksTaken } from "../../market/items/item-stock.ts";
-import { isHidden, isOnSale } from "../../market/items/item-table.ts";
+import { isHidden } from "../../market/items/item-table.ts";
 import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
 import { removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { moveLine } from "../../market/stock/ledger.ts";
@@ -52,7 +53,7 @@ export function awaitedItems(market: Market, stocks: ReadonlySet<ItemId>): reado
 
 /** The item's entries by quantity, as far as its stock could fill them. */
 function groupsOf(market: Market, item: Item): readonly Group[] {
-  const available = isOnSale(item, market.time) ? availableUnits(market.items, item) : 0;
+  const available = isOnSale(market.items, item, market.time) ? availableUnits(market.items, item) : 0;
   const groups = available === 0 ? [] : (indexOf(market, entriesTable).byItem.get(item.id) ?? []);
   return [...groups].flatMap(([quantity, group]) => (quantity <= available ? [group] : []));
 }

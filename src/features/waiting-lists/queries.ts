@@ -3,8 +3,8 @@
 import { optional, type RecordOf, record, varint } from "../../lib/codec.ts";
 import { formatHash, type Hash128 } from "../../lib/hash128.ts";
 import { query } from "../../market/core/query.ts";
+import { isOnSale } from "../../market/items/bundle-terms.ts";
 import { stocksTaken } from "../../market/items/item-stock.ts";
-import { isOnSale } from "../../market/items/item-table.ts";
 import { type Item, indexOf, itemWithId, type Market, resolveItem } from "../../market/state/market.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { hash, itemName, text } from "../../market/values/field-codecs.ts";
@@ -28,7 +28,8 @@ function rivalsOf(market: Market, { item, quantity }: EntryRow, cache: RivalCach
   const missing = stocks.filter(({ id, units }) => itemWithId(market, id).quantity < units * quantity);
   const ids = (missing.length > 0 ? missing : stocks).map(({ id }) => id);
   const rivals =
-    cache.get(ids.join()) ?? awaitedItems(market, new Set(ids)).filter((each) => isOnSale(each, market.time));
+    cache.get(ids.join()) ??
+    awaitedItems(market, new Set(ids)).filter((each) => isOnSale(market.items, each, market.time));
   cache.set(ids.join(), rivals);
   return rivals.filter(({ id }) => id !== item);
 }

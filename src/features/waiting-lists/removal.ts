@@ -3,7 +3,7 @@ import { varint } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
 import { type AnyCommand, command, noItems, nothing } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
-import { stricterTerms } from "../../market/items/item-terms.ts";
+import { effectiveTerms } from "../../market/items/bundle-terms.ts";
 import { indexOf, itemWithId, type Market, resolveItem, rowsOf } from "../../market/state/market.ts";
 import { reply } from "../../market/state/reply.ts";
 import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
@@ -21,10 +21,9 @@ export function drop(transaction: Transaction, row: EntryRow): void {
 
 /** The item is retired or past its last date. Both can be undone, so its entries stay until their room is needed. */
 export function isEvictable(market: Market, id: ItemId): boolean {
-  const { terms, links } = itemWithId(market, id);
-  const { retired, availableUntil = Number.POSITIVE_INFINITY } = stricterTerms(
-    terms,
-    links?.product?.terms ?? {},
+  const { retired, availableUntil = Number.POSITIVE_INFINITY } = effectiveTerms(
+    market.items,
+    itemWithId(market, id),
   );
   return listRules.of(market).evictsEntries && (retired === true || market.time >= availableUntil);
 }

@@ -4,7 +4,8 @@
  *
  * Each front-end remembers who has asked lately (api/routes/waiting-room/room.ts), and reports their ranks to the leader (census.ts). A buyer who
  * stops asking counts as gone, but keeps their place. The leader passes as many present buyers as there are free units, less
- * the admitted buyers who may still take some. Its threshold travels in the log entry of its tick.
+ * the admitted buyers who may still take some. With `unitsPerBuyer`, it keeps that many units for each (promised-units.ts).
+ * Its threshold travels in the log entry of its tick.
  */
 
 import { constant, list, optional, varint } from "../../lib/codec.ts";
@@ -19,7 +20,7 @@ import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
 import { unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
-import { integritySince, salesSince } from "../../market/versions.ts";
+import { correctionsSince, integritySince, salesSince } from "../../market/versions.ts";
 import { partialTick } from "../holds/tables.ts";
 import { unknownProduct } from "../items/products.ts";
 import { salesTaken } from "./gate.ts";
@@ -38,6 +39,7 @@ import {
   saleLimits,
   salesTable,
   thresholdOf,
+  unitsPerBuyer,
   usesTable,
 } from "./tables.ts";
 
@@ -80,7 +82,10 @@ const create = command({
   ...common,
   kind: "create-sale",
   code: 100,
-  since: ({ presale }) => (presale ? integritySince : salesSince),
+  since(request) {
+    if (request.unitsPerBuyer !== undefined) return correctionsSince;
+    return request.presale ? integritySince : salesSince;
+  },
   from: "client",
   body: {
     name: saleFacts.name,
@@ -90,6 +95,7 @@ const create = command({
     opensAt: optional(1, varint()),
     admissionSeconds: saleFacts.admissionSeconds,
     presale: optional(2, constant(true)),
+    unitsPerBuyer: optional(4, unitsPerBuyer),
     nonce: outsideBody(saleFacts.nonce),
     seedHash: outsideBody(saleFacts.seedHash),
   },
@@ -120,7 +126,7 @@ const create = command({
     };
     const overlap = overlapOf(market, itemsOf(market, goods));
     if (overlap !== undefined) return { reason: "sale-overlaps", ...overlap } as const;
-    const { opensAt = 0 } = request;
+    const { opensAt = 0, unitsPerBuyer: units } = request;
     const all = rowsOf(market, salesTable);
     const [oldest] = all.size < saleLimits.kept ? [] : all.all(({ state }) => state === "ended");
     if (oldest !== undefined) removeRows(transaction, salesTable, oldest.id);
@@ -131,6 +137,7 @@ const create = command({
         state: "running",
         ...goods,
         ...(request.presale && { issued: 0 }),
+        ...(units && { unitsPerBuyer: units }),
         opensAt: opensAt < market.time - pastMsMax ? market.time : opensAt,
       },
       ...{
@@ -224,13 +231,15 @@ const admit = (unitsAwaited: UnitsAwaited) =>
         const rises = sale.state === "running" && market.time >= sale.opensAt && below > thresholdOf(sale);
         const expires = ticks(market.ticks + sale.admissionSeconds + partialTick);
         // Of the waves that have expired, the last one tells who has missed their admission.
-        const kept = sale.waves.slice(
-          Math.max(
-            0,
-            sale.waves.findLastIndex((wave) => wave.expires <= market.ticks),
-          ),
+        const first = Math.max(
+          0,
+          sale.waves.findLastIndex((wave) => wave.expires <= market.ticks),
         );
-        const raised = rises && { waves: [...kept, { below, expires }], admitted: sale.admitted + count };
+        const raised = rises && {
+          waves: [...sale.waves.slice(first), { below, expires }],
+          ...(sale.unitsPerBuyer && { waveCounts: [...(sale.waveCounts?.slice(first) ?? []), count] }),
+          admitted: sale.admitted + count,
+        };
         putRow(transaction, salesTable, { ...sale, ...raised, hasQueue, frontends });
       }
     },

@@ -4,8 +4,7 @@ import { equalHash } from "../../lib/hash128.ts";
 import { type Item, indexOf, itemWithId, type Market, rowsOf } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { putRow, type Transaction } from "../../market/state/transaction.ts";
-import { outOfRange } from "../../market/stock/stock-refusals.ts";
-import { partsOf } from "../../market/tables/order-line.ts";
+import { ofUnits, outOfRange } from "../../market/stock/stock-refusals.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { keysTable } from "../access/tables.ts";
 import { holdRules } from "../holds/requests.ts";
@@ -14,6 +13,7 @@ import { type TakenLine, type Taking, takenLines, takingPolicies } from "../hold
 import type { Admission } from "../orders/admission.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
 import { isIssued, issuedTable } from "./presale.ts";
+import { lineOf, unitsOfSale } from "./sale-units.ts";
 import {
   isPaused,
   type SaleRow,
@@ -30,6 +30,13 @@ const notAdmitted = refusal(
   100,
   { sale: saleFacts.name, why: choice(["no-ticket", "other-customer", "waiting", "missed", "used"]) },
   ({ sale, why }) => `${sale}, ${why}`,
+);
+
+const admissionLimit = refusal(
+  "admission-limit",
+  234,
+  { sale: saleFacts.name, ...ofUnits },
+  ({ sale, requested, available }) => `${sale}, ${requested} of ${available}`,
 );
 
 /** The sales of which one unit of the item takes units. */
@@ -67,31 +74,25 @@ function markHold<Decision extends object>(
   return decision;
 }
 
-/** How many units of the sale's items the lines take. */
-function unitsOfSale(market: Market, sale: SaleRow, lines: readonly Omit<TakenLine, "line">[]): number {
-  const isOfSale = (item: Item): boolean => saleOfItem(market, item) === sale;
-  let sum = 0;
-  for (const { item, quantity } of lines) {
-    if (isOfSale(item)) sum += quantity;
-    else
-      for (const { id, units } of item.links?.uses ?? [])
-        sum += isOfSale(itemWithId(market, id)) ? units * quantity : 0;
-  }
-  return sum;
-}
+const unitsTaken = (market: Market, sale: SaleRow, lines: readonly TakenLine[]): number =>
+  unitsOfSale(
+    market,
+    sale,
+    lines.map(({ item, quantity }) => lineOf(item, quantity)),
+  );
 
-/** Whether it is an exchange that gives back at least as many units of the sale as it takes. */
-function isEvenExchange(market: Market, sale: SaleRow, { exchange, lines }: Taking): boolean {
-  if (exchange === undefined) return false;
-  // A returned line gives back what it took then, whatever its item uses now.
-  const returned = exchange.returned
-    .flatMap((line) => (saleOfItem(market, itemWithId(market, line.id)) === sale ? [line] : partsOf([line])))
-    .reduce(
-      (sum, { id, quantity }) => sum + (saleOfItem(market, itemWithId(market, id)) === sale ? quantity : 0),
-      0,
-    );
-  return unitsOfSale(market, sale, lines) <= returned;
-}
+/** The sale's units in the whole request, less those that an exchange returns. A returned line gives back what it took then. */
+const netUnits = (market: Market, sale: SaleRow, { requested, exchange }: Taking): number =>
+  unitsTaken(market, sale, takenLines(market, requested)) -
+  unitsOfSale(market, sale, exchange?.returned ?? []);
+
+/** The sale's units that a changed hold has already. */
+const heldUnits = (market: Market, sale: SaleRow, { hold }: Taking): number =>
+  unitsOfSale(
+    market,
+    sale,
+    hold?.lines.map(({ id, quantity }) => lineOf(itemWithId(market, id), quantity)) ?? [],
+  );
 
 function isAdministrator({ market, actor }: Transaction): boolean {
   if (actor?.key === undefined || actor.buyer !== undefined) return false;
@@ -117,37 +118,40 @@ function stateOf(market: Market, sale: SaleRow, admission: Admission) {
 function verdictOf(
   market: Market,
   sale: SaleRow,
-  { admission, customer, hold, requested }: Taking,
+  { admission, customer, hold }: Taking,
+  grows: boolean,
 ): ValueOf<typeof notAdmitted>["why"] | "admitted" | "kept" {
   if (admission === undefined || !equalHash(admission.sale, sale.nonce)) return "no-ticket";
   if (!isSameCustomer(customer, admission.customer)) return "other-customer";
   const { standing, position, isUsed } = stateOf(market, sale, admission);
-  if (hold !== undefined && position === hold.position) {
-    const held = hold.lines.map(({ id, quantity }) => ({ item: itemWithId(market, id), quantity }));
-    const grows = unitsOfSale(market, sale, takenLines(market, requested)) > unitsOfSale(market, sale, held);
-    if (!grows || typeof standing === "number") return "kept";
-  }
+  if (hold !== undefined && position === hold.position && (!grows || typeof standing === "number"))
+    return "kept";
   if (isUsed) return "used";
   return typeof standing === "number" ? "admitted" : standing;
 }
 
-/** A sale's units need an admission, which is spent if the command succeeds. */
+/** A sale's units need an admission, which is spent if the command succeeds. An even exchange needs none. */
 export const {
   making: saleAdmission,
   changing: saleAdmissionOnChange,
   exchanging: saleAdmissionOnExchange,
-} = takingPolicies<typeof notAdmitted | typeof outOfRange>({
-  refusals: [notAdmitted, outOfRange],
+} = takingPolicies<typeof notAdmitted | typeof admissionLimit | typeof outOfRange>({
+  refusals: [notAdmitted, admissionLimit, outOfRange],
   applies: (market) => indexOf(market, salesTable).byName.size > 0,
   decide(transaction, taking, decide) {
     const { market } = transaction;
     if (isAdministrator(transaction)) return markHold(transaction, taking, decide());
     let spent: SaleRow | undefined;
     for (const sale of new Set(taking.lines.flatMap(({ item }) => salesTaken(market, item)))) {
-      if (isEvenExchange(market, sale, taking)) continue;
-      const why = verdictOf(market, sale, taking);
+      const requested = netUnits(market, sale, taking);
+      if (taking.exchange !== undefined && requested <= 0) continue;
+      const grows = requested > heldUnits(market, sale, taking);
+      const why = verdictOf(market, sale, taking, grows);
       if (why === "admitted") spent = sale;
       else if (why !== "kept") return { reason: "not-admitted", sale: sale.name, why };
+      const { unitsPerBuyer: available = Number.POSITIVE_INFINITY } = sale;
+      if (grows && requested > available)
+        return { reason: "admission-limit", sale: sale.name, requested, available };
     }
     const { admission, hold } = taking;
     if (spent === undefined || admission === undefined) return decide();
@@ -163,7 +167,7 @@ export const {
     }
     // A ticket from just after the use must be valid.
     const validFrom = Math.max(admission.arrival + 1, arrivalAt(market.time - clockLagMs, spent.opensAt));
-    const units = unitsOfSale(market, spent, taking.lines);
+    const units = unitsTaken(market, spent, taking.lines);
     const use = { sale: spent.id, lot: admission.lot, rank: rankOf(admission), validFrom, units };
     putRow(transaction, usesTable, { ...use, position });
     return result;

@@ -8,6 +8,7 @@ import { commandPosition } from "../../market/values/field-codecs.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
 import { type Census, countBelow, mergeCensuses } from "./census.ts";
 import { openAdmissions } from "./presale.ts";
+import { promisedUnits } from "./promised-units.ts";
 import { stockOf, type UnitsAwaited, unitsOnSale } from "./stock.ts";
 import {
   factsOf,
@@ -112,6 +113,12 @@ function shoppersWanted(market: Market, sale: SaleRow, watch: Watch, shoppers: n
   return Math.min(shoppersMax, Math.round(fitting * Math.max(1, learned, idle)));
 }
 
+/** How many more buyers can each take `unitsPerBuyer`. A smaller remainder goes to one buyer, once no other can take it. */
+function buyersFitting(free: number, promised: number, unitsPerBuyer: number): number {
+  const fitting = Math.floor((Math.min(free, shoppersMax * unitsPerBuyer) - promised) / unitsPerBuyer);
+  return Math.max(fitting, free > 0 && promised === 0 ? 1 : 0);
+}
+
 /**
  * How many of the ranks can be passed. Those of the last seconds cannot: tickets of these seconds are still being issued, and
  * would be admitted without being counted. Ranks far in the future come from a wrong clock, and must not wait for it.
@@ -144,8 +151,18 @@ function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): St
   const isOpen = time >= sale.opensAt;
   const admits = isOpen && sale.state === "running" && hasFreshReport && !isIncomplete && waiting.length > 0;
   if (!admits) watch.idleSince = ticks;
-  const expected = shoppers + openAdmissions(market, sale);
-  const wanted = admits ? shoppersWanted(market, sale, watch, shoppers) - expected : 0;
+  const { unitsPerBuyer } = sale;
+  // Without a limit, each admitted buyer is expected to take one unit.
+  const expected =
+    unitsPerBuyer === undefined
+      ? shoppers + openAdmissions(market, sale)
+      : promisedUnits(market, sale, unitsPerBuyer, shoppers);
+  let wanted = 0;
+  if (admits)
+    wanted =
+      unitsPerBuyer === undefined
+        ? shoppersWanted(market, sale, watch, shoppers) - expected
+        : buyersFitting(unitsOnSale(market, sale), expected, unitsPerBuyer);
   const count = Math.max(0, Math.min(wanted, countSettled(market, sale, waiting), admittedPerTickMax));
   const { available, held } = stockOf(market, sale);
   const isShort =

@@ -24,6 +24,7 @@ export function renderSale(
     ...{
       opensAt: new Date(opensAt).toISOString(),
       admissionSeconds,
+      unitsPerBuyer: sale.unitsPerBuyer,
       seedHash,
       admitted,
       buyers,

@@ -1,10 +1,11 @@
 /** How many units a sale has left. A stock that several of its items share counts once. */
 import type { ItemId } from "../../lib/units.ts";
+import { effectiveTerms, isOnSale } from "../../market/items/bundle-terms.ts";
 import { stocksTaken } from "../../market/items/item-stock.ts";
-import { isHidden, isOnSale, variantsOf } from "../../market/items/item-table.ts";
-import { stricterTerms } from "../../market/items/item-terms.ts";
+import { isHidden, variantsOf } from "../../market/items/item-table.ts";
 import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
 import { holdsTable } from "../holds/tables.ts";
+import { lineOf, unitsOfSale } from "./sale-units.ts";
 import type { SaleRow } from "./tables.ts";
 
 export type Goods = Pick<SaleRow, "items" | "products">;
@@ -30,33 +31,40 @@ function countedItems(market: Market, sale: Goods, isSold: (item: Item) => boole
 }
 
 /** How many units of the items can be taken together, if each stock has `unitsOf` it. */
-function countUnits(market: Market, items: readonly Item[], unitsOf: (stock: Item) => number): number {
+function countUnits(
+  market: Market,
+  items: readonly Item[],
+  unitsOf: (stock: Item) => number,
+  weightOf = (_: Item): number => 1,
+): number {
   const left = new Map<ItemId, number>();
   const leftOf = (id: ItemId): number => left.get(id) ?? unitsOf(itemWithId(market, id));
   let sum = 0;
-  for (const stocks of items.map(stocksTaken)) {
+  for (const item of items) {
+    const stocks = stocksTaken(item);
     const taken = Math.min(...stocks.map(({ id, units }) => Math.floor(leftOf(id) / units)));
     for (const { id, units } of stocks) left.set(id, leftOf(id) - taken * units);
-    sum += taken;
+    sum += taken * weightOf(item);
   }
   return Math.min(sum, Number.MAX_SAFE_INTEGER);
 }
 
 const freeUnits = ({ quantity }: Item): number => quantity;
 
-/** What an admitted buyer could take now. */
-export const unitsOnSale = (market: Market, sale: Goods): number =>
-  countUnits(
-    market,
-    countedItems(market, sale, (item) => isOnSale(item, market.time)),
-    freeUnits,
+/** What admitted buyers could take now. With `unitsPerBuyer`, they are assumed to choose the items that use the most units. */
+export function unitsOnSale(market: Market, sale: SaleRow): number {
+  const items = countedItems(market, sale, (item) => isOnSale(market.items, item, market.time));
+  if (sale.unitsPerBuyer === undefined) return countUnits(market, items, freeUnits);
+  return countUnits(market, items.toReversed(), freeUnits, (item) =>
+    unitsOfSale(market, sale, [lineOf(item)]),
   );
+}
 
 /** What buyers can still hope for, also of items whose sale dates begin later. Offers are the waiting list's, and do not count. */
 export function stockOf(market: Market, sale: Goods): { readonly available: number; readonly held: number } {
   const items = countedItems(market, sale, (item) => {
-    const { availableFrom = 0 } = stricterTerms(item.terms, item.links?.product?.terms ?? {});
-    return isOnSale(item, Math.max(market.time, availableFrom));
+    const { availableFrom = 0 } = effectiveTerms(market.items, item);
+    return isOnSale(market.items, item, Math.max(market.time, availableFrom));
   });
   const { offered } = indexOf(market, holdsTable);
   const available = countUnits(market, items, freeUnits);

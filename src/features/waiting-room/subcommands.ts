@@ -24,6 +24,11 @@ export const saleSubcommands = {
         [saleLimits.admissionSecondsMin, saleLimits.admissionSecondsMax],
         "for `create`: how long an admitted buyer has to take units (default 120)",
       ),
+      "units-per-buyer": integer(
+        "N",
+        [1, saleLimits.unitsPerBuyerMax],
+        "for `create`: how many units one admission can take; so many are kept for each admitted buyer",
+      ),
       data,
       json,
     },

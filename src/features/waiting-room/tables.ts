@@ -29,6 +29,7 @@ export const saleLimits = {
   products: 200,
   admissionSecondsMin: 10,
   admissionSecondsMax: 900,
+  unitsPerBuyerMax: 1_000_000,
   /** Front-ends whose reports count. */
   frontends: 256,
   /** Used admissions of all running sales. */
@@ -67,10 +68,16 @@ export const saleFacts = {
   buyers: varint(),
 };
 
-/** Only a presale has `issued`: how many admissions the shop's server has issued. */
-const presaleFields = { issued: optional(1, varint()) };
+export const unitsPerBuyer = integer(1, saleLimits.unitsPerBuyerMax, "a number of units");
 
-export const saleFactsRow = extendedRecord(record("a sale", saleFacts), 1, presaleFields);
+const optionalFields = {
+  /** Only in a presale: how many admissions the shop's server has issued. */
+  issued: optional(1, varint()),
+  /** How many units one admission can take. */
+  unitsPerBuyer: optional(2, unitsPerBuyer),
+};
+
+export const saleFactsRow = extendedRecord(record("a sale", saleFacts), 1, optionalFields);
 export type SaleFacts = Described<typeof saleFactsRow>;
 
 export const frontendIds = list(varint(), 0, saleLimits.frontends, "a number of front-ends");
@@ -86,7 +93,7 @@ const saleFields = {
   frontends: frontendIds,
 };
 
-export const viewedSale = extendedRecord(record("a sale", saleFields), 1, presaleFields);
+export const viewedSale = extendedRecord(record("a sale", saleFields), 1, optionalFields);
 
 /** From these rules on, a sale that a restore has paused is stored as `suspended`. Clients see `paused`. */
 const suspendedSince = 9;
@@ -97,7 +104,11 @@ const saleRow = extendedRecord(
     state: choice(["running", "paused", "ended", "suspended"]),
   }),
   1,
-  presaleFields,
+  {
+    ...optionalFields,
+    /** Only with `unitsPerBuyer`: how many buyers each of the waves has admitted. */
+    waveCounts: optional(4, list(varint(), 1)),
+  },
 );
 export type SaleRow = Described<typeof saleRow>;
 
@@ -146,7 +157,11 @@ export const salesTable = table({
   code: 100,
   row: saleRow,
   key: ["id"],
-  later: { issued: ["presales", "sale", "issued"] },
+  later: {
+    issued: ["presales", "sale", "issued"],
+    unitsPerBuyer: ["sale_limits", "sale", "units_per_buyer"],
+    waveCounts: ["sale_wave_counts", "sale", "counts"],
+  },
   index: (rows) => new SaleIndex(rows),
   weight: ({ items, waves }) => 1 + (items.length + waves.length) / 10,
   // Admissions that were used after the backup are open again, and the operator may have ended the sale since.
@@ -215,7 +230,7 @@ export const usesTable = table({
 
 export function factsOf(
   market: Market,
-  { waves: _, hasQueue: __, frontends: ___, ...facts }: SaleRow,
+  { waves: _waves, waveCounts: _counts, hasQueue: _hasQueue, frontends: _frontends, ...facts }: SaleRow,
 ): SaleFacts {
   const state = facts.state === "suspended" ? "paused" : facts.state;
   const items = linkRules.of(market).protectsLinks

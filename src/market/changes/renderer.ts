@@ -3,9 +3,10 @@
  * because the fields and their order are the API's, not those of our rows.
  */
 import { currencyDecimals } from "../definition/currency.ts";
+import { withInheritedTerms } from "../items/bundle-terms.ts";
 import { onHand, ownQuantity, type Place, stocksOf, unitsSold } from "../items/item-stock.ts";
 import { requiresShipping } from "../items/item-table.ts";
-import { type StoredTerms, stricterTerms } from "../items/item-terms.ts";
+import type { StoredTerms } from "../items/item-terms.ts";
 import type { OrderLine } from "../tables/order-line.ts";
 import type { ItemRow, OrderChanges, OrderRow, OrderState } from "../tables/rows.ts";
 import { decimal } from "../values/money.ts";
@@ -74,7 +75,7 @@ function itemDetails(item: ItemRow, audience: Audience): object {
   const shelf = (stock: ItemRow | Place): object =>
     showsShelf ? { committed: stock.committed ?? 0, onHand: onHand(stock) } : {};
   return {
-    ...shownTerms(product?.terms === undefined ? item.terms : stricterTerms(item.terms, product.terms)),
+    ...shownTerms(withInheritedTerms(item, (use) => use.terms)),
     product: product?.name,
     options: product && Object.fromEntries(product.options.map(({ name, value }) => [name, value])),
     productTerms: product?.terms && shownTerms(product.terms),
@@ -121,7 +122,7 @@ function audienceRenderer(currency: string, digits: number, audience: Audience):
     line.from === undefined ? "" : `,"from":${JSON.stringify(line.from)}`,
     line.uses === undefined
       ? "}"
-      : `${furtherFields({ uses: visibleUses(line.uses, audience)?.map(({ hidden: _, ...use }) => use) })}}`,
+      : `${furtherFields({ uses: visibleUses(line.uses, audience)?.map(({ hidden: _, covered: __, ...use }) => use) })}}`,
   ]);
   const purchase = (order: Purchase, shownLines = lines(order.lines)): string => {
     const line = order.shape === "single" ? order.lines.at(-1) : undefined;

@@ -47,7 +47,7 @@ export const usesRequest = list(
 export type UsesRequest = Described<typeof usesRequest>;
 
 /**
- * `own`, and `name` and `hidden` in `uses`, are only in rows that are shown (`shownRow` in item-stock.ts). Stored rows lack them, so
+ * `own`, and `name`, `hidden` and `terms` in `uses`, are only in rows that are shown (`shownRow` in item-stock.ts). Stored rows lack them, so
  * a change of a used item changes no other row.
  */
 export const itemLinks = record("an item's links", {
@@ -61,6 +61,8 @@ export const itemLinks = record("an item's links", {
         units: usedUnits,
         name: optional(1, itemName),
         hidden: optional(2, constant(true)),
+        /** Its `coveringTerms` (bundle-terms.ts). */
+        terms: optional(4, itemTerms),
       }),
       1,
       usesPerItem,

@@ -9,6 +9,7 @@ import { type Codec, type Described, flag, list, optional, record, signed, varin
 import type { ItemId, Position } from "../../lib/units.ts";
 import { itemText } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
+import { coveringTerms } from "./bundle-terms.ts";
 import type { ItemLinks } from "./item-links.ts";
 import { isHidden } from "./item-table.ts";
 import type { StoredTerms } from "./item-terms.ts";
@@ -146,7 +147,8 @@ export function shownRow<Row extends StockedItem>(items: readonly StockedItem[],
   if (links?.uses === undefined) return row;
   const uses = links.uses.map((use) => {
     const used = usedItem(items, use.id);
-    return { ...use, name: used.name, ...(isHidden(used) && { hidden: true }) };
+    const terms = coveringTerms(used);
+    return { ...use, name: used.name, ...(isHidden(used) && { hidden: true }), ...(terms && { terms }) };
   });
   return {
     ...row,

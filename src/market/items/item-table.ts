@@ -6,7 +6,7 @@ import type { ItemId } from "../../lib/units.ts";
 import { cleanName, foldName } from "../values/names.ts";
 import type { ItemLinks } from "./item-links.ts";
 import type { ItemReference } from "./item-reference.ts";
-import { type StoredTerms, stricterTerms } from "./item-terms.ts";
+import type { StoredTerms } from "./item-terms.ts";
 import { NameIndex } from "./name-index.ts";
 import { blockItems, type TextBlock } from "./text-block.ts";
 
@@ -34,12 +34,6 @@ export const isHidden = ({ terms, links }: Partial<Pick<NamedItem, "terms" | "li
 /** By its own terms or by those of its product. */
 export const requiresShipping = ({ terms, links }: Partial<Pick<NamedItem, "terms" | "links">>): boolean =>
   (terms?.requiresShipping ?? links?.product?.terms?.requiresShipping) === true;
-
-/** Whether it is not retired, and `time` is within its sale dates and those of its product. */
-export function isOnSale({ terms, links }: NamedItem, time: number): boolean {
-  const { retired, availableFrom = 0, availableUntil } = stricterTerms(terms, links?.product?.terms ?? {});
-  return retired !== true && time >= availableFrom && (availableUntil === undefined || time < availableUntil);
-}
 
 /** Ids are dense from 1, and names are unique. Items are never removed. */
 export interface ItemTable<I extends NamedItem> {

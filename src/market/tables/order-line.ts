@@ -44,6 +44,8 @@ const orderLine = record("an order's line", {
         from: from(1),
         /** It was hidden when its units were taken, so the buyer is not shown it. */
         hidden: optional(2, constant(true)),
+        /** It had `coversBundles` when its units were taken, so they count towards its limits until they are given back. */
+        covered: optional(4, constant(true)),
       }),
       1,
       usesPerItem,
@@ -177,7 +179,8 @@ function joinSources(
 function kindOfLine({ id, priceMinor, from, uses = [] }: OrderLine): string {
   const form = (sources: readonly Source[] | undefined): number =>
     sources === undefined ? -1 : Math.sign(sources.length);
-  return [id, priceMinor, form(from), ...uses.flatMap((use) => [use.id, use.units, form(use.from)])].join();
+  const used = uses.flatMap((use) => [use.id, use.units, use.covered, form(use.from)]);
+  return [id, priceMinor, form(from), ...used].join();
 }
 
 /** Joins neighbours that have the same item, price and uses. */

@@ -24,7 +24,7 @@ import { featureApi } from "../../http/feature-api.ts";
 import { linearizable } from "../../http/reads/consistency.ts";
 import { failRead, listBody, uncachedHeaders } from "../../http/reads/read-services.ts";
 import { type Call, noBody, type Route, route, submit } from "../../http/route.ts";
-import { data, page, string, words } from "../../http/schemas/replies.ts";
+import { data, integer, page, string, words } from "../../http/schemas/replies.ts";
 import { digits, limit, parameter } from "../../http/schemas/url.ts";
 import type { ViewContext } from "../../http/writes/change-context.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
@@ -303,6 +303,13 @@ export const api = featureApi({
       meaning: "The items are in a sale, and `why` says what the request lacks (docs/waiting-room.md).",
       facts: { ...ofSale, why: words(...Object.keys(advice)) },
       message: ({ sale, why }) => `The sale ${quote(sale)} has a waiting room. ${advice[why]}`,
+    },
+    "admission-limit": {
+      status: 409,
+      meaning: "The request has more units than the sale's `unitsPerBuyer`. The admission stays valid.",
+      facts: { ...ofSale, requested: integer, available: integer },
+      message: ({ sale, requested, available }) =>
+        `A buyer can take at most ${available} of the units of the sale ${quote(sale)}, not ${requested}. Ask for fewer with the same ticket.`,
     },
     "item-protected": {
       status: 409,

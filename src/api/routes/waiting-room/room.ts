@@ -141,7 +141,8 @@ export class Room {
       return { ticket: issued, status, retryIn: pause(place / placesPerSecond), ...common, rank, place };
     }
     // A shop may stop asking while its buyer chooses.
-    stay(isSoldOut ? 2 + graceSeconds : Math.max(2 + graceSeconds, sale.admissionSeconds / 2));
+    const choosing = sale.unitsPerBuyer === undefined ? sale.admissionSeconds / 2 : sale.admissionSeconds;
+    stay(isSoldOut ? 2 + graceSeconds : Math.max(2 + graceSeconds, choosing));
     const status = isSoldOut ? "sold-out" : "admitted";
     return { ticket: issued, status, retryIn: 2, ...common, rank, expiresIn: standing - 1 };
   }

@@ -40,6 +40,12 @@ const saleFields = object("a sale", {
   ),
   opensAt: optional(describe("By default now. Whoever comes earlier gets a random place.", time)),
   presale: optional(describe("Whether the shop's server may issue admissions.", flag)),
+  unitsPerBuyer: optional(
+    describe(
+      "How many units one admission can take. A buyer is admitted only when so many are free for them.",
+      integerIn(1, saleLimits.unitsPerBuyerMax),
+    ),
+  ),
   admissionSeconds: optional(
     describe(
       `How long an admitted buyer has to order or to make a hold; by default ${admissionSecondsByDefault}.`,
@@ -118,6 +124,7 @@ export const shownSale = named(
         string,
       ),
       ...stock,
+      unitsPerBuyer: describe("How many units one admission can take, if that is limited.", integer),
       issued: describe("Only in a presale: how many admissions the shop's server has issued.", integer),
       waiting: describe("An estimate of the buyers in the queue.", integer),
     },

@@ -1,0 +1,162 @@
+/** Sales with `unitsPerBuyer`: the pace in virtual time, and the limit over HTTP. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { sales } from "../../../app/features.ts";
+import { goods, inSession, named, openShop } from "../../../app/fixture.test-support.ts";
+import { apply, proposedWithTick, schema } from "../../../app/schema.ts";
+import { lotBits } from "../../../features/orders/admission.ts";
+import { rankOf } from "../../../features/waiting-room/admission.ts";
+import { takeCensus } from "../../../features/waiting-room/census.ts";
+import { findSale, standingOf, thresholdOf } from "../../../features/waiting-room/tables.ts";
+import { present } from "../../../lib/assert.ts";
+import { byDepth } from "../../../lib/depth.test-support.ts";
+import { integerBetween, seededRandom } from "../../../lib/random.ts";
+import { StoredRowCache } from "../../../market/state/stored-rows.ts";
+import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { local } from "../access/access.test-support.ts";
+
+const nonce = [1, 2, 3, 4] as const;
+const admissionSeconds = 20;
+
+/** Buyers are numbered by their places. Admitted ones are not reported, as if their front-end had died. */
+function queueFor(units: number, buyers: number, unitsPerBuyer: number | undefined, items = ["LP"]) {
+  const { maxQuantity: _, restock: __, ...definition } = goods;
+  const pack = (name: string, size: number) =>
+    ({
+      name,
+      priceMinor: 1,
+      quantity: 0,
+      hasNoStock: true,
+      uses: [{ item: { kind: "name", name: "LP" }, units: size }],
+    }) as const;
+  const { market } = openShop({
+    ...definition,
+    items: [{ name: "LP", priceMinor: 1, quantity: units }, pack("Single", 1), pack("Pair", 2)],
+  });
+  const stored = new StoredRowCache(schema);
+  let [at, sequence] = [1_700_000_000_000, 0];
+  const run = (...commands: Parameters<typeof apply>[1]["commands"]) =>
+    apply(market, { at, commands }, stored).replies[0]?.kind;
+  const terms = { name: "drop", items, products: [], admissionSeconds, nonce, seedHash: "" };
+  run({ kind: "create-sale", id: inSession(sequence++), ...terms, ...(unitsPerBuyer && { unitsPerBuyer }) });
+  const sale = () => present(findSale(market, "drop"), "the sale");
+  const ticketOf = (buyer: number) => ({
+    sale: nonce,
+    arrival: 0,
+    lot: buyer * 2 ** (lotBits - 10),
+    customer: `b${buyer}`,
+  });
+  const ranks = Array.from({ length: buyers }, (_, buyer) => rankOf(ticketOf(buyer)));
+  const request = (buyer: number, quantity: number) =>
+    ({
+      id: inSession(sequence++),
+      shape: "single",
+      lines: [named("LP", quantity)],
+      customer: `b${buyer}`,
+      admission: ticketOf(buyer),
+    }) as const;
+  return {
+    market,
+    standing: (buyer: number) => standingOf(sale(), rankOf(ticketOf(buyer)), market.ticks),
+    /** Returns how many buyers have been admitted so far. */
+    wait(seconds: number): number {
+      for (let i = 0; i < seconds; i++) {
+        const threshold = thresholdOf(sale());
+        const census = takeCensus(
+          ranks.filter((rank) => rank >= threshold),
+          threshold,
+        );
+        sales.queries[0].run(market, {
+          kind: "sale",
+          name: "drop",
+          withCensus: false,
+          report: { sale: sale().id, frontend: 1, census },
+        });
+        at += 1_000;
+        run({ kind: "tick" }, ...proposedWithTick(market));
+      }
+      return sale().admitted;
+    },
+    buy: (buyer: number, quantity: number) =>
+      run({ kind: "place", side: "buy", ...request(buyer, quantity) }),
+    hold: (buyer: number, quantity: number) =>
+      run({
+        kind: "hold",
+        hold: [buyer, 0, 0, 1],
+        ticks: 600,
+        ticksMax: 600,
+        unitsMax: 100,
+        ...request(buyer, quantity),
+      }),
+  };
+}
+
+test("of four buyers who each want two of four units, the first in line loses only without the limit", () => {
+  const outcomes = [undefined, 2].map((unitsPerBuyer) => {
+    const { wait, buy } = queueFor(4, 4, unitsPerBuyer);
+    return [wait(8), [3, 2, 1, 0].filter((buyer) => buy(buyer, 2) === "placed")];
+  });
+  assert.deepEqual(outcomes, [
+    [4, [3, 2]],
+    [2, [1, 0]],
+  ]);
+});
+
+test("units are kept for a hold while it can grow, and a remainder goes to one buyer", () => {
+  const { wait, hold, buy } = queueFor(3, 5, 2);
+  assert.deepEqual([wait(8), hold(0, 1), wait(5)], [1, "hold", 1]);
+  assert.deepEqual([wait(admissionSeconds), buy(1, 1), wait(5)], [2, "placed", 3]);
+});
+
+test("buyers are paced for the largest pack of a quota, inside or outside the sale", () => {
+  assert.equal(queueFor(8, 9, 2, ["Single", "Pair"]).wait(8), 2);
+  assert.equal(queueFor(8, 9, 2, ["LP", "Pair"]).wait(8), 4);
+});
+
+test("whenever buyers act and leaders change, nobody takes a unit that a better, unexpired admission wants", () => {
+  for (let seed = 1; seed <= byDepth(20, 40, 1_000); seed++) {
+    const random = seededRandom(seed);
+    const limit = integerBetween(random, 1, 4);
+    let left = integerBetween(random, 1, 20);
+    const { market, wait, standing, buy } = queueFor(left, 100, limit);
+    const wishes = new Map(Array.from({ length: 100 }, (_, i) => [99 - i, integerBetween(random, 1, limit)]));
+    const admitted = () => [...wishes].filter(([buyer]) => typeof standing(buyer) === "number");
+    for (let second = 0; left > 0; second++) {
+      assert.ok(second < 1_000, `seed ${seed}: ${left} units stay unsold`);
+      if (random() < 0.1) market.hints.clear();
+      wait(1);
+      for (const [buyer, wish] of admitted().filter(() => random() < 0.08)) {
+        const quantity = Math.min(wish, left);
+        assert.equal(buy(buyer, quantity), "placed", `seed ${seed}`);
+        wishes.delete(buyer);
+        left -= quantity;
+        const owed = admitted().reduce((sum, [other, units]) => sum + (other < buyer ? units : 0), 0);
+        assert.ok(left >= owed, `seed ${seed}: ${left} units are left for ${owed}`);
+      }
+    }
+  }
+});
+
+test("an admission takes no more than the limit, by an order, a pack, a growing hold or an exchange", async (t) => {
+  const { ok, add, refused } = await shopFor(t);
+  await add("LP", { quantity: 30 });
+  await add("Pair", { uses: [{ name: "LP", units: 2 }] });
+  const sale = { name: "drop", items: ["LP", "Pair"], presale: true };
+  await refused("malformed", "POST /sales", { ...sale, unitsPerBuyer: 0 });
+  assert.equal((await ok("POST /sales", { ...sale, unitsPerBuyer: 2 })).unitsPerBuyer, 2);
+  const ann = { customer: "ann" };
+  const { ticket } = await ok("POST /sales/drop/admissions", ann);
+  const taking = (units: Record<string, number>) => ({ ...linesOf(units), ticket });
+  const refusal = await refused("admission-limit", "POST /orders", { ...ann, ...taking({ Pair: 2 }) });
+  assert.partialDeepStrictEqual(refusal, { code: 409, sale: "drop", requested: 4, available: 2 });
+  const { id } = await ok("POST /holds", { ...ann, ...taking({ LP: 1, FishCo: 5 }) });
+  await refused("admission-limit", `PATCH /holds/${id}`, taking({ LP: 3 }));
+  await ok(`PATCH /holds/${id}`, taking({ LP: 2 }));
+  const { number } = await ok(`POST /holds/${id}/confirm`, { version: 2 });
+  const [exchange, one] = [`POST /orders/${number}/exchange`, { return: [{ line: 0, quantity: 1 }] }];
+  await refused("not-admitted", exchange, { ...one, ...linesOf({ Pair: 1 }) });
+  await ok("POST /sales/drop/admissions", ann);
+  await refused("admission-limit", exchange, { ...one, ...taking({ LP: 4 }) });
+  await ok(exchange, { ...one, ...taking({ LP: 3 }) });
+  await ok("POST /orders", linesOf({ LP: 5 }), local);
+});

@@ -1,0 +1,58 @@
+/** The items and products whose limits a line falls under, and with how many units. Checking and counting share this. */
+import type { ItemId } from "../../lib/units.ts";
+import type { StoredTerms } from "../../market/items/item-terms.ts";
+import { type Item, itemWithId, type Market } from "../../market/state/market.ts";
+import type { OrderLine } from "../../market/tables/order-line.ts";
+import { foldName } from "../../market/values/names.ts";
+
+/** An item's id, or a product's folded name. */
+export type Limited = ItemId | string;
+
+/** An item or a product that has terms. */
+export interface Subject {
+  readonly key: Limited;
+  readonly terms: StoredTerms;
+  /** The line's item, or one that it uses. */
+  readonly item: Item;
+  /** Present if the subject is the product of `item`. */
+  readonly product?: string;
+}
+
+function addSubjects(subjects: Subject[], item: Item): void {
+  if (item.terms !== undefined) subjects.push({ key: item.id, terms: item.terms, item });
+  const { name, terms } = item.links?.product ?? {};
+  if (name !== undefined && terms !== undefined && !subjects.some(({ product }) => product === name))
+    subjects.push({ key: foldName(name), terms, item, product: name });
+}
+
+/** The line's item and its product, then those of its covered uses. Each is listed once. */
+export function subjectsOf(market: Market, { id, uses = [] }: OrderLine): readonly Subject[] {
+  const subjects: Subject[] = [];
+  addSubjects(subjects, itemWithId(market, id));
+  for (const use of uses) if (use.covered) addSubjects(subjects, itemWithId(market, use.id));
+  return subjects;
+}
+
+/** Each variant has its own `countedSince`, because it may have joined its product later. */
+function belongsTo({ item: own, product }: Subject, item: Item, takenAt: number | undefined): boolean {
+  const link = item.links?.product;
+  if (product === undefined ? item !== own : link?.name !== product) return false;
+  const since = (product === undefined ? item : link)?.terms?.countedSince;
+  return takenAt === undefined || (since !== undefined && since <= takenAt);
+}
+
+/**
+ * How many units of the subject one unit of the line has. A pack that is a variant of the same product as its contents counts
+ * as these contents. With `takenAt`, only items count whose purchases were being counted at that position.
+ */
+export function weightOf(
+  market: Market,
+  subject: Subject,
+  { id, uses = [] }: OrderLine,
+  takenAt?: number,
+): number {
+  let used = 0;
+  for (const use of uses)
+    if (use.covered && belongsTo(subject, itemWithId(market, use.id), takenAt)) used += use.units;
+  return Math.max(used, belongsTo(subject, itemWithId(market, id), takenAt) ? 1 : 0);
+}

@@ -1,0 +1,46 @@
+/** In a sale with `unitsPerBuyer`, the leader keeps enough free units for everything that admitted buyers may still take. */
+import { indexOf, type Market, rowsOf } from "../../market/state/market.ts";
+import { holdsTable } from "../holds/tables.ts";
+import { issuedTable, openAdmissions } from "./presale.ts";
+import { unitsOfSale } from "./sale-units.ts";
+import { missedBelow, type SaleRow, usesTable } from "./tables.ts";
+
+/** The admissions of the queue that are neither used nor expired, according to the log. */
+function unusedAdmissions(market: Market, sale: SaleRow): number {
+  let count = 0;
+  for (const [i, { expires }] of sale.waves.entries())
+    if (expires > market.ticks) count += sale.waveCounts?.[i] ?? 0;
+  if (count === 0) return 0;
+  const missed = missedBelow(sale, market.ticks);
+  for (const rank of indexOf(market, usesTable).bySale.get(sale.id)?.ranks ?? []) if (rank >= missed) count--;
+  return count;
+}
+
+/** The positions of the orders and holds whose admissions have not expired. */
+function* recentUses(market: Market, sale: SaleRow): Iterable<number> {
+  const missed = missedBelow(sale, market.ticks);
+  for (const { rank, position } of rowsOf(market, usesTable).groups.get(sale.id)?.values() ?? [])
+    if (rank >= missed) yield position;
+  for (const { expires, position } of rowsOf(market, issuedTable).groups.get(sale.id)?.values() ?? [])
+    if (expires > market.ticks && position !== undefined) yield position;
+}
+
+/**
+ * The units that open admissions can take, and by which their holds can grow. `shoppers`: the admitted buyers without a purchase
+ * whom front-ends report. The reports lack the buyers of a dead front-end, and the log lacks those who were away when admitted.
+ */
+export function promisedUnits(
+  market: Market,
+  sale: SaleRow,
+  unitsPerBuyer: number,
+  shoppers: number,
+): number {
+  const open = Math.max(shoppers, unusedAdmissions(market, sale)) + openAdmissions(market, sale);
+  let units = unitsPerBuyer * open;
+  for (const position of recentUses(market, sale)) {
+    const hold = rowsOf(market, holdsTable).get(position);
+    if (hold !== undefined && hold.end === undefined)
+      units += Math.max(0, unitsPerBuyer - unitsOfSale(market, sale, hold.lines));
+  }
+  return units;
+}

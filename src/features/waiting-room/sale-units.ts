@@ -1,0 +1,28 @@
+/** How many units of a sale a purchase has. */
+import type { ItemId } from "../../lib/units.ts";
+import { type Item, itemWithId, type Market } from "../../market/state/market.ts";
+import { type SaleRow, saleOfItem } from "./tables.ts";
+
+interface Line {
+  readonly id: ItemId;
+  readonly quantity: number;
+  readonly uses?: readonly { readonly id: ItemId; readonly units: number }[] | undefined;
+}
+
+/** A line with what the item uses now. */
+export const lineOf = ({ id, links }: Item, quantity = 1): Line => ({ id, quantity, uses: links?.uses });
+
+/**
+ * A bundle counts as the sale's units that it uses, and an item of the sale at least as one. Without `unitsPerBuyer`, an item
+ * of the sale always counts as one.
+ */
+export function unitsOfSale(market: Market, sale: SaleRow, lines: readonly Line[]): number {
+  const isOfSale = (id: ItemId): boolean => saleOfItem(market, itemWithId(market, id))?.id === sale.id;
+  let sum = 0;
+  for (const { id, quantity, uses = [] } of lines) {
+    const used = uses.reduce((units, use) => units + (isOfSale(use.id) ? use.units : 0), 0);
+    if (isOfSale(id)) sum += quantity * (sale.unitsPerBuyer === undefined ? 1 : Math.max(1, used));
+    else sum += quantity * used;
+  }
+  return sum;
+}

@@ -1,0 +1,59 @@
+/** The terms that a bundle inherits from the items that it uses, if these have `coversBundles`. */
+import { present } from "../../lib/assert.ts";
+import type { ItemLinks } from "./item-links.ts";
+import { type ItemTerms, type StoredTerms, stricterTerms } from "./item-terms.ts";
+
+interface ItemWithTerms {
+  readonly terms?: StoredTerms | undefined;
+  readonly links?: ItemLinks | undefined;
+}
+type Use = NonNullable<ItemLinks["uses"]>[number];
+
+/** By its own terms or by those of its product. Either makes the dates and limits of both apply. */
+export const coversBundles = ({ terms, links }: ItemWithTerms): boolean =>
+  (terms?.coversBundles ?? links?.product?.terms?.coversBundles) === true;
+
+/** The item's terms together with those of its product. */
+export const directTerms = ({ terms = {}, links }: ItemWithTerms): ItemTerms =>
+  links?.product?.terms === undefined ? terms : stricterTerms(terms, links.product.terms);
+
+/** Only dates and limits are inherited, because an item that is sold only in bundles is often retired or hidden. */
+export function inheritableTerms(item: ItemWithTerms): ItemTerms | undefined {
+  const { maxPerOrder, maxPerCustomer, availableFrom, availableUntil } = directTerms(item);
+  if ((maxPerOrder ?? maxPerCustomer ?? availableFrom ?? availableUntil) === undefined) return undefined;
+  const all = Object.entries({ maxPerOrder, maxPerCustomer, availableFrom, availableUntil });
+  return Object.fromEntries(all.filter(([, value]) => value !== undefined));
+}
+
+/** The terms that the item imposes on its bundles, with limits in its own units. */
+export const coveringTerms = (item: ItemWithTerms): ItemTerms | undefined =>
+  coversBundles(item) ? inheritableTerms(item) : undefined;
+
+/** All terms of the item, with inherited limits converted to its units. `covering` gives the `coveringTerms` of a used item. */
+export function withInheritedTerms(
+  item: ItemWithTerms,
+  covering: (use: Use) => ItemTerms | undefined,
+): ItemTerms {
+  let terms = directTerms(item);
+  for (const use of item.links?.uses ?? []) {
+    const inherited = covering(use);
+    if (inherited === undefined) continue;
+    const { maxPerOrder, maxPerCustomer } = inherited;
+    terms = stricterTerms(terms, {
+      ...inherited,
+      ...(maxPerOrder && { maxPerOrder: Math.floor(maxPerOrder / use.units) }),
+      ...(maxPerCustomer && { maxPerCustomer: Math.floor(maxPerCustomer / use.units) }),
+    });
+  }
+  return terms;
+}
+
+/** All terms of a stored item. `items`: all stored ones, in the order of their ids. */
+export const effectiveTerms = (items: readonly ItemWithTerms[], item: ItemWithTerms): ItemTerms =>
+  withInheritedTerms(item, ({ id }) => coveringTerms(present(items[id - 1], "a used item")));
+
+/** Whether the item is not retired, and `time` is within all sale dates that apply to it. */
+export function isOnSale(items: readonly ItemWithTerms[], item: ItemWithTerms, time: number): boolean {
+  const { retired, availableFrom = 0, availableUntil } = effectiveTerms(items, item);
+  return retired !== true && time >= availableFrom && (availableUntil === undefined || time < availableUntil);
+}
