@@ -20,7 +20,7 @@ export interface ChangesFilter {
   readonly through: Position;
   /** Only changes of this item's stock. */
   readonly item?: ItemId;
-  /** Only this customer's changes, in any spelling. */
+  /** Only this customer's changes, in any spelling. Cancellations are left out, because they store no texts of their own. */
   readonly customer?: string;
   /** Only the changes with this `key` (change.ts). */
   readonly key?: Hash128;
@@ -87,7 +87,8 @@ export function changesPage(
   };
   const matches = (change: AnyChange): boolean =>
     (key === undefined || hasKey(schema, change, key)) &&
-    (customer === undefined || isSameCustomer(personalRow(schema, change)?.customer, customer));
+    (customer === undefined ||
+      (change.kind !== "order-cancelled" && isSameCustomer(personalRow(schema, change)?.customer, customer)));
   for (const row of merge(schema, sources)) {
     if (row.position > through) break;
     last = row.position;

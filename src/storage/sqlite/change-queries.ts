@@ -5,6 +5,7 @@ import { schema } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { firstWhere } from "../../lib/binary-search.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
+import type { Position } from "../../lib/units.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
 import {
   type ChangeSources,
@@ -14,6 +15,8 @@ import {
   sourcesOfOrder,
 } from "../../market/state/changes-page.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
+import { orderFinder } from "./indexes/order-finder.ts";
+import { journalFinder } from "./search/search-finder.ts";
 import { type JournalColumns, journalFromColumns } from "./tables/columns.ts";
 import { rowsFrom, type StateBounds } from "./tables/tables.ts";
 
@@ -21,6 +24,8 @@ import { rowsFrom, type StateBounds } from "./tables/tables.ts";
 const pageTimeMs = 50;
 /** The number of rows between two checks of the time. */
 const rowsPerCheck = 64;
+/** The positions that one page searches for a customer. Indexes skip other customers' rows without checking the time. */
+const positionsPerSearch = 200_000;
 
 export function changeQueries(
   database: Database.Database,
@@ -32,6 +37,8 @@ export function changeQueries(
     .pluck();
   const orderCount = database.prepare("SELECT next_order FROM state").pluck();
   const journalRow = database.prepare("SELECT * FROM journal WHERE position = +?");
+  const { ofCustomer } = orderFinder(database);
+  const journalOf = journalFinder(database);
 
   /** The number of the first order after the position. Numbers and positions ascend together, so no index is needed. */
   const firstAfter = (position: number, nextOrder: number): number =>
@@ -54,12 +61,21 @@ export function changeQueries(
 
   const stateOf = (order: number): OrderState => present(orderNumbered(order), `order ${order}`);
 
-  function sourcesOf({ order, key, after, through }: ChangesFilter): ChangeSources {
+  function* ordersNumbered(numbers: readonly number[]): ChangeSources["orders"] {
+    for (const number of numbers) yield stateOf(number).order;
+  }
+
+  function sourcesOf({ order, key, customer, after, through }: ChangesFilter): ChangeSources {
     if (order !== undefined) return sourcesOfOrder(stateOf(order), after, journalAt);
     const orderOf: ChangeSources["orderOf"] = (cancellation) => stateOf(cancellation.order);
     if (key !== undefined) return { orders: [], cancellations: [], journal: withKey(key, after), orderOf };
     const nextOrder = (orderCount.get() as number | undefined) ?? 0;
     const bounds: StateBounds = { nextOrder, position: through };
+    if (customer !== undefined) {
+      const numbers = ofCustomer(customer, firstAfter(after, nextOrder) - 1, firstAfter(through, nextOrder));
+      const orders = ordersNumbered([...numbers].reverse());
+      return { orders, cancellations: [], journal: journalOf(customer, after, bounds), orderOf };
+    }
     return {
       orders: rowsFrom(database, "orders", firstAfter(after, nextOrder), bounds),
       cancellations: rowsFrom(database, "cancellations", after, bounds),
@@ -68,7 +84,9 @@ export function changeQueries(
     };
   }
 
-  return database.transaction((filter: ChangesFilter) => {
+  return database.transaction((requested: ChangesFilter) => {
+    const through = Math.min(requested.through, requested.after + positionsPerSearch) as Position;
+    const filter = requested.customer === undefined ? requested : { ...requested, through };
     const untilMs = now() + pageTimeMs;
     let rows = 0;
     return changesPage(

@@ -7,6 +7,7 @@ import type { JournalRow } from "../../market/changes/change.ts";
 import { erasuresIn, journalWithout, withoutCustomer } from "../../market/changes/erased-rows.ts";
 import { orderHash } from "../../market/tables/rows.ts";
 import { spellingRemover } from "./indexes/customer-spellings.ts";
+import { searchEraser } from "./search/search-eraser.ts";
 import {
   type JournalColumns,
   joinDetails,
@@ -49,10 +50,10 @@ export function eraser(
   );
   const eraseRow = database.prepare("UPDATE journal SET entries = ? WHERE position = +?");
   const removeSpelling = spellingRemover(database);
+  const search = searchEraser(database);
   return (journal, changed) => {
     const erasures = [...erasuresIn(journal)];
     if (erasures.length === 0) return;
-    database.pragma("secure_delete = ON");
     const removeFromIndex = earlierIndexEraser(database);
     for (const { orders, rows: erased, changes } of erasures) {
       const shorten: (() => void)[] = [];
@@ -65,6 +66,7 @@ export function eraser(
         shorten.push(() => eraseOrder.run(number));
         const order = orderFromColumns(columns);
         const after = withoutCustomer(order);
+        search.order(after);
         overwriteDetails.run(number);
         shorten.push(() =>
           after.details ? eraseDetails.run(JSON.stringify(after.details), number) : removeDetails.run(number),
@@ -78,13 +80,13 @@ export function eraser(
         const after = journalWithout(schema, before, erased);
         const entries = JSON.stringify(after.entries);
         if (entries === columns.entries) continue;
+        search.journalRow(after);
         overwriteRow.run(position);
         shorten.push(() => eraseRow.run(entries, position));
         changed?.(schema.journalHash(before), schema.journalHash(after));
       }
       for (const step of shorten) step();
     }
-    database.pragma("secure_delete = FAST");
   };
 }
 

@@ -14,6 +14,7 @@ import { periodRanges } from "./indexes/clock-steps.ts";
 import { fulfillmentFinder } from "./indexes/fulfillment-index.ts";
 import { intersectDescending, type NumbersBelow } from "./indexes/intersect-descending.ts";
 import { orderFinder } from "./indexes/order-finder.ts";
+import { searchFinder } from "./search/search-finder.ts";
 import { joinDetails, type OrderStateColumns, stateFromColumns } from "./tables/columns.ts";
 import { changesFinder } from "./tables/tables.ts";
 
@@ -65,6 +66,7 @@ export function orderQueries(
       "AND NOT EXISTS (SELECT 1 FROM skipped_orders WHERE first <= +$number AND next > +$number)",
   );
   const finder = orderFinder(database);
+  const { ofSearch, ofUsedItem } = searchFinder(database);
   const ofFulfillment = fulfillmentFinder(database);
   const rangesOf = periodRanges(database);
   const withChanges = changesFinder(database);
@@ -80,6 +82,8 @@ export function orderQueries(
   /** For each condition, the orders that may match it. */
   const conditionLists = ({
     item,
+    uses,
+    search,
     customer,
     reference,
     fulfillment,
@@ -89,6 +93,11 @@ export function orderQueries(
     const found: NumbersBelow[] = [];
     if (reference !== undefined) found.push((before) => finder.ofReference(reference, after, before));
     if (customer !== undefined) found.push((before) => finder.ofCustomer(customer, after, before));
+    // A customer or a reference has so few orders that examining them costs less than a scan of the search index.
+    if (found.length === 0) {
+      if (search !== undefined) found.push((before) => ofSearch(search, after, before));
+      if (uses !== undefined) found.push((before) => ofUsedItem(uses, after, before));
+    }
     if (item !== undefined) found.push((before) => finder.ofItem(item, after, before));
     if (fulfillment !== undefined) found.push(ofFulfillment(fulfillment, after, asOf));
     return found;

@@ -16,6 +16,7 @@ import { eraser } from "./erase.ts";
 import { fulfillmentWriter } from "./indexes/fulfillment-index.ts";
 import type { OrderIndexWriter } from "./indexes/order-index-writer.ts";
 import type { RevenueWriter } from "./revenue/revenue-writer.ts";
+import { type SearchWriter, searchWriter } from "./search/search-writer.ts";
 import { bulkInsert, type RowWriter } from "./tables/bulk-insert.ts";
 import { hashToBlob } from "./tables/columns.ts";
 import { tableWriter } from "./tables/described-tables.ts";
@@ -27,6 +28,7 @@ export function groupWriter(
   database: Database.Database,
   orderIndex: OrderIndexWriter,
   revenue: RevenueWriter,
+  search: SearchWriter = searchWriter(database),
 ): (group: SealedGroup) => void {
   const tables = appendOnlyWriters(database, orderIndex);
   const sessionAnswers = sessionAnswersWriter(database);
@@ -37,16 +39,19 @@ export function groupWriter(
   );
   const erase = eraser(database);
   return database.transaction((group: SealedGroup) => {
+    search.step();
     for (let orders = new ByteReader(group.orders); orders.remaining > 0; ) {
       const order = orderRow.read(orders);
       tables.orders.add(order);
       revenue.add(order);
+      search.addOrder(order);
     }
     tables.orders.end();
     for (const row of group.cancellations) tables.cancellations.add(row);
     tables.cancellations.end();
     for (const row of group.journal) tables.journal.add(row);
     tables.journal.end();
+    search.addJournal(group.journal);
     erase(group.journal);
     for (const { table, removed, rows } of group.tables) {
       const writer = present(described.get(table), table);

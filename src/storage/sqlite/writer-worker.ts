@@ -22,6 +22,7 @@ import { failedReport, fileFailure, isDiskFull } from "./file/file-failure.ts";
 import type { Call, StateSize, ThreadReport } from "./file/thread-messages.ts";
 import { orderIndexWriter } from "./indexes/order-index-writer.ts";
 import { type RevenueWriter, revenueWriter } from "./revenue/revenue-writer.ts";
+import { type SearchWriter, searchWriter } from "./search/search-writer.ts";
 import type { SealedGroup } from "./tables/entry-group.ts";
 import { readCopyMark, readState } from "./tables/tables.ts";
 import { CopyMismatch, type CopyWriter, copyWriter, type InstalledState } from "./write-copy.ts";
@@ -50,15 +51,16 @@ const port = present(parentPort, "the thread that started the writer");
 const { data: options } = workerData as ThreadData<WriterOptions>;
 const report = (message: ThreadReport): void => port.postMessage(message);
 
-/** The pause between two steps while the revenue sums are behind, so that groups and other threads come first. */
-const revenuePauseMs = 50;
+/** The pause between two steps while the revenue sums or the search index are behind, so that groups and other threads come first. */
+const catchUpPauseMs = 50;
 
 const waiting: Call[] = [];
 let database: Database.Database | undefined;
 let writeGroup: (group: SealedGroup) => void;
 let copy: CopyWriter;
 let revenue: RevenueWriter;
-let revenueTimer: NodeJS.Timeout | undefined;
+let search: SearchWriter;
+let catchUpTimer: NodeJS.Timeout | undefined;
 let isFull = false;
 let retry: NodeJS.Timeout | undefined;
 
@@ -82,30 +84,39 @@ const calls = {
     // The write-ahead log still has the pages with an erased customer's texts.
     const [erasure] = erasuresIn(group.journal);
     if (erasure !== undefined && database !== undefined) checkpoint(database, "TRUNCATE");
-    planRevenueStep();
+    planCatchUp();
   },
   beginCopy: () => copyStep(() => copy.begin()),
   addRows: (table: AppendOnlyTable, range: Uint8Array) => copyStep(() => copy.add(table, range)),
-  install: (state: InstalledState) => copyStep(() => copy.install(state)),
+  install: (state: InstalledState) =>
+    copyStep(() => {
+      copy.install(state);
+      const opened = present(database, "an open file");
+      prepare(opened);
+      // The copy may have erased customers.
+      checkpoint(opened, "TRUNCATE");
+    }),
 };
 
 /** With those that only this thread makes. */
 const allCalls = {
   ...calls,
-  sumRevenue(): void {
-    present(database, "an open file").transaction(revenue.step).immediate();
-    planRevenueStep();
+  catchUp(): void {
+    present(database, "an open file")
+      .transaction(revenue.isBehind ? revenue.step : search.step)
+      .immediate();
+    planCatchUp();
   },
 };
 
 /** The step is queued as a call that nobody waits for, so that it is retried on a full disk like any other. */
-function planRevenueStep(): void {
-  if (!revenue.isBehind) return;
-  revenueTimer ??= setTimeout(() => {
-    revenueTimer = undefined;
-    waiting.push({ id: -1, name: "sumRevenue", args: [] });
+function planCatchUp(): void {
+  if (!revenue.isBehind && !search.isBehind) return;
+  catchUpTimer ??= setTimeout(() => {
+    catchUpTimer = undefined;
+    waiting.push({ id: -1, name: "catchUp", args: [] });
     if (retry === undefined) executeCalls();
-  }, revenuePauseMs);
+  }, catchUpPauseMs);
 }
 
 function copyStep(step: () => void): CopyStep {
@@ -119,12 +130,13 @@ function copyStep(step: () => void): CopyStep {
   }
 }
 
-/** Needed again after each failed transaction, because the prepared statements may hold its rows. */
+/** Needed again after a failed transaction or a copy, because the writers may hold rows that the file no longer has. */
 function prepare(opened: Database.Database): void {
   // Shared by both writers, because it keeps the progress of merges in memory.
   const orderIndex = orderIndexWriter(opened);
   revenue = revenueWriter(opened);
-  writeGroup = groupWriter(opened, orderIndex, revenue);
+  search = searchWriter(opened);
+  writeGroup = groupWriter(opened, orderIndex, revenue, search);
   copy = copyWriter(opened, orderIndex);
 }
 
@@ -181,7 +193,7 @@ function checkpoint(opened: Database.Database, mode: "PASSIVE" | "TRUNCATE" = "P
 }
 
 function close(): void {
-  clearTimeout(revenueTimer);
+  clearTimeout(catchUpTimer);
   clearTimeout(retry);
   // Merges the write-ahead log into the database file, if there is space.
   database?.close();
@@ -190,7 +202,7 @@ function close(): void {
 
 function fail(error: unknown): void {
   waiting.length = 0;
-  clearTimeout(revenueTimer);
+  clearTimeout(catchUpTimer);
   // Any other error is a broken invariant. Rethrowing it ends the thread with an error, which stops the replica.
   if (!(error instanceof OperatingFailure)) throw error;
   report(failedReport(error));

@@ -1,7 +1,6 @@
 /** Decides whether an order meets the conditions of a filter. A store's indexes only propose the orders to examine. */
 import { fulfillmentOf, orderUnits } from "../../market/changes/order-units.ts";
-import { currentMetadata } from "../../market/changes/shown-order.ts";
-import { eventsOfKind } from "../../market/tables/order-events.ts";
+import { currentMetadata, currentTracking } from "../../market/changes/shown-order.ts";
 import { partsOf } from "../../market/tables/order-line.ts";
 import type { OrderHistory, OrderRow } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
@@ -43,7 +42,7 @@ function matchesSearch(history: OrderHistory, { text, items }: NonNullable<Order
     [order.customer, order.reference, order.details?.holdReference].some(hasText) ||
     order.lines.some(({ id, name }) => items.has(id) || hasText(name)) ||
     (currentMetadata(history) ?? []).some(({ value }) => hasText(value)) ||
-    eventsOfKind(history, "order-fulfilled").some(({ texts }) => hasText(texts?.tracking))
+    [...currentTracking(history).values()].some(hasText)
   );
 }
 

@@ -58,7 +58,7 @@ export function openForWriting(options: DatabaseOptions): Database.Database {
     // Truncate a write-ahead log that grew while it could not be checkpointed.
     database.pragma(`journal_size_limit = ${2 * checkpointPages * pageBytes}`);
     // Texts do not stay in unused parts of the file, so that customers can be erased (erase.ts).
-    database.pragma("secure_delete = FAST");
+    database.pragma("secure_delete = ON");
     limitMemory(database, cacheKiB.writer);
     if (empty) createTables(database, options.identity);
     else {

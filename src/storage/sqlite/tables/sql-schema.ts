@@ -142,6 +142,29 @@ CREATE TABLE IF NOT EXISTS customer_spellings (
 ) STRICT, WITHOUT ROWID;
 `;
 
+/** See search-tables.ts. */
+const searchIndex = `
+CREATE TABLE IF NOT EXISTS order_texts (
+  first INTEGER PRIMARY KEY,
+  next INTEGER NOT NULL,
+  items TEXT NOT NULL,
+  texts BLOB NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS event_texts (
+  position INTEGER PRIMARY KEY,
+  text TEXT NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS journal_customers (
+  position INTEGER NOT NULL,
+  hash INTEGER NOT NULL,
+  PRIMARY KEY (position, hash)
+) STRICT, WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS search_mark (
+  one INTEGER PRIMARY KEY CHECK (one = 1),
+  position INTEGER NOT NULL
+) STRICT;
+`;
+
 /** See revenue-tables.ts. */
 const revenueSums = `
 CREATE TABLE IF NOT EXISTS sales_mark (
@@ -208,7 +231,7 @@ CREATE TABLE IF NOT EXISTS batches (
   position INTEGER PRIMARY KEY,
   place INTEGER NOT NULL
 ) STRICT;
-${runs}${earlierOrders}${sales}${details}${journalKeys}${orderIndexes}${revenueSums}${schema.tables.map(createSql).join("")}`;
+${runs}${earlierOrders}${sales}${details}${journalKeys}${orderIndexes}${searchIndex}${revenueSums}${schema.tables.map(createSql).join("")}`;
 
 /** Missing during a copy into an empty file. */
 export const answersByKey = "CREATE INDEX IF NOT EXISTS answers_by_key ON answers (substr(key, 1, 4))";

@@ -1,0 +1,151 @@
+/**
+ * The processor time of a search and of an erasure among many orders, and of placing these orders. With `--against`, a
+ * market of another built checkout does the same work at the same time, so that noise affects both alike.
+ *
+ *     npm run bench:search [-- --against DIRECTORY --orders 500000 --checkouts 5000 --standalone]
+ *
+ * The time is that of all the market's processes, until every replica has stored the result.
+ */
+import assert from "node:assert/strict";
+import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { parseArgs } from "node:util";
+import { Market } from "../lab/harness/market.ts";
+import { processorTime, processTree } from "./processes.ts";
+import { storedEverywhere } from "./works.ts";
+
+const { values } = parseArgs({
+  options: {
+    against: { type: "string" },
+    orders: { type: "string", default: "500000" },
+    checkouts: { type: "string", default: "5000" },
+    standalone: { type: "boolean", default: false },
+  },
+});
+const ordersPerBatch = 500;
+const buyersAtOnce = 50;
+const searches = 4;
+const lp = { name: "Night Drive LP", quantity: 1 };
+const ticket = { name: "Ticket", quantity: 1 };
+const stock = { priceMinor: 2_500, quantity: 100_000_000 };
+const definition = {
+  name: "label",
+  resource: "items",
+  currency: "EUR",
+  items: [
+    { ...lp, ...stock, requiresShipping: true },
+    { ...ticket, ...stock },
+  ],
+};
+const markets: Market[] = [];
+
+interface Reply<Data> {
+  readonly data: Data;
+  readonly next?: number | string | null;
+}
+
+async function send<Data>({ url }: Market, path: string, body?: object): Promise<Reply<Data>> {
+  const headers = { "content-type": "application/json" };
+  const response = await fetch(url + path, body && { method: "POST", headers, body: JSON.stringify(body) });
+  const text = await response.text();
+  assert.ok(response.ok && !text.includes('"error"'), `${path}: ${text.slice(0, 500)}`);
+  return JSON.parse(text) as Reply<Data>;
+}
+
+const emailOf = (n: number): string => `buyer.${n}@example.com`;
+
+const purchase = (n: number): object => ({
+  ...lp,
+  customer: emailOf(n),
+  reference: `pi_${(n * 2_654_435_761).toString(36)}`,
+  metadata: {
+    name: `Buyer ${n}`,
+    address: `${n % 997} Harbour Street, ${10_000 + (n % 89_989)} Springfield`,
+  },
+});
+
+const batchOf = (orderOf: (n: number) => object) => (market: Market, step: number) =>
+  send(market, "/orders/batch", {
+    orders: Array.from({ length: ordersPerBatch }, (_, i) => orderOf(step * ordersPerBatch + i)),
+  });
+
+async function checkOut(market: Market, n: number): Promise<void> {
+  const hold = await send<{ id: string }>(market, "/holds", purchase(n));
+  const order = await send<{ number: number }>(market, `/holds/${hold.data.id}/confirm`, {});
+  await send(market, `/orders/${order.data.number}/fulfillments`, { tracking: `DHL 00340434${1e11 + n}` });
+}
+
+/** A customer has at most two orders, so the search goes through all the others. */
+async function search(market: Market, n: number): Promise<void> {
+  let found = 0;
+  for (let before: Reply<unknown>["next"] = Number.MAX_SAFE_INTEGER; before; ) {
+    const page: Reply<unknown[]> = await send(market, `/orders?q=${emailOf(n)}&before=${before}`);
+    [found, before] = [found + page.data.length, page.next];
+  }
+  assert.equal(found, 2);
+}
+
+async function erase(market: Market, n: number): Promise<void> {
+  let erased = 0;
+  for (let after: string | undefined = "0"; after !== undefined; ) {
+    const body: object = { customer: emailOf(n), after };
+    const { data } = await send<{ orders: number; next?: string }>(market, "/customers/forget", body);
+    [erased, after] = [erased + data.orders, data.next];
+  }
+  assert.equal(erased, 2);
+}
+
+function usedMs(market: Market): number {
+  const { userSeconds, systemSeconds } = processorTime(processTree(market.supervisor.pid ?? assert.fail()));
+  return 1_000 * (userSeconds + systemSeconds);
+}
+
+type Step = (market: Market, step: number) => Promise<unknown>;
+
+/** Prints the time of one of `count` operations, of which each step does `perStep`. */
+async function compare(name: string, count: number, perStep: number, run: Step): Promise<void> {
+  const steps = Math.ceil(count / perStep);
+  const times = await Promise.all(
+    markets.map(async (market) => {
+      const before = usedMs(market);
+      for (let step = 0; step < steps; step++) await run(market, step);
+      await storedEverywhere(market);
+      return (usedMs(market) - before) / (steps * perStep);
+    }),
+  );
+  const [own = 0, other] = times;
+  const ratio = other && (other > 2 * own ? `1/${(other / own).toFixed(0)}` : (own / other).toFixed(3));
+  printRow(name, [...times.map((ms) => `${Number(ms.toPrecision(3))} ms`), `${ratio ?? ""}`]);
+}
+
+function printRow(name: string, cells: readonly string[]): void {
+  console.log(name.padEnd(40) + cells.map((cell) => cell.padStart(12)).join(""));
+}
+
+try {
+  const harness = values.against && pathToFileURL(resolve(values.against, "lab/harness/market.ts")).href;
+  const others = harness ? [((await import(harness)) as { Market: typeof Market }).Market] : [];
+  for (const program of [Market, ...others]) {
+    markets.push(await program.start({ standalone: values.standalone, definition }));
+  }
+  printRow("processor time of one", harness ? ["this", "other", "ratio"] : []);
+  await compare(
+    "order with an address, in batches",
+    Number(values.orders),
+    ordersPerBatch,
+    batchOf(purchase),
+  );
+  await compare("hold, confirmation and tracking", Number(values.checkouts), buyersAtOnce, (market, step) =>
+    Promise.all(Array.from({ length: buyersAtOnce }, (_, i) => checkOut(market, step * buyersAtOnce + i))),
+  );
+  await compare("search", searches, 1, search);
+  await compare("erasure", searches, 1, erase);
+  await compare(
+    "order without texts, in batches",
+    Number(values.orders),
+    ordersPerBatch,
+    batchOf(() => ticket),
+  );
+} finally {
+  for (const market of markets) await market.close();
+}

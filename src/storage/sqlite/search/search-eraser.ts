@@ -1,0 +1,43 @@
+/** Removes an erased customer from the search index. Texts keep their length, so that SQLite overwrites them in place. */
+import type Database from "better-sqlite3";
+import { schema } from "../../../app/schema.ts";
+import type { JournalRow } from "../../../market/changes/change.ts";
+import { personalRow } from "../../../market/changes/erased-rows.ts";
+import { eventsIn } from "../../../market/changes/event-changes.ts";
+import type { OrderRow } from "../../../market/tables/rows.ts";
+import { customerHash, eventText, orderText } from "./search-tables.ts";
+
+/** Both take the row as it is after the erasure. Rows beyond the index are ignored. */
+export interface SearchEraser {
+  order(erased: OrderRow): void;
+  journalRow(erased: JournalRow): void;
+}
+
+export function searchEraser(database: Database.Database): SearchEraser {
+  const selectBlock = database.prepare<[number], { first: number; next: number; texts: Buffer }>(
+    "SELECT first, next, texts FROM order_texts WHERE first <= +? ORDER BY first DESC LIMIT 1",
+  );
+  const updateBlock = database.prepare("UPDATE order_texts SET texts = ? WHERE first = +?");
+  const blankEvent = database.prepare(
+    "UPDATE event_texts SET text = format('%*s', octet_length(text), '') WHERE position = +?",
+  );
+  const keepCustomers = database.prepare(
+    "DELETE FROM journal_customers WHERE position = +? AND hash NOT IN (SELECT value FROM json_each(?))",
+  );
+  return {
+    order(erased) {
+      const block = selectBlock.get(erased.number);
+      if (block === undefined || erased.number >= block.next) return;
+      const { first, texts } = block;
+      let start = 0;
+      for (let number = first; number < erased.number; number++) start = texts.indexOf("\n", start) + 1;
+      texts.subarray(start, texts.indexOf("\n", start)).fill(" ").write(orderText(erased).toLowerCase());
+      updateBlock.run(texts, first);
+    },
+    journalRow(erased) {
+      for (const event of eventsIn([erased])) if (eventText(event) === "") blankEvent.run(event.position);
+      const others = erased.entries.flatMap((change) => personalRow(schema, change)?.customer ?? []);
+      keepCustomers.run(erased.position, JSON.stringify(others.map(customerHash)));
+    },
+  };
+}

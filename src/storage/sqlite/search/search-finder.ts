@@ -1,0 +1,115 @@
+/** Scans the search index. The results may contain other rows too, so the caller must check each. Use it within one transaction. */
+import type Database from "better-sqlite3";
+import type { OrderNumber } from "../../../lib/units.ts";
+import type { JournalRow } from "../../../market/changes/change.ts";
+import type { OrderFilter } from "../../store/port.ts";
+import { chunk, type FindOrders, inChunks } from "../indexes/order-finder.ts";
+import { type JournalColumns, journalFromColumns } from "../tables/columns.ts";
+import { rowsFrom, type StateBounds } from "../tables/tables.ts";
+import { customerHash, extentReader, oneLine } from "./search-tables.ts";
+
+/** The blocks that are read at a time. */
+const blocksPerRead = 8;
+
+interface Block {
+  readonly first: number;
+  readonly next: number;
+  readonly items: string;
+  readonly texts: Buffer;
+}
+
+/** Finds candidates in consecutive blocks, which have the orders from `first` up to just before `next`. */
+type Scan = (blocks: readonly Block[], first: number, next: number) => readonly number[];
+
+const linesWhere = (first: number, lines: string, matches: (line: string) => boolean): readonly number[] =>
+  lines.split("\n").flatMap((line, i) => (line !== "" && matches(line) ? first + i : []));
+
+function scanItems(ids: ReadonlySet<number>): Scan {
+  if (ids.size === 0) return () => [];
+  const pattern = new RegExp(` (?:${[...ids].join("|")})\\b`);
+  const matches = (lines: string): boolean => pattern.test(lines);
+  return (blocks) =>
+    blocks.flatMap(({ first, items }) => (matches(items) ? linesWhere(first, items, matches) : []));
+}
+
+function scanTexts(text: string): Scan {
+  const part = oneLine(text);
+  return (blocks) =>
+    blocks.flatMap(({ first, texts }) =>
+      texts.includes(part) ? linesWhere(first, texts.toString(), (line) => line.includes(part)) : [],
+    );
+}
+
+function scanNumber(number: number): Scan {
+  return (blocks) =>
+    Number.isInteger(number) && blocks.some(({ first, next }) => number >= first && number < next)
+      ? [number]
+      : [];
+}
+
+export interface SearchFinder {
+  readonly ofSearch: FindOrders<NonNullable<OrderFilter["search"]>>;
+  readonly ofUsedItem: FindOrders<number>;
+}
+
+export function searchFinder(database: Database.Database): SearchFinder {
+  const extent = extentReader(database);
+  const selectNumbers = database
+    .prepare(
+      `SELECT number FROM orders WHERE number > +? AND number < +? ORDER BY number DESC LIMIT ${chunk}`,
+    )
+    .pluck();
+  const allOrders = inChunks<undefined>((_, ...range) => selectNumbers.all(...range) as OrderNumber[]);
+  const selectBlocks = database.prepare<[number], Block>(
+    `SELECT * FROM order_texts WHERE first < +? ORDER BY first DESC LIMIT ${blocksPerRead}`,
+  );
+  const selectEvents = database
+    .prepare(
+      "SELECT number FROM order_events CROSS JOIN event_texts USING (position) WHERE number >= +? AND number < +? AND instr(text, ?)",
+    )
+    .pluck();
+  const journalAfter = database.prepare("SELECT 1 FROM journal WHERE position > +? LIMIT 1");
+
+  function* find(scans: readonly Scan[], after: number, before: number): Iterable<OrderNumber> {
+    yield* allOrders(undefined, Math.max(after, extent().nextOrder - 1), before);
+    for (let below = before; below > after + 1; ) {
+      const blocks = selectBlocks.all(below);
+      const [next, first] = [blocks[0]?.next, blocks.at(-1)?.first];
+      if (next === undefined || first === undefined) return;
+      // Every read proposes its oldest order, so that the caller can end a page there if nothing matches.
+      const found = new Set(scans.flatMap((scan) => scan(blocks, first, next))).add(first);
+      yield* [...found]
+        .filter((number) => number > after && number < before)
+        .sort((a, b) => b - a) as OrderNumber[];
+      below = first;
+    }
+  }
+
+  return {
+    ofUsedItem: (id, after, before) => find([scanItems(new Set([id]))], after, before),
+    ofSearch({ text, items }, after, before) {
+      // An event beyond the index may belong to any order.
+      if (journalAfter.get(extent().position) !== undefined) return allOrders(undefined, after, before);
+      const scanEvents: Scan = (_, first, next) => selectEvents.all(first, next, text) as number[];
+      return find([scanTexts(text), scanEvents, scanItems(items), scanNumber(Number(text))], after, before);
+    },
+  };
+}
+
+/** Finds the rows of the journal after a position and within the bounds that may name a customer, oldest first. */
+export function journalFinder(
+  database: Database.Database,
+): (customer: string, after: number, bounds: StateBounds) => Iterable<JournalRow> {
+  const extent = extentReader(database);
+  const selectPositions = database
+    .prepare(
+      "SELECT position FROM journal_customers WHERE position > +? AND position <= +? AND hash = +? ORDER BY position",
+    )
+    .pluck();
+  const selectRow = database.prepare("SELECT * FROM journal WHERE position = +?");
+  return function* (customer, after, bounds) {
+    for (const position of selectPositions.all(after, bounds.position, customerHash(customer)))
+      yield journalFromColumns(selectRow.get(position) as JournalColumns);
+    yield* rowsFrom(database, "journal", Math.max(after, extent().position), bounds);
+  };
+}

@@ -1,0 +1,188 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, beforeEach, type TestContext, test } from "node:test";
+import Database from "better-sqlite3";
+import { goods, named, order, Shop, underKey } from "../../../app/fixture.test-support.ts";
+import type { Command } from "../../../app/schema.ts";
+import { itemId, logIndex, orderNumber, position, term } from "../../../lib/units.ts";
+import type { RowChanges } from "../../../market/state/state.ts";
+import { correctionsSince, integritySince } from "../../../market/versions.ts";
+import { findChanges, findOrders } from "../../store/all-pages.test-support.ts";
+import { copyAll } from "../../store/copying.test-support.ts";
+import { openMemoryStore } from "../../store/memory-store.ts";
+import type { OrderFilter, Store } from "../../store/port.ts";
+import { changeQueries } from "../change-queries.ts";
+import { orderIndexWriter } from "../indexes/order-index-writer.ts";
+import { orderQueries } from "../order-queries.ts";
+import { revenueWriter } from "../revenue/revenue-writer.ts";
+import { Scratch } from "../scratch.test-support.ts";
+import { EntryGroup } from "../tables/entry-group.ts";
+import { allTables } from "../tables/sql-schema.ts";
+import { groupWriter } from "../write-group.ts";
+import { searchFinder } from "./search-finder.ts";
+import { extentReader } from "./search-tables.ts";
+import { searchWriter } from "./search-writer.ts";
+
+const scratch = new Scratch();
+beforeEach(() => scratch.begin());
+afterEach(() => scratch.end());
+
+const shop = new Shop();
+const entries: RowChanges[] = [];
+let keys = 0;
+const id = () => underKey(++keys);
+/** Returns the number of entries so far. */
+const run = (...commands: readonly Command[]): number => entries.push(shop.run(commands).rows);
+
+/** Every 25th order has a hold and events, and the customer's name in every text. */
+function sell(count: number): number {
+  for (let i = 0; i < count / 25; i++) {
+    const customer = i % 3 === 0 ? "Annika" : "Bob";
+    const hold = [keys, 0, 0, 1] as const;
+    const address = (street: string) => [{ key: "address", value: `${customer}\n${street} ${i}` }];
+    const texts = { customer, reference: `cart ${customer}`, metadata: address("İlk Sokak") };
+    const limits = { ticks: 9, ticksMax: 9, unitsMax: 9 };
+    run(
+      ...Array.from({ length: 24 }, () => order(id(), "buy", named("Ticket", 1))),
+      { kind: "hold", id: id(), shape: "single", lines: [named("Set", 1)], hold, ...limits, ...texts },
+      { kind: "confirm-hold", id: id(), hold, reference: `paid ${customer}` },
+    );
+    const target = { order: orderNumber(shop.market.nextOrder - 1), by: { note: `ask ${customer}` } };
+    run(
+      { kind: "refund", id: id(), ...target, refundMinor: 1, reference: `back to ${customer}` },
+      i % 2 === 0
+        ? { kind: "annotate-order", id: id(), ...target, metadata: address("ΟΔΟΣ") }
+        : { kind: "fulfill", id: id(), ...target, tracking: `DHL_${i} ${customer}` },
+    );
+  }
+  return entries.length;
+}
+
+const items = [
+  { name: "Lamp", priceMinor: 5, quantity: 9_000, terms: { requiresShipping: true } },
+  { name: "Ticket", priceMinor: 5, quantity: 9_000 },
+  { name: "Set", priceMinor: 5, quantity: 9_000 },
+];
+run({ kind: "found", rules: integritySince, definition: { ...goods, items } });
+run({
+  kind: "edit-item",
+  id: id(),
+  item: { kind: "id", id: itemId(3) },
+  uses: [{ item: { kind: "id", id: itemId(1) }, units: 1 }],
+});
+const underOldRules = sell(2_100);
+const adopted = run({ kind: "adopt-rules", version: correctionsSince });
+run({ kind: "skip-orders", next: orderNumber(3_000) });
+const sold = sell(400);
+const namesHer = (row: object): boolean => JSON.stringify(row).includes("Annika");
+const erased = run({
+  kind: "forget-customer",
+  customer: "Annika",
+  orders: entries.flatMap(({ orders }) => orders.filter(namesHer).map(({ number }) => number)),
+  changes: shop.journal.filter(namesHer).map((row) => row.position),
+});
+const end = run(...Array.from({ length: 300 }, () => order(id(), "buy", named("Ticket", 1))));
+
+function append<S extends Pick<Store, "append">>(store: S, from: number, to: number): S {
+  for (const [i, rows] of entries.slice(from, to).entries())
+    store.append(logIndex(from + i + 1), term(1), rows);
+  return store;
+}
+
+const search = (text: string, ...ids: number[]) => ({
+  search: { text: text.toLowerCase(), items: new Set(ids) },
+});
+const filters: readonly Omit<OrderFilter, "limit">[] = [
+  ...["annika", "bob\nİlk", "ΟΔΟΣ 1", "l_1", "set", "300", "2500"].map((text) => search(text)),
+  search("a sku", 3),
+  { ...search("sokak"), asOf: position(700), after: orderNumber(24), before: orderNumber(599) },
+  { ...search("bob"), fulfillment: ["fulfilled"] },
+  { uses: 1 },
+];
+
+/** The memory store examines every row. */
+async function assertLikeModel(
+  store: Pick<Store, "orders" | "changes">,
+  count: number,
+  chosen = filters,
+): Promise<void> {
+  const model = append(openMemoryStore(), 0, count);
+  for (const conditions of chosen) {
+    const filter = { ...conditions, limit: 1_000 };
+    assert.deepEqual(
+      await findOrders(store, filter),
+      await findOrders(model, filter),
+      JSON.stringify(filter),
+    );
+  }
+  const filter = {
+    customer: "Bob ",
+    through: entries[count - 1]?.counters.position ?? assert.fail(),
+    limit: 99,
+  };
+  assert.deepEqual(await findChanges(store, filter), await findChanges(model, filter));
+}
+
+/** A database without threads, whose index catches up only when the test says so. */
+function openDatabase(t: TestContext) {
+  const database = new Database(":memory:").exec(allTables);
+  database.exec("INSERT INTO market VALUES (1, '', 1, NULL)");
+  t.after(() => database.close());
+  const { byFilter, byNumber } = orderQueries(database);
+  const changes = changeQueries(database, byNumber);
+  const store: Pick<Store, "orders" | "changes"> = {
+    orders: async (filter) => byFilter(filter),
+    changes: async (filter) => changes(filter),
+  };
+  /** Each call has new writers, as after a restart. */
+  const write = (from: number, to: number) => {
+    const [group, index] = [new EntryGroup(), searchWriter(database)];
+    append({ append: (...entry: Parameters<Store["append"]>) => group.add(...entry) }, from, to);
+    groupWriter(database, orderIndexWriter(database), revenueWriter(database), index)(group.seal());
+    return index;
+  };
+  return { database, store, write };
+}
+
+test("searches find the same before, while and after earlier orders are indexed", async (t) => {
+  const { database, store, write } = openDatabase(t);
+  write(0, underOldRules).step();
+  assert.deepEqual(extentReader(database)(), { nextOrder: 0, position: 0 });
+  const index = write(underOldRules, adopted);
+  await assertLikeModel(store, adopted, [search("l_1")]);
+  index.step();
+  assert.ok(index.isBehind);
+  await assertLikeModel(store, adopted, [search("l_1"), { uses: 1 }]);
+  write(adopted, sold);
+  await assertLikeModel(store, sold);
+  write(sold, end);
+  await assertLikeModel(store, end);
+  const { ofSearch, ofUsedItem } = searchFinder(database);
+  assert.ok(
+    [...ofSearch(search("annika").search, -1, 3_400)].length <= 2,
+    "the index proposes one order for each read",
+  );
+  assert.equal((await findOrders(store, { uses: 1, limit: 1_000 })).length, 100);
+  assert.ok([...ofUsedItem(1, -1, 3_400)].length <= 102);
+});
+
+for (const source of ["the log", "a copy"]) {
+  test(`an erasure from ${source} leaves the customer's texts nowhere in the files`, async () => {
+    const store = await scratch.open();
+    const bytes = () =>
+      readdirSync(scratch.dir)
+        .map((name) => readFileSync(join(scratch.dir, name), "latin1"))
+        .join();
+    await append(store, 0, adopted).flush();
+    await append(store, adopted, adopted + 1).flush();
+    await append(store, adopted + 1, sold - 1).flush();
+    // The last tracking text is still in the write buffer.
+    await assertLikeModel(append(store, sold - 1, sold), sold, [search("dhl_15")]);
+    assert.ok(bytes().includes("cart annika"));
+    if (source === "the log") append(store, sold, erased);
+    else await copyAll(await append(openMemoryStore(), 0, erased).openSnapshot(), await store.beginCopy());
+    await assertLikeModel(append(store, erased, end), end);
+    assert.deepEqual(bytes().match(/.{0,30}annika/gi), null);
+  });
+}

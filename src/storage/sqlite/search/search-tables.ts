@@ -1,0 +1,70 @@
+/**
+ * The search index is a compact copy of what searches and erasures look for. It is scanned without decoding any order. An
+ * inverted index of substrings would answer sooner, but would cost more to write than the order itself.
+ *
+ * - `order_texts` has a row for each block of consecutive orders. Its `items` and `texts` have one line for each order.
+ * - `event_texts` has the tracking texts and changed metadata, including those that were replaced since.
+ * - `journal_customers` has a hash of each customer that a row of the journal names.
+ * - `search_mark` has the last row of the journal that these two tables cover.
+ *
+ * Rows with texts are only appended. An insertion between them would make SQLite move rows, and leave copies that no
+ * erasure finds.
+ *
+ * The index is no part of the state, and may lag behind it. Readers examine the rows beyond it one by one.
+ */
+import type Database from "better-sqlite3";
+import type { OrderEvent } from "../../../market/tables/order-events.ts";
+import type { OrderRow } from "../../../market/tables/rows.ts";
+import { customerKey } from "../../../market/values/customer-key.ts";
+import type { Metadata } from "../../../market/values/metadata.ts";
+import { hashOfText } from "../indexes/order-runs.ts";
+
+export const oneLine = (text: string): string => (text.includes("\n") ? text.replaceAll("\n", " ") : text);
+
+function metadataText(metadata: Metadata = []): string {
+  let text = "";
+  for (const { value } of metadata) text += `\t${value}`;
+  return text;
+}
+
+/** The order's line in `texts`, before it is put into lower case. */
+export function orderText({ customer, reference, details, lines }: OrderRow): string {
+  let text = customer ?? "";
+  if (reference !== undefined) text += `\t${reference}`;
+  if (details !== undefined) text += `\t${details.holdReference ?? ""}${metadataText(details.metadata)}`;
+  for (const { name } of lines) text += `\t${name}`;
+  return oneLine(text);
+}
+
+/** The order's line in `items`: the ids of its items and of those that they use, each after a space. */
+export function orderItems({ lines }: OrderRow): string {
+  let ids = "";
+  for (const { id, uses } of lines) {
+    ids += ` ${id}`;
+    if (uses !== undefined) for (const use of uses) ids += ` ${use.id}`;
+  }
+  return ids;
+}
+
+/** The event's row in `event_texts`. It has none if the result is empty. */
+export function eventText(event: OrderEvent): string {
+  const { tracking = "", metadata } = "texts" in event ? event.texts : {};
+  return (tracking + metadataText(metadata)).toLowerCase();
+}
+
+export const customerHash = (customer: string): number => hashOfText("customer", customerKey(customer)) | 0;
+
+export interface IndexExtent {
+  /** The blocks have all orders below this number. */
+  readonly nextOrder: number;
+  /** The journal is indexed up to this position. */
+  readonly position: number;
+}
+
+export function extentReader(database: Database.Database): () => IndexExtent {
+  const select = database.prepare(
+    "SELECT ifnull((SELECT next FROM order_texts ORDER BY first DESC LIMIT 1), 0) AS nextOrder, " +
+      "ifnull((SELECT position FROM search_mark), 0) AS position",
+  );
+  return () => select.get() as IndexExtent;
+}

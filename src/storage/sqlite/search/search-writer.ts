@@ -1,0 +1,133 @@
+/**
+ * Keeps the search index close behind the state. New rows are indexed while they are written, and the last block is kept
+ * in memory until it is full. Whatever a restart loses, an older program has written or a copy brings is read from the file
+ * in steps.
+ */
+import Database from "better-sqlite3";
+import { schema } from "../../../app/schema.ts";
+import type { JournalRow } from "../../../market/changes/change.ts";
+import { erasuresIn, personalRow } from "../../../market/changes/erased-rows.ts";
+import { eventsIn } from "../../../market/changes/event-changes.ts";
+import type { OrderRow } from "../../../market/tables/rows.ts";
+import { correctionsSince } from "../../../market/versions.ts";
+import { readFailure } from "../file/file-failure.ts";
+import { bulkInsert, type RowWriter } from "../tables/bulk-insert.ts";
+import { rowsFrom, type StateBounds } from "../tables/tables.ts";
+import { customerHash, eventText, extentReader, orderItems, orderText } from "./search-tables.ts";
+
+/** A block ends at either limit. */
+const blockLimits = { orders: 256, characters: 64 * 1024 } as const;
+/** The changes or lines of orders that one step reads. They take some tens of milliseconds. */
+const workPerStep = 2_000;
+
+/** Call it in a transaction. It must be replaced after a transaction has failed, and after a copy was installed. */
+export interface SearchWriter {
+  addOrder(order: OrderRow): void;
+  /** Call it after the orders of the same group, and before the erasures among these rows are carried out. */
+  addJournal(rows: readonly JournalRow[]): void;
+  /** Indexes a bounded part of what the file's state has beyond the index. */
+  step(): void;
+  /** Whether further steps are needed. Until then, added rows are left to the steps. */
+  readonly isBehind: boolean;
+}
+
+export function searchWriter(database: Database.Database): SearchWriter {
+  // Under earlier rules an older program may return, which would erase customers everywhere but in the index.
+  const stateToIndex = database.prepare<[], StateBounds>(
+    `SELECT next_order AS nextOrder, position FROM state, rules WHERE version >= ${correctionsSince}`,
+  );
+  const extent = extentReader(database);
+  const blocks = blockWriter(database, extent().nextOrder);
+  const indexJournal = journalIndexer(database);
+  let isCurrent = false;
+
+  /** Returns whether the index has reached the state. */
+  function catchUp(state: StateBounds): boolean {
+    let work = 0;
+    const rows: JournalRow[] = [];
+    for (const row of rowsFrom(database, "journal", extent().position, state)) {
+      rows.push(row);
+      work += row.entries.length;
+      if (work >= workPerStep) break;
+    }
+    indexJournal(rows);
+    for (const order of rowsFrom(database, "orders", blocks.next(), state)) {
+      if (work >= workPerStep) break;
+      blocks.add(order);
+      work += order.lines.length;
+    }
+    return work < workPerStep;
+  }
+
+  return {
+    addOrder(order) {
+      if (isCurrent) blocks.add(order);
+    },
+    addJournal(rows) {
+      if (isCurrent) indexJournal(rows);
+      const [erasure] = erasuresIn(rows);
+      // An erasure reaches only the blocks in the file.
+      if (erasure !== undefined) blocks.end();
+    },
+    step() {
+      const state = isCurrent ? undefined : stateToIndex.get();
+      try {
+        if (state !== undefined) isCurrent = catchUp(state);
+      } catch (error) {
+        // SQLite's own errors may mean that the disk is full.
+        throw error instanceof Database.SqliteError ? error : readFailure(database.name, error, false);
+      }
+    },
+    get isBehind() {
+      return !isCurrent && stateToIndex.get() !== undefined;
+    },
+  };
+}
+
+function blockWriter(database: Database.Database, from: number): RowWriter<OrderRow> & { next(): number } {
+  const insert = database.prepare("INSERT INTO order_texts VALUES (?, ?, ?, ?)");
+  let [first, next, items, texts] = [from, from, "", ""];
+  function end(): void {
+    if (next > first) insert.run(first, next, items, Buffer.from(texts.toLowerCase()));
+    [first, items, texts] = [next, "", ""];
+  }
+  return {
+    add(order) {
+      // A restore may have skipped numbers.
+      if (order.number !== next) {
+        end();
+        first = order.number;
+      }
+      next = order.number + 1;
+      items += `${orderItems(order)}\n`;
+      texts += `${orderText(order)}\n`;
+      if (next - first >= blockLimits.orders || items.length + texts.length >= blockLimits.characters) end();
+    },
+    end,
+    next: () => next,
+  };
+}
+
+function journalIndexer(database: Database.Database): (rows: readonly JournalRow[]) => void {
+  // A row may name a customer several times.
+  const customers = bulkInsert(database, "journal_customers", ["?", "?"], "REPLACE");
+  const texts = bulkInsert(database, "event_texts", ["?", "?"]);
+  const setMark = database.prepare("REPLACE INTO search_mark VALUES (1, ?)");
+  return (rows) => {
+    const last = rows.at(-1);
+    if (last === undefined) return;
+    for (const { position, entries } of rows) {
+      for (const change of entries) {
+        const customer = personalRow(schema, change)?.customer;
+        if (customer !== undefined) customers.add([position, customerHash(customer)]);
+      }
+    }
+    for (const event of eventsIn(rows)) {
+      const text = eventText(event);
+      if (text !== "") texts.add([event.position, text]);
+    }
+    customers.end();
+    texts.end();
+    setMark.run(last.position);
+  };
+}
