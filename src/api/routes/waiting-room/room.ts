@@ -3,7 +3,6 @@
  * remembers who is still there. Losing it loses no place, because places are in the tickets.
  */
 import { randomInt } from "node:crypto";
-import type { Admission } from "../../../features/orders/admission.ts";
 import { arrivalAt, arrivalFrom, rankOf } from "../../../features/waiting-room/admission.ts";
 import { type Census, takeCensus, waitingAhead } from "../../../features/waiting-room/census.ts";
 import { longestPause } from "../../../features/waiting-room/pace.ts";
@@ -13,7 +12,7 @@ import { statusOf } from "../../../features/waiting-room/replies.ts";
 import { missedBelow, standingOf, thresholdOf } from "../../../features/waiting-room/tables.ts";
 import { equalHash } from "../../../lib/hash128.ts";
 import type { RouteContext } from "../../http/route-context.ts";
-import { issueTicket, lotOf, seedOf } from "./ticket.ts";
+import { issueTicket, lotsOf, seedOf, type Ticket } from "./ticket.ts";
 
 /** A buyer asks a second less often for so many who are ahead. */
 const placesPerSecond = 200;
@@ -54,7 +53,7 @@ export class Room {
   /** When the view came, by the monotonic clock. */
   heardMs: number;
   readonly #keys: RouteContext["idempotencyKeys"];
-  readonly #seed: string;
+  readonly #lotOf: (customer: string) => number;
   /** The market's time less the monotonic clock. A view's time is up to a tick old, so the highest is the best. */
   #offsetMs: number;
   /** By lot. */
@@ -65,7 +64,7 @@ export class Room {
 
   constructor(keys: RouteContext["idempotencyKeys"], view: SaleView, nowMs: number) {
     this.#keys = keys;
-    this.#seed = seedOf(keys, view.sale.nonce);
+    this.#lotOf = lotsOf(seedOf(keys, view.sale.nonce));
     this.view = view;
     this.heardMs = nowMs;
     this.#offsetMs = view.time - nowMs;
@@ -95,11 +94,11 @@ export class Room {
   }
 
   /** `customer`: from `customerKey`. `ticket`: theirs, if they have brought one. */
-  visit(customer: string, ticket: Omit<Admission, "lot"> | undefined, nowMs: number): Place {
+  visit(customer: string, ticket: Ticket | undefined, nowMs: number): Place {
     const { sale, ticks, available, held, waiting, census } = this.view;
     const time = nowMs + this.#offsetMs;
     const threshold = thresholdOf(sale);
-    const lot = lotOf(this.#seed, customer);
+    const lot = this.#lotOf(customer);
     // Before the opening everybody is in the draw, also with a ticket from a front-end that had not heard of a postponement.
     const isEarly = time < sale.opensAt && threshold === 0;
     const hasPlace = ticket !== undefined && !isEarly && !isIssued(sale, ticket);
@@ -110,7 +109,10 @@ export class Room {
       had === undefined || hasMissed ? Math.max(arrivalAt(time, sale.opensAt), arrivalFrom(threshold)) : had;
     const rank = rankOf({ arrival, lot });
     const common = { sale: statusOf(sale, time), available, held };
-    const issued = issueTicket(this.#keys, { sale: sale.nonce, arrival, customer });
+    const issued =
+      hasPlace && arrival === had
+        ? ticket.text
+        : issueTicket(this.#keys, { sale: sale.nonce, arrival, customer });
     const longest = longestPause(sale);
     const isSoldOut = available + held === 0;
     const place = 1 + (census === undefined ? 0 : waitingAhead(census, threshold, rank));
