@@ -138,6 +138,7 @@ test("an order's history and the report of its day are read", async (t) => {
     paidMinor: 3_598,
     refundedMinor: 1_799,
     netMinor: 1_799,
+    taxes: [],
   });
   assert.equal(periods.length, 24);
   assert.deepEqual(bestSellers, [{ id: 1, name: "FishCo", units: 1, revenueMinor: 1_799 }]);

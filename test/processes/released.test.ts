@@ -60,6 +60,13 @@ async function opensWhole(t: TestContext, format: Format, rules: number): Promis
     assert.equal((await market.run("log", "show", "order-1", "--last", "1")).code, 0);
   });
 
+  if (format === 7)
+    await t.test("with the tax that its returns, refunds and cancellations gave back", async () => {
+      const { body } = await call(`${market.url}/reports/sales?from=2026-12-27&to=2026-12-27`);
+      const taxes = [{ included: true, collectedMinor: 638, refundedMinor: 513, netMinor: 125 }];
+      assert.deepEqual(JSON.parse(body).data?.total.taxes, taxes, body);
+    });
+
   await t.test("with all of its routes, subcommands, flags, metrics and methods of the client", async () => {
     const surface = JSON.parse(readFileSync(releasedFile(format, "surface.json"), "utf8"));
     const { paths } = JSON.parse((await call(`${market.url}/openapi.json`)).body);

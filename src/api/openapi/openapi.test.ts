@@ -127,6 +127,7 @@ describe("the API's description", () => {
         const hold = path.startsWith("/holds/{") ? (await world.post("/holds", fish)).body.data.id : "";
         const order = path.startsWith("/orders/") ? (await world.post("/orders", fish)).body.data.number : 0;
         if (path.includes("/fulfillments/")) await world.post(`/orders/${order}/fulfillments`, {}, local);
+        if (path.includes("/refunds/")) await world.post(`/orders/${order}/cancel`, {}, local);
         const id = path.startsWith("/keys/") ? `${(await addKey(world, "read")).id}` : hold;
         const entry = path === "/waiting-list/{id}" && (await world.get("/waiting-list")).body.list[0];
         const url = path

@@ -95,6 +95,21 @@ test("a code for free shipping does not lower the refund of an item", async (t) 
   await refused("malformed", "POST /orders/0/refunds", { refundMinor: 1, line: 0, of: "fee" });
 });
 
+test("a market with the rules of version 0.4 accepts nothing that its replicas cannot read", async (t) => {
+  const { ok, refused } = await shopFor(t, { rules: 9 });
+  const [fish, taxed] = [linesOf({ FishCo: 1 }), { adjustments: [{ ...vat, of: "shipping" }] }];
+  await ok("POST /orders", fish);
+  for (const [request, body] of [
+    ["POST /orders", { ...fish, ...taxed }],
+    ["POST /orders/batch", { orders: [fish, { ...fish, ...taxed }] }],
+    [`POST /holds/${(await ok("POST /holds", fish)).id}/confirm`, taxed],
+    ["POST /orders/0/exchange", { return: one, ...fish, ...taxed }],
+    ["POST /orders/0/refunds", { refundMinor: 1, line: 0 }],
+    [reverse, { refundId: 1 }],
+  ] as const)
+    await refused("unavailable", request, body);
+});
+
 test("a report sums the taxes beyond the 100 largest, and the export has each label as text", async (t) => {
   const many = Array.from({ length: 103 }, (_, i) => ({ ...vat, label: `=${i}`, amountMinor: i + 1 }));
   const { report, exported } = await withOrder(t, many);
