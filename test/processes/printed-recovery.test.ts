@@ -95,7 +95,6 @@ type Row = readonly [
 
 const rows: readonly Row[] = [
   ["a bad page", "a standalone market", "compacted", "up", "restore up"],
-  ["an altered row", "a standalone market", "compacted", "check", "down restore up"],
   ["a damaged last record", "a standalone market", "compacted"],
   ["a bad page", "a standalone market", "whole"],
   ["a bad page", "the only replica", "compacted", "up", "restore up"],
@@ -106,6 +105,7 @@ const rows: readonly Row[] = [
   ["a missing database", "a standalone market", "whole"],
   ["a missing database", "one of three replicas", "compacted"],
   ["a missing database", "all three replicas", "compacted", "up", "restore up"],
+  ["an altered row", "a standalone market", "compacted", "check", "down restore up"],
   ["an altered row", "a standalone market", "whole", "check", "down restore up"],
   ["an altered row", "the only replica", "compacted", "check", "down restore up"],
   ["an altered row", "one of three replicas", "compacted", "check", "repair"],
@@ -113,13 +113,15 @@ const rows: readonly Row[] = [
   ["a damaged log", "a standalone market", "compacted", "up", "backup restore up"],
   ["a damaged log", "the only replica", "compacted", "status", "down backup restore up"],
   ["a damaged log", "one of three replicas", "compacted"],
+  ["a damaged log", "all three replicas", "compacted", "status", "down backup restore up"],
   ["a missing log", "a standalone market", "compacted", "up", "backup restore up"],
   ["a missing log", "one of three replicas", "compacted"],
   ["a missing log", "all three replicas", "compacted", "status", "down backup restore up"],
   ["a damaged last record", "one of three replicas", "compacted"],
+  ["a damaged last record", "all three replicas", "compacted"],
 ];
 
-for (const [damage, market, log, from, commands = ""] of isFullDepth ? rows : rows.slice(0, 3)) {
+for (const [damage, market, log, from, commands = ""] of isFullDepth ? rows : rows.slice(0, 2)) {
   test(`${damage} in ${market} with a ${log} log needs ${commands || "no command"}`, async (t) => {
     const { copies, flags, victims } = markets[market];
     const operator = await Operator.of(t, { copies, isCompacted: log === "compacted" });
@@ -140,7 +142,7 @@ const single = { copies: 1, isCompacted: true } as const;
 const standalone = markets["a standalone market"].flags;
 const replicaOf = ({ data }: Operator): string => join(data, "order-1");
 
-test("--auto-restore rebuilds a damaged database in the same start", async (t) => {
+fullTest("--auto-restore rebuilds a damaged database in the same start", async (t) => {
   const operator = await Operator.of(t, single);
   damages["a bad page"](replicaOf(operator));
   await operator.up(`${standalone} --auto-restore`);
@@ -179,6 +181,8 @@ fullTest("`doctor` blames the database for a full copy that fails on it", async 
   await eventually("the full copy to fail", () => /database is damaged/.test(operator.said), 60_000);
   const { stdout } = await operator.run("doctor");
   assert.match(stdout, /processes: No database can be copied\n.*nothing can be restored.*\n.*check --deep/);
+  const { stderr } = await operator.run("archive", "copy");
+  assert.match(stderr, /gets no full copy: .*database is damaged/);
   assert.doesNotMatch(stdout + operator.said, /is not written|lacks the last/);
 });
 
@@ -296,7 +300,7 @@ for (const [step, leave] of Object.entries(interruptions)) {
   });
 }
 
-for (const copies of isFullDepth ? ([1, 3] as const) : ([1] as const)) {
+for (const copies of isFullDepth ? ([1, 3] as const) : []) {
   test(`on a full disk, a backup of ${copies === 1 ? "one copy" : "three copies"} has every order, and a start says what to do`, {
     skip: cannotMount,
   }, async (t) => {

@@ -11,6 +11,7 @@ import { shown } from "../../lib/command-line/flags.ts";
 import { isoTime } from "../../lib/iso-time.ts";
 import { askStatus, NotRunning } from "../../processes/supervisor/control/control-client.ts";
 import type { ArchiveStatus } from "../../protocol/archive.ts";
+import { isSourceFailure } from "../../protocol/recovery-advice.ts";
 import { isCopyRequested, requestCopy } from "../../storage/archive/shipping/copy-request.ts";
 import {
   acknowledgeLosses,
@@ -41,7 +42,8 @@ async function copy(data: string): Promise<void> {
     const problem = await archiveProblem(data);
     if (problem === undefined) workingMs = performance.now();
     else if (performance.now() - workingMs > patienceMs) {
-      throw new CommandFailure(exitCodes.failure, `The archive is not written: ${problem}`, [
+      const effect = isSourceFailure(problem) ? "gets no full copy" : "is not written";
+      throw new CommandFailure(exitCodes.failure, `The archive ${effect}: ${problem}`, [
         "The market takes the copy as soon as it can. `bazaar status` shows the time of the newest.",
       ]);
     }
