@@ -54,7 +54,7 @@ function spoilJournal(replica: string): void {
     .get() as number;
   database.close();
   const descriptor = openSync(file, "r+");
-  writeSync(descriptor, Buffer.alloc(4_096, 0x5a), { position: offset });
+  writeSync(descriptor, Buffer.alloc(4_096, 0x5a), 0, 4_096, offset);
   closeSync(descriptor);
 }
 

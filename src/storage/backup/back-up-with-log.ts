@@ -49,9 +49,11 @@ export async function backUpWithLog(
       onFatal: failed.reject,
       onFull: () => failed.reject(noRoom),
     });
-    await Promise.race([applyLog(replica, loaded, signal), failed.promise]).finally(() =>
-      loaded.store.close(),
-    );
+    try {
+      await Promise.race([applyLog(replica, loaded, signal), failed.promise]);
+    } finally {
+      await loaded.store.close();
+    }
     return await backUpFiles({ directory, identity }, origin, output, signal);
   } finally {
     await rm(directory, { recursive: true, force: true });
