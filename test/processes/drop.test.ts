@@ -283,6 +283,7 @@ test("from payment to parcel, exchange and return, the stock equals the shelf an
   const submit = async (action: string, fields: Record<string, string>, button = action): Promise<void> => {
     await press(office, action);
     for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label).first().fill(value);
+    if (action === "Exchange") await press(office, "Review");
     await dialog.getByRole("button", { name: button, exact: true }).click();
     await dialog.waitFor({ state: "hidden" });
   };

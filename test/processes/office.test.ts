@@ -384,13 +384,28 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
       await page.keyboard.press("Enter");
     };
     await show("Orders");
-    await submit("Create order", {
-      Items: "2 x Hoodie M",
-      "Shipping amount": "4,90",
-      "Discount amount": "10.01",
-      Customer: "erin@example.com",
-      Address: evil,
-    });
+    const review = async (fields: Record<string, string>, amounts: RegExp): Promise<void> => {
+      for (const [label, text] of Object.entries(fields))
+        await dialog.getByLabel(label, { exact: true }).fill(text);
+      await click("Review", dialog);
+      assert.match((await dialog.getByRole("table").textContent()) ?? "", amounts);
+    };
+    await click("Create order");
+    await dialog.getByLabel("Tax is included in the prices").check();
+    await review(
+      {
+        Items: "2 x Hoodie M",
+        "Shipping amount": "4,90",
+        "Discount amount": "10.01",
+        Customer: "erin@example.com",
+        Address: evil,
+        "Tax amount": "19%",
+        "Tax name": "VAT",
+      },
+      /Tax \(VAT\) included€7\.17The customer pays€44\.89/,
+    );
+    await looksRight("a new order");
+    await click("Create order", dialog);
     await told("Collect €44.89");
     await show("To ship");
     await row(/^Hoodie M default 2/).waitFor();
@@ -412,8 +427,26 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await row(/Shipping €4\.46.*€40\.90 reversed/).waitFor();
     await submit("Refund", { "Refund amount": "4.90" });
     await told("Refund €4.90");
-    await submit("Exchange", { "Hoodie M": "1", "New items": "Hoodie L" });
+    await click("Exchange");
+    await review({ "Hoodie M": "1", "New items": "2 x Hoodie L" }, /The customer pays€25\.00/);
+    await api("PATCH", "api/-/items/Hoodie L", { priceMinor: 2_400 });
+    await click("Exchange", dialog);
+    await dialog.getByText("The amounts have changed").waitFor();
+    await api("PATCH", "api/-/items/Hoodie L", {
+      priceMinor: 2_500,
+      delta: -(await api("GET", "api/-/items/Hoodie L")).quantity,
+    });
+    const offer = await api("POST", "waiting-list", { name: "Hoodie L", customer: "erin@example.com" });
+    await api("PATCH", "api/-/items/Hoodie L", { delta: 1 });
+    await review({ "New items": "Hoodie L" }, /The customer pays€0\.00/);
+    await looksRight("the review of an exchange");
+    await click("Exchange", dialog);
     await told("Nothing is owed");
+    const { order: exchanged } = await api("GET", `holds/${offer.id}`);
+    assert.partialDeepStrictEqual((await api("GET", `orders/${exchanged}`)).adjustments, [
+      { kind: "discount", amountMinor: -501 },
+      { kind: "tax", label: "VAT", included: true, amountMinor: 319 },
+    ]);
     await submit("Mark as fulfilled", { Tracking: "DHL 2" });
     await submit("Cancel fulfillment", {});
     await row(/DHL 2.*cancelled/).waitFor();

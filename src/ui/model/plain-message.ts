@@ -1,6 +1,8 @@
 /** The API's errors advise programs. People get the part that concerns them. */
 
 export interface ApiError {
+  /** The HTTP status. */
+  readonly code?: number;
   readonly reason?: string;
   readonly message: string;
 }
@@ -19,6 +21,7 @@ const byReason: Readonly<Record<string, string>> = {
     "It is not known whether the file was imported. Choose it again: the preview shows what is still to do.",
   unauthorized: keyRefused,
   "invalid-token": keyRefused,
+  "difference-changed": "The amounts have changed meanwhile, so nothing was exchanged. Review them again.",
   "stock-changed": "The stock has changed since you began. Close this, and count again.",
 };
 

@@ -3,7 +3,7 @@
 import type { ComponentChildren, JSX, TargetedEvent } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type Values, valuesOf } from "./form-values.ts";
-import { useOffice, withQuery } from "./office.ts";
+import { Refused, useOffice, withQuery } from "./office.ts";
 
 export interface FieldProps {
   readonly label: string;
@@ -82,19 +82,29 @@ export function Filters(props: {
   );
 }
 
-interface DialogProps {
+/** What the typed values would do, and the function that does exactly that. */
+export interface Review {
+  readonly summary: ComponentChildren;
+  run(): Promise<string>;
+}
+
+type Action =
+  /** `run` resolves to what was done. `edited` has only the fields that were changed. */
+  | { run(values: Values, edited: Values): Promise<string> }
+  /** The dialog shows the review first, and runs it when the same values are sent again. */
+  | { review(values: Values): Promise<Review> };
+
+type DialogProps = Action & {
   /** Of the button that opens it. */
   readonly label: string;
   readonly title?: string;
   /** Of the button that sends it; by default the label. */
   readonly submit?: string;
   readonly kind?: "danger" | "primary";
-  /** Resolves to what was done. `edited` has only the fields that were changed. */
-  run(values: Values, edited: Values): Promise<string>;
   /** Says what the typed values would do. */
   preview?(values: Values): string;
   readonly children?: ComponentChildren;
-}
+};
 
 /** A button that asks before it acts. The dialog keeps what was known when it opened, whatever is read meanwhile. */
 export function DialogButton(props: DialogProps): JSX.Element {
@@ -116,32 +126,55 @@ export function DialogButton(props: DialogProps): JSX.Element {
   );
 }
 
+/** Otherwise a double click on “Review” would save. */
+const ignoreDoubleClick = (event: MouseEvent): void => void (event.detail > 1 && event.preventDefault());
+
 function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
-  const { label, title = label, submit = label, kind, run, preview, children, closed } = props;
+  const { label, title = label, submit = label, kind, preview, children, closed } = props;
   const { done, beginAttempt } = useOffice();
   const dialog = useRef<HTMLDialogElement>(null);
   const before = useRef<Values>({});
   const [isBusy, setBusy] = useState(false);
   const [failure, setFailure] = useState("");
   const [effect, setEffect] = useState("");
+  const [review, setReview] = useState<Review>();
+  const summary = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    if (review) summary.current?.scrollIntoView();
+  }, [review]);
   useLayoutEffect(() => {
     const form = dialog.current?.querySelector("form");
     if (form) before.current = valuesOf(form);
     dialog.current?.showModal();
     return beginAttempt();
   }, []);
+  const finish = (message: string): void => {
+    dialog.current?.close();
+    done(message);
+  };
+  const onInput = (event: TargetedEvent<HTMLFormElement>): void => {
+    setReview(undefined);
+    if (preview) setEffect(preview(valuesOf(event.currentTarget)));
+  };
   const onSubmit = async (event: TargetedEvent<HTMLFormElement>): Promise<void> => {
     event.preventDefault();
     if (isBusy) return;
-    const values = valuesOf(event.currentTarget);
+    const form = event.currentTarget;
+    const values = valuesOf(form);
     const edited = Object.entries(values).filter(([name, value]) => value !== before.current[name]);
     setBusy(true);
     setFailure("");
     try {
-      const message = await run(values, Object.fromEntries(edited));
-      dialog.current?.close();
-      done(message);
+      if ("run" in props) finish(await props.run(values, Object.fromEntries(edited)));
+      else if (review) finish(await review.run());
+      else {
+        const made = await props.review(values);
+        // The user may have gone on typing meanwhile.
+        if (JSON.stringify(valuesOf(form)) === JSON.stringify(values)) setReview(made);
+      }
     } catch (error) {
+      // After an unknown outcome the review stays, so that the next try repeats the same request.
+      if (error instanceof Refused && error.facts.code === 409) setReview(undefined);
       setFailure((error as Error).message);
     }
     setBusy(false);
@@ -155,13 +188,13 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
   };
   return (
     <dialog ref={dialog} aria-label={title} onClose={onClose} onCancel={onCancel}>
-      <form
-        onSubmit={(event) => void onSubmit(event)}
-        onInput={preview && ((event) => setEffect(preview(valuesOf(event.currentTarget))))}
-      >
+      <form onSubmit={(event) => void onSubmit(event)} onInput={onInput}>
         <h2>{title}</h2>
         <div class="fields">{children}</div>
         {preview && <p aria-live="polite">{effect}</p>}
+        <div ref={summary} aria-live="polite">
+          {review?.summary}
+        </div>
         {failure && (
           <p class="failure" role="alert">
             {failure}
@@ -171,8 +204,13 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
           <button type="button" disabled={isBusy} onClick={() => dialog.current?.close()}>
             Close
           </button>
-          <button type="submit" class={kind ?? "primary"} aria-disabled={isBusy}>
-            {submit}
+          <button
+            type="submit"
+            class={kind ?? "primary"}
+            aria-disabled={isBusy}
+            onClick={review && ignoreDoubleClick}
+          >
+            {"review" in props && !review ? "Review" : submit}
           </button>
         </div>
       </form>

@@ -5,10 +5,10 @@ import { ActionButton, Section } from "../shared/parts.tsx";
 import { saveFile } from "../shared/save-file.ts";
 import { when } from "./days.ts";
 import { EraseCustomer } from "./erase-customer.tsx";
+import { Exchange } from "./exchange.tsx";
 import { noteOf, restockOf, type Values } from "./form-values.ts";
 import { DialogButton, Field, NoteField, WriteOffField } from "./forms.tsx";
 import { asOriginal, type FeedChange } from "./item-history.ts";
-import { adjustmentNames } from "./new-order.tsx";
 import { type Api, useOffice, useRead } from "./office.ts";
 import { fulfillmentBadge, netPayment, returnedOf, statusOf } from "./order-list.tsx";
 import {
@@ -22,8 +22,9 @@ import {
   Link,
   List,
 } from "./pieces.tsx";
+import { adjustmentNames } from "./purchase-form.tsx";
 import { Refund, Refunds } from "./refunds.tsx";
-import { Exchange, ReturnUnits, toRefund } from "./returns.tsx";
+import { ReturnUnits, toRefund } from "./returns.tsx";
 import { Fulfillments } from "./shipping.tsx";
 
 type Order = Api["Order"];

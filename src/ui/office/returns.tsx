@@ -1,10 +1,8 @@
-/** The dialogs that take units back: return and exchange. */
+/** The dialog that takes units back, and the fields that it shares with an exchange. */
 import type { JSX } from "preact";
-import { lineShares } from "../../market/changes/line-shares.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { amountOf, noteOf, type Values } from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";
-import { PurchaseFields, purchaseOf } from "./new-order.tsx";
 import { type Api, useOffice, useRead } from "./office.ts";
 import { returnedOf } from "./order-list.tsx";
 
@@ -32,7 +30,7 @@ function returnable(order: Order) {
     .filter(({ max }) => max > 0);
 }
 
-function ReturnFields({ order }: OfOrder): JSX.Element {
+export function ReturnFields({ order }: OfOrder): JSX.Element {
   const { data: locations = [] } = useRead<readonly Api["Location"][]>("locations");
   const others =
     locations.length > 1 ? locations.map(({ name }) => [`at ${name}`, `at ${name}`] as const) : [];
@@ -58,7 +56,7 @@ function ReturnFields({ order }: OfOrder): JSX.Element {
   );
 }
 
-function returnOf(order: Order, values: Values) {
+export function returnOf(order: Order, values: Values) {
   const lines = returnable(order)
     .map(({ line, fulfilled }, i) => ({ line, fulfilled, quantity: Number(values[`line-${i}`]) }))
     .filter(({ quantity }) => quantity > 0);
@@ -88,67 +86,6 @@ export function ReturnUnits({ order }: OfOrder): JSX.Element {
     <DialogButton label="Return units" submit="Return them" run={run}>
       <ReturnFields order={order} />
       <Field label="Refund amount" name="refund" hint="By default what was paid for these units" />
-      <NoteField />
-    </DialogButton>
-  );
-}
-
-/** The returned units' share of the order's discounts and taxes, rounded as their credit is. */
-function carriedAdjustments(
-  order: Order,
-  returned: readonly { readonly line: number; readonly quantity: number }[],
-): readonly Api["Adjustment"][] {
-  const valueWith = (...kinds: readonly string[]): number => {
-    const adjustments = (order.adjustments ?? []).flatMap(({ included, ...each }) =>
-      !included && kinds.includes(each.kind) ? each : [],
-    );
-    const shares = lineShares({ lines: order.lines, details: { adjustments } });
-    return returned.reduce((sum, { line, quantity }) => {
-      const shareOf = (units: number): number =>
-        Math.floor(
-          ((shares[line] ?? 0) * (returnedOf(order, line) + units)) / (order.lines[line]?.quantity ?? 1),
-        );
-      return sum + shareOf(quantity) - shareOf(0);
-    }, 0);
-  };
-  const [listed, paid] = [valueWith(), valueWith("discount", "tax")];
-  const discounted = Math.min(valueWith("discount"), paid);
-  const carried = [
-    { kind: "discount", amountMinor: discounted - listed },
-    { kind: "tax", amountMinor: paid - discounted },
-  ] as const;
-  return carried.filter(({ amountMinor }) => amountMinor !== 0);
-}
-
-export function Exchange({ order }: OfOrder): JSX.Element {
-  const { request, money, caller, go } = useOffice();
-  const run = async (values: Values): Promise<string> => {
-    const { lines, ...returned } = returnOf(order, values);
-    const purchase = purchaseOf(values, caller.decimals);
-    if (values.carries) purchase.adjustments.push(...carriedAdjustments(order, lines));
-    const { data } = await request<Order>("POST", `orders/${order.number}/exchange`, {
-      ...returned,
-      return: lines,
-      ...purchase,
-    });
-    const difference = data.exchange?.differenceMinor ?? 0;
-    const settlement = difference < 0 ? toRefund(money(-difference)) : `Collect ${money(difference)}.`;
-    go(`/orders/${data.number}`);
-    return `Exchanged for order #${data.number}. ${difference === 0 ? "Nothing is owed." : settlement}`;
-  };
-  return (
-    <DialogButton label="Exchange" run={run}>
-      <ReturnFields order={order} />
-      <PurchaseFields label="New items" />
-      {order.adjustments && (
-        <Field
-          label="Carry over the discount and tax of the returned units"
-          name="carries"
-          type="checkbox"
-          value="on"
-        />
-      )}
-      <Field label="Another customer" name="customer" hint="Only to hand the units on" />
       <NoteField />
     </DialogButton>
   );

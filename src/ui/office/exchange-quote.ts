@@ -1,0 +1,124 @@
+/**
+ * Carries the discount and the taxes of returned units over to the new lines of an exchange. Taxes keep their rates. The
+ * discount shrinks with the price but never grows, because it may have been a voucher. At equal prices nothing is owed.
+ */
+import { present } from "../../lib/assert.ts";
+import { lineShares, type PricedLines, shareOfUnits, spread, sum } from "../../market/changes/line-shares.ts";
+import { paymentParts, type Tax, taxesOf, taxKey } from "../../market/changes/payment-parts.ts";
+import { withBreakdowns } from "../../market/changes/refund-breakdown.ts";
+import {
+  type Adjustment,
+  type Carried,
+  listPrice,
+  type QuotedLine,
+  scaled,
+  type TaxBase,
+  taxOn,
+} from "./quote.ts";
+
+export interface ReturnedLine extends QuotedLine {
+  /** Its index in the order. */
+  readonly line: number;
+  /** How many of its units were returned earlier. */
+  readonly before: number;
+}
+
+export interface ValuedLine extends QuotedLine {
+  readonly paidMinor: number;
+  readonly discountMinor: number;
+  readonly taxes: readonly Tax[];
+}
+
+const addedTax = (taxes: readonly Tax[]): number =>
+  sum(taxes.map(({ included, amountMinor }) => (included ? 0 : amountMinor)));
+
+/** What was paid for the returned units, and the discount and taxes in that amount. */
+export function valued(order: PricedLines, returned: ReturnedLine): ValuedLine {
+  const { line, before, quantity } = returned;
+  const [share, ordered] = [lineShares(order)[line] ?? 0, order.lines[line]?.quantity ?? 0];
+  const step = (from: number, units: number) =>
+    ({
+      kind: "return",
+      refundId: from,
+      refundMinor: shareOfUnits(share, ordered, from, units),
+      lines: [{ line, quantity: units }],
+    }) as const;
+  const steps = withBreakdowns(order, [step(0, before), step(before, quantity)]);
+  const { refundMinor: paidMinor, breakdown } = present(steps[1], "the return");
+  // The breakdown leaves its rounding in the goods, whose price cannot change here. So the discount takes it, or else the taxes.
+  const surcharge = paidMinor - listPrice(returned);
+  const discountMinor = Math.max(0, (breakdown.discountMinor && addedTax(breakdown.taxes)) - surcharge);
+  const weights = breakdown.taxes.map((tax) => addedTax([tax]));
+  const added = spread(sum(weights) && surcharge + discountMinor, weights);
+  const taxes = breakdown.taxes.map((tax, i) =>
+    tax.included ? tax : { ...tax, amountMinor: added[i] ?? 0 },
+  );
+  return { ...returned, paidMinor, discountMinor, taxes };
+}
+
+/** The indexes of new lines, and the returned lines that they replace. */
+interface Replacement {
+  readonly lines: readonly number[];
+  readonly old: readonly ValuedLine[];
+}
+
+/** Pairs the variants of each product. The remaining new lines replace the remaining returned ones, of which there may be none. */
+function replacements(returned: readonly ValuedLine[], lines: readonly QuotedLine[]): readonly Replacement[] {
+  const goodsOf = ({ product, id }: QuotedLine): string | number => product ?? id;
+  const paired = new Set(returned.map(goodsOf).filter((goods) => lines.map(goodsOf).includes(goods)));
+  const keyOf = (line: QuotedLine) => (paired.has(goodsOf(line)) ? goodsOf(line) : undefined);
+  return Array.from(new Set(lines.map(keyOf)), (key) => ({
+    lines: lines.flatMap((line, i) => (keyOf(line) === key ? i : [])),
+    old: returned.filter((line) => keyOf(line) === key),
+  }));
+}
+
+function taxesLike(old: readonly ValuedLine[], bases: readonly TaxBase[]): readonly Adjustment[] {
+  const taxable = old.filter(({ paidMinor }) => paidMinor > 0);
+  if (new Set(taxable.map(({ taxes }) => taxes.map(taxKey).join())).size > 1)
+    throw new Error(
+      `The returned items have different taxes, so the tax of ${bases[0]?.name} is unclear. Enter the taxes, or exchange the items one by one.`,
+    );
+  const oldValue = sum(taxable.map((line) => listPrice(line) - line.discountMinor));
+  return (taxable[0]?.taxes ?? []).flatMap((tax, i) => {
+    const amount = sum(taxable.map(({ taxes }) => taxes[i]?.amountMinor ?? 0));
+    return taxOn(bases, tax, (value) => scaled(amount, value, oldValue));
+  });
+}
+
+/** Taxes new shipping at the rates of the order's shipping. */
+function shippingTaxes(order: PricedLines, bases: readonly TaxBase[]): readonly Adjustment[] {
+  const { paid, taxes: amounts } = present(paymentParts(order)[order.lines.length], "the shipping");
+  const taxes = taxesOf(order).map((tax, i) => ({ ...tax, amountMinor: amounts[i] ?? 0 }));
+  return taxes.flatMap((tax) =>
+    taxOn(bases, tax, (value) => scaled(tax.amountMinor, value, paid - addedTax(taxes))),
+  );
+}
+
+export function carriedOver(
+  order: PricedLines,
+  returned: readonly ValuedLine[],
+  lines: readonly QuotedLine[],
+): Carried {
+  const pairs = replacements(returned, lines);
+  const given = order.details?.adjustments?.filter(({ kind, of }) => kind === "discount" && of === undefined);
+  const [label, ...otherLabels] = new Set(given?.map((discount) => discount.label));
+  const discount = { kind: "discount", ...(label && otherLabels.length === 0 && { label }) } as const;
+  return {
+    discounts: pairs.flatMap(({ lines: indexes, old }) => {
+      const prices = lines.filter((_, i) => indexes.includes(i)).map(listPrice);
+      const before = sum(old.map(({ discountMinor }) => discountMinor));
+      const amounts = spread(Math.min(before, scaled(before, sum(prices), sum(old.map(listPrice)))), prices);
+      return indexes.map((line, i) => ({ ...discount, line, amountMinor: -(amounts[i] ?? 0) }));
+    }),
+    taxesOn: (bases) => [
+      ...pairs.flatMap(({ lines: indexes, old }) =>
+        taxesLike(
+          old.length > 0 ? old : returned,
+          bases.filter((_, i) => indexes.includes(i)),
+        ),
+      ),
+      ...shippingTaxes(order, bases.slice(lines.length)),
+    ],
+  };
+}

@@ -1,0 +1,107 @@
+/** The dialog that exchanges units of an order. It shows the difference before it saves. */
+import type { JSX } from "preact";
+import { present } from "../../lib/assert.ts";
+import { type PricedLines, sum } from "../../market/changes/line-shares.ts";
+import { carriedOver, valued } from "./exchange-quote.ts";
+import type { Values } from "./form-values.ts";
+import { DialogButton, Field, NoteField, type Review } from "./forms.tsx";
+import { type Api, type Request, useOffice, withQuery } from "./office.ts";
+import { netPayment, returnedOf } from "./order-list.tsx";
+import { bodyOf, PurchaseFields, PurchaseSummary, readItem, readLines, totalOf } from "./purchase-form.tsx";
+import { adjustmentsOf, type QuotedLine } from "./quote.ts";
+import { ReturnFields, returnOf, toRefund } from "./returns.tsx";
+
+type Order = Api["Order"];
+
+function pricedLines({ lines, adjustments: shown = [] }: Order): PricedLines {
+  const adjustments = shown.map(({ included, ...each }) => ({ ...each, ...(included && { included }) }));
+  return { lines, details: { adjustments } };
+}
+
+/** The customer's offer from a waiting list for exactly these lines, if there is one. */
+async function findOffer(
+  request: Request,
+  lines: readonly QuotedLine[],
+  customer?: string,
+): Promise<Api["Hold"] | undefined> {
+  if (!customer) return undefined;
+  const { data: holds } = await request<readonly Api["Hold"][]>("GET", withQuery("holds", { customer }));
+  const unitsOf = (all: readonly Pick<QuotedLine, "id" | "quantity">[]): string =>
+    all.map(({ id, quantity }) => [id, quantity]).join();
+  return holds.find((hold) => hold.offer && unitsOf(hold.lines) === unitsOf(lines));
+}
+
+/** Reads the order again, because it may have had a refund since the dialog opened. */
+async function quoteExchange(request: Request, shown: Order, values: Values, decimals: number) {
+  const { lines: units, ...restocking } = returnOf(shown, values);
+  const { data: order } = await request<Order>("GET", `orders/${shown.number}`);
+  const priced = pricedLines(order);
+  const returned = await Promise.all(
+    units.map(async ({ line, quantity }) => {
+      const [bought, before] = [present(order.lines[line], "a returned line"), returnedOf(order, line)];
+      if (before + quantity > bought.quantity)
+        throw new Error(`${bought.name} was returned meanwhile. Close this, and begin again.`);
+      const { product } = await readItem(request, bought.id);
+      return valued(priced, { ...bought, product, line, quantity, before });
+    }),
+  );
+  const typed = await readLines(request, values);
+  const offer = await findOffer(request, typed, values.customer || order.customer);
+  const lines = typed.map((line, i) => ({ ...line, priceMinor: (offer?.lines[i] ?? line).priceMinor }));
+  const carried = {
+    ...carriedOver(priced, returned, lines),
+    ...(!values.keepsDiscount && { discounts: [] }),
+  };
+  const purchase = { lines, adjustments: adjustmentsOf(lines, values, decimals, carried) };
+  const creditMinor = Math.min(sum(returned.map(({ paidMinor }) => paidMinor)), netPayment(order));
+  const differenceMinor = totalOf(purchase) - creditMinor;
+  return {
+    purchase,
+    creditMinor,
+    body: { ...restocking, return: units, ...bodyOf(purchase, values), offer: offer?.id, differenceMinor },
+  };
+}
+
+export function Exchange({ order }: { readonly order: Order }): JSX.Element {
+  const { request, money, caller, go } = useOffice();
+  const review = async (values: Values): Promise<Review> => {
+    const { purchase, creditMinor, body } = await quoteExchange(request, order, values, caller.decimals);
+    const { differenceMinor: difference, offer } = body;
+    const ending = [
+      ["Credit for the returned units", 0 - creditMinor],
+      [difference < 0 ? "The customer gets back" : "The customer pays", Math.abs(difference)],
+    ] as const;
+    return {
+      summary: (
+        <>
+          {offer && <p>This uses the customer's offer from the waiting list.</p>}
+          <PurchaseSummary {...purchase} ending={ending} />
+        </>
+      ),
+      async run() {
+        const { data } = await request<Order>("POST", `orders/${order.number}/exchange`, body);
+        const settlement = difference < 0 ? toRefund(money(-difference)) : `Collect ${money(difference)}.`;
+        go(`/orders/${data.number}`);
+        return `Exchanged for order #${data.number}. ${difference === 0 ? "Nothing is owed." : settlement}`;
+      },
+    };
+  };
+  const has = (kind: string): boolean => order.adjustments?.some((each) => each.kind === kind) === true;
+  return (
+    <DialogButton label="Exchange" review={review}>
+      <ReturnFields order={order} />
+      <PurchaseFields label="New items" taxes={0} />
+      {has("tax") && <p>The new items are taxed like the returned ones, unless you enter other taxes.</p>}
+      {has("discount") && (
+        <Field
+          label="Keep the discount of the returned units"
+          name="keepsDiscount"
+          type="checkbox"
+          value="on"
+        />
+      )}
+      <Field label="Another customer" name="customer" hint="Only to hand the units on" />
+      <NoteField />
+    </DialogButton>
+  );
+}

@@ -1,0 +1,127 @@
+/** The fields and the summary that a manual order and an exchange share. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { sum } from "../../market/changes/line-shares.ts";
+import { formatInteger } from "../shared/format.ts";
+import { linesOf, unitsOfLine, type Values } from "./form-values.ts";
+import { Field } from "./forms.tsx";
+import { type Api, type Request, useOffice } from "./office.ts";
+import { type Adjustment, listPrice, type QuotedLine } from "./quote.ts";
+
+export const adjustmentNames = {
+  shipping: "Shipping",
+  fee: "Fee",
+  tax: "Tax",
+  discount: "Discount",
+} as const;
+
+export interface Purchase {
+  readonly lines: readonly QuotedLine[];
+  readonly adjustments: readonly Adjustment[];
+}
+
+function TaxFields({ row }: { readonly row: number }): JSX.Element {
+  const tax = row === 0 ? "Tax" : `Tax ${row + 1}`;
+  return (
+    <>
+      <Field label={`${tax} amount`} name={`tax-${row}`} hint="Or a rate, such as 19%" />
+      <Field
+        label={`${tax} name`}
+        name={`label-${row}`}
+        hint="As in your other orders: reports add taxes up by name"
+      />
+      <Field
+        label={`${tax} only for`}
+        name={`taxed-${row}`}
+        type="lines"
+        hint="Item names or “shipping”, one on each line. By default all of them."
+      />
+      <Field label={`${tax} is included in the prices`} name={`included-${row}`} type="checkbox" />
+    </>
+  );
+}
+
+/** `taxes`: how many taxes have fields at first. */
+export function PurchaseFields(props: { readonly label: string; readonly taxes: number }): JSX.Element {
+  const [taxes, setTaxes] = useState(props.taxes);
+  return (
+    <>
+      <Field
+        label={props.label}
+        name="items"
+        type="lines"
+        required
+        hint="One on each line, such as “2 x Hoodie M”"
+      />
+      <Field label="Shipping amount" name="shipping" />
+      <Field label="Discount amount" name="discount" hint="Or a percentage, such as 10%" />
+      {Array.from({ length: taxes }, (_, row) => (
+        <TaxFields key={row} row={row} />
+      ))}
+      <p>
+        <button type="button" onClick={() => setTaxes(taxes + 1)}>
+          {taxes === 0 ? "Enter other taxes" : "Add another tax"}
+        </button>
+      </p>
+    </>
+  );
+}
+
+export const readItem = async (request: Request, item: string | number): Promise<Api["Item"]> =>
+  (await request<Api["Item"]>("GET", `items/${encodeURIComponent(item)}`)).data;
+
+/** The typed items, with their present prices. */
+export async function readLines(request: Request, values: Values): Promise<readonly QuotedLine[]> {
+  const lines: QuotedLine[] = [];
+  for (const { name: typed, units } of linesOf(values.items).map(unitsOfLine)) {
+    const { id, name, priceMinor, product } = await readItem(request, typed);
+    lines.push({ id, name, priceMinor, product, quantity: units });
+  }
+  if (lines.length === 0) throw new Error("Name at least one item.");
+  return lines;
+}
+
+export const totalOf = ({ lines, adjustments }: Purchase): number =>
+  sum([
+    ...lines.map(listPrice),
+    ...adjustments.map(({ included, amountMinor }) => (included ? 0 : amountMinor)),
+  ]);
+
+/** The market refuses this body if a price has risen since it was shown. */
+export const bodyOf = ({ lines, adjustments }: Purchase, { customer }: Values) => ({
+  lines: lines.map(({ id, quantity, priceMinor }) => ({ id, quantity, maxPriceMinor: priceMinor })),
+  adjustments,
+  ...(customer && { customer }),
+});
+
+type Row = readonly [text: string, amountMinor: number];
+
+/** `ending`: the rows below the lines and adjustments. */
+export function PurchaseSummary({
+  lines,
+  adjustments,
+  ending,
+}: Purchase & { readonly ending: readonly Row[] }): JSX.Element {
+  const { money } = useOffice();
+  const groups = Map.groupBy(adjustments, ({ kind, label, included }) =>
+    [adjustmentNames[kind], label && `(${label})`, included && "included"].filter(Boolean).join(" "),
+  );
+  const rows: readonly Row[] = [
+    ...lines.map((line): Row => [`${formatInteger(line.quantity)} × ${line.name}`, listPrice(line)]),
+    ...Array.from(groups, ([text, group]): Row => [text, sum(group.map(({ amountMinor }) => amountMinor))]),
+    ...(adjustments.some(({ kind }) => kind === "tax") ? [] : [["No tax is recorded", 0] as const]),
+    ...ending,
+  ];
+  return (
+    <table class="quote" aria-label="Amounts">
+      <tbody>
+        {rows.map(([text, amountMinor], i) => (
+          <tr key={i}>
+            <td>{text}</td>
+            <td>{money(amountMinor)}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}

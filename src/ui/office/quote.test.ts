@@ -1,0 +1,102 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { sum } from "../../market/changes/line-shares.ts";
+import type { Adjustment } from "../../market/tables/order-details.ts";
+import { carriedOver, valued } from "./exchange-quote.ts";
+import type { Values } from "./form-values.ts";
+import { adjustmentsOf, type QuotedLine } from "./quote.ts";
+
+const shirt = { id: 1, name: "Shirt M", product: "Shirt", quantity: 1, priceMinor: 11_900 };
+const large = { ...shirt, id: 2, name: "Shirt L" };
+const book = { id: 3, name: "Book", quantity: 1, priceMinor: 1_070 };
+const vat = (rate: number, amountMinor: number, line?: number): Adjustment => ({
+  ...{ kind: "tax", label: `VAT ${rate}`, included: true, amountMinor },
+  ...(line === undefined ? { of: "shipping" } : { line }),
+});
+const code = (amountMinor: number): Adjustment => ({ kind: "discount", label: "TEN", amountMinor, line: 0 });
+const shipping = (amountMinor: number): Adjustment => ({ kind: "shipping", amountMinor });
+
+/** Exchanges the whole order. */
+function exchange(old: QuotedLine[], adjustments: Adjustment[], lines: QuotedLine[], values: Values = {}) {
+  const order = { lines: old, details: { adjustments } };
+  const returned = old.map((each, line) => valued(order, { ...each, line, before: 0 }));
+  return adjustmentsOf(lines, values, 2, carriedOver(order, returned, lines));
+}
+
+test("a manual order takes two included rates, each on its own discounted items", () => {
+  const values = {
+    ...{ shipping: "5,95", discount: "10%" },
+    ...{ "tax-0": "19 %", "label-0": "VAT 19", "included-0": "on", "taxed-0": "shirt m\nShipping" },
+    ...{ "tax-1": "7%", "label-1": "VAT 7", "included-1": "on", "taxed-1": "Book" },
+  };
+  assert.deepEqual(adjustmentsOf([shirt, book], values, 2), [
+    shipping(595),
+    { kind: "discount", amountMinor: -1_297 },
+    vat(19, 1_710, 0),
+    vat(19, 95),
+    vat(7, 63, 1),
+  ]);
+  assert.throws(() => adjustmentsOf([shirt], values, 2), /A tax is for “Book”/);
+  assert.throws(
+    () => adjustmentsOf([shirt], { "tax-0": "", "label-0": "VAT" }, 2),
+    /Give each tax an amount/,
+  );
+  assert.deepEqual(adjustmentsOf([shirt], { "tax-0": "8.875%" }, 0), [
+    { kind: "tax", line: 0, amountMinor: 1_056 },
+  ]);
+});
+
+test("an exchange keeps the rate of VAT, and a discount that never grows", () => {
+  const paid = [code(-1_190), vat(19, 1_710, 0)];
+  const swap = (priceMinor: number, values?: Values) =>
+    exchange([shirt], paid, [{ ...large, priceMinor }], values);
+  assert.deepEqual(swap(11_900), paid);
+  assert.deepEqual(swap(5_950), [code(-595), vat(19, 855, 0)]);
+  assert.deepEqual(swap(23_800), [code(-1_190), vat(19, 3_610, 0)]);
+  assert.deepEqual(swap(11_900, { "tax-0": "0" }), [code(-1_190)]);
+});
+
+test("in an exchange, each product and the shipping keep their own tax, and an unclear one must be entered", () => {
+  const paid = [vat(19, 1_900, 0), vat(7, 70, 1), shipping(595), vat(19, 95)];
+  const atlas = { ...book, id: 4, name: "Atlas" };
+  assert.deepEqual(exchange([shirt, book], paid, [atlas, large], { shipping: "2.38" }), [
+    shipping(238),
+    vat(7, 70, 0),
+    vat(19, 1_900, 1),
+    vat(19, 38),
+  ]);
+  assert.throws(() => exchange([shirt, book], paid, [atlas]), /the tax of Atlas is unclear/);
+});
+
+test("an exchange at an equal price costs nothing, however the amounts were rounded", () => {
+  const percent = fc.integer({ min: 1, max: 30 });
+  const cases = fc.tuple(
+    fc.integer({ min: 500, max: 9_999 }),
+    fc.nat(6),
+    fc.oneof(fc.nat(3), fc.nat(999)),
+    fc.array(fc.tuple(percent, fc.boolean()), { maxLength: 3 }),
+  );
+  const property = fc.property(cases, ([priceMinor, before, discount, rates]) => {
+    const taxes = rates.map(
+      ([rate, included]): Adjustment => ({
+        kind: "tax",
+        label: `${rate}`,
+        amountMinor: Math.round(0.07 * priceMinor * rate),
+        ...(included && { included }),
+      }),
+    );
+    const line = { ...shirt, priceMinor };
+    const order = {
+      lines: [{ ...line, quantity: 7 }, book],
+      details: { adjustments: [code(-discount), ...taxes] },
+    };
+    const returned = valued(order, { ...line, line: 0, before });
+    const adjustments = adjustmentsOf([line], {}, 2, carriedOver(order, [returned], [line]));
+    assert.equal(
+      priceMinor + sum(adjustments.map(({ included, amountMinor }) => (included ? 0 : amountMinor))),
+      returned.paidMinor,
+    );
+  });
+  fc.assert(property, { numRuns: 500, seed: 1 });
+});

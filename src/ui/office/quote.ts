@@ -1,0 +1,127 @@
+/** Computes the amounts of an order that staff enter. Every tax gets its line, so that a later return refunds it exactly. */
+import { spread, sum } from "../../market/changes/line-shares.ts";
+import { minorOf } from "../shared/format.ts";
+import type { Api } from "../shared/market-data.ts";
+import { amountOf, linesOf, type Values } from "./form-values.ts";
+
+export type Adjustment = Api["Adjustment"];
+
+export interface QuotedLine {
+  readonly id: number;
+  readonly name: string;
+  readonly quantity: number;
+  readonly priceMinor: number;
+  readonly product?: string | undefined;
+}
+
+/** A line or the shipping, as something that can be taxed. */
+export interface TaxBase {
+  readonly name: string;
+  readonly target: Pick<Adjustment, "line" | "of">;
+  /** After discounts. */
+  readonly valueMinor: number;
+}
+
+/** What an exchange takes over from the returned units. */
+export interface Carried {
+  readonly discounts: readonly Adjustment[];
+  taxesOn(bases: readonly TaxBase[]): readonly Adjustment[];
+}
+
+export const listPrice = ({ priceMinor, quantity }: Pick<QuotedLine, "priceMinor" | "quantity">): number =>
+  priceMinor * quantity;
+
+/** Multiplies an amount by a fraction. Halves are rounded up, and a denominator of 0 gives 0. */
+export function scaled(amount: number, numerator: number, denominator: number): number {
+  const by = BigInt(denominator);
+  return by === 0n ? 0 : Number((2n * BigInt(amount) * BigInt(numerator) + by) / (2n * by));
+}
+
+/** Computes a tax from the bases' total value, and divides it among them. */
+export function taxOn(
+  bases: readonly TaxBase[],
+  { label, included }: { readonly label?: string | undefined; readonly included: boolean },
+  amountFor: (valueMinor: number) => number,
+): readonly Adjustment[] {
+  const values = bases.map(({ valueMinor }) => valueMinor);
+  const amounts = spread(amountFor(sum(values)), sum(values) > 0 ? values : values.map(() => 1));
+  const tax = { kind: "tax", ...(label && { label }), ...(included && { included }) } as const;
+  return bases.map(({ target }, i) => ({ ...tax, ...target, amountMinor: amounts[i] ?? 0 }));
+}
+
+/** Rates are counted in millionths, which is four decimals of a percentage. */
+const wholeRate = 1_000_000;
+
+/** Reads an amount, or a percentage such as “8,875 %”. `isIncluded`: the value already contains the amount. */
+function amountOrRate(
+  what: string,
+  text: string,
+  decimals: number,
+  isIncluded = false,
+): (valueMinor: number) => number {
+  if (!text.endsWith("%")) return () => amountOf(what, text, decimals);
+  const rate = minorOf(text.slice(0, -1).trim(), 4);
+  if (rate === undefined || rate > wholeRate)
+    throw new Error(`Write the ${what} as a percentage up to 100, such as 19%.`);
+  return (value) => scaled(value, rate, isIncluded ? wholeRate + rate : wholeRate);
+}
+
+function basesNamed(bases: readonly TaxBase[], names: readonly string[]): readonly TaxBase[] {
+  const found = names.flatMap((name) => {
+    const named = bases.filter((base) => base.name.toLowerCase() === name.toLowerCase());
+    if (named.length > 0) return named;
+    throw new Error(
+      `A tax is for “${name}”, but this order has only ${bases.map((base) => `“${base.name}”`).join(", ")}.`,
+    );
+  });
+  return names.length === 0 ? bases : [...new Set(found)];
+}
+
+function typedTaxes(bases: readonly TaxBase[], values: Values, decimals: number): readonly Adjustment[] {
+  const taxes: Adjustment[] = [];
+  for (let row = 0; values[`tax-${row}`] !== undefined; row++) {
+    const [text, label, included, names] = ["tax", "label", "included", "taxed"].map(
+      (field) => values[`${field}-${row}`],
+    );
+    if (!text && (label || names)) throw new Error("Give each tax an amount, or a rate such as 19%.");
+    if (!text) continue;
+    const tax = { label, included: Boolean(included) };
+    taxes.push(
+      ...taxOn(basesNamed(bases, linesOf(names)), tax, amountOrRate("tax", text, decimals, tax.included)),
+    );
+  }
+  return taxes;
+}
+
+/** A typed discount adds to the carried ones, and typed taxes replace them. Throws a message for people. */
+export function adjustmentsOf(
+  lines: readonly QuotedLine[],
+  values: Values,
+  decimals: number,
+  carried?: Carried,
+): readonly Adjustment[] {
+  const kept = carried?.discounts ?? [];
+  const prices = lines.map(
+    (each, i) => listPrice(each) + (kept.find(({ line }) => line === i)?.amountMinor ?? 0),
+  );
+  const shipping = amountOf("shipping", values.shipping || "0", decimals);
+  const discount = amountOrRate("discount", values.discount || "0", decimals)(sum(prices));
+  if (discount > sum(prices)) throw new Error("The discount is more than the items cost.");
+  const discounts = spread(discount, prices);
+  const bases = lines.map(
+    ({ name }, line): TaxBase => ({
+      name,
+      target: { line },
+      valueMinor: (prices[line] ?? 0) - (discounts[line] ?? 0),
+    }),
+  );
+  if (shipping > 0) bases.push({ name: "shipping", target: { of: "shipping" }, valueMinor: shipping });
+  const typed = typedTaxes(bases, values, decimals);
+  const all: readonly Adjustment[] = [
+    { kind: "shipping", amountMinor: shipping },
+    ...kept,
+    { kind: "discount", amountMinor: -discount },
+    ...(typed.length === 0 && carried ? carried.taxesOn(bases) : typed),
+  ];
+  return all.filter(({ amountMinor }) => amountMinor !== 0);
+}
