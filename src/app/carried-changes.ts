@@ -9,6 +9,7 @@
 import type { amendments } from "../features/orders/amendments.ts";
 import type { orders } from "../features/orders/feature.ts";
 import type { fulfillments } from "../features/orders/fulfillments.ts";
+import { packParcel, shelfRefusal } from "../features/orders/parcels.ts";
 import type { returns } from "../features/orders/returns.ts";
 import { unitsWrittenOff } from "../features/orders/write-off.ts";
 import type { ValueOf } from "../lib/codec.ts";
@@ -70,7 +71,7 @@ export const unlessErased = <Texts extends PersonalRow>(texts: Texts | undefined
 
 const hasUnits = ({ quantity }: { readonly quantity: number }): boolean => quantity > 0;
 
-function copyFulfillment(change: RecordedEvent<"order-fulfilled">, { state }: CarryContext): Copy {
+function copyFulfillment(change: RecordedEvent<"order-fulfilled">, { market, state }: CarryContext): Copy {
   const units = orderUnits(state);
   const fitting = change.lines.map(({ line, quantity }) => ({
     line,
@@ -79,9 +80,20 @@ function copyFulfillment(change: RecordedEvent<"order-fulfilled">, { state }: Ca
   const lines = fitting.filter(hasUnits);
   if (lines.length === 0) return { isExact: false };
   const tracking = unlessErased(change.texts, state)?.tracking;
+  // The restore may have dropped the delivery to that shelf. The parcel then counts as shipped from where it is booked.
+  const location = change.location && findLocation(market, change.location)?.name;
+  const isThere = location !== undefined && !shelfRefusal(market, packParcel(market, state, lines, location));
   return {
-    command: { kind: "fulfill", order: change.order, lines, ...(tracking !== undefined && { tracking }) },
-    isExact: fitting.every(({ quantity }, i) => quantity === change.lines[i]?.quantity),
+    command: {
+      kind: "fulfill",
+      order: change.order,
+      lines,
+      ...(tracking !== undefined && { tracking }),
+      ...(isThere && { location }),
+    },
+    isExact:
+      (isThere || change.location === undefined) &&
+      fitting.every(({ quantity }, i) => quantity === change.lines[i]?.quantity),
   };
 }
 

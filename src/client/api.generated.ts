@@ -162,7 +162,7 @@ export interface components {
             readonly name?: string;
             /** @description Of a stocktake: the units that were counted, with held and committed ones. Leave out sold units that are not committed. */
             readonly onHand?: number;
-            /** @description Of a stocktake: what the market had at the location when you began: `quantity` + `held` + `committed`, with `ownQuantity` if it has `uses`. If that has changed since, the count is refused. */
+            /** @description Of a stocktake: what the market had at the location when you began: `quantity` + `held` + `committed` + `displaced`, with `ownQuantity` if it has `uses`. If that has changed since, the count is refused. */
             readonly expected?: number;
             /** @description Of `delta` or of a stocktake. By default `default`. */
             readonly location?: string;
@@ -678,6 +678,8 @@ export interface components {
             readonly held?: number;
             /** @description The change of the sold units that are not shipped yet. */
             readonly committed?: number;
+            /** @description The change of the location's `displaced`. */
+            readonly displaced?: number;
             /** @description Absent: `default`. */
             readonly location?: string;
             /** @description The change of the units at a location that does not sell. */
@@ -1096,6 +1098,8 @@ export interface components {
                 readonly line: number;
                 readonly quantity: number;
             }[];
+            /** @description Where the whole parcel leaves. By default each unit leaves from where it is booked. */
+            readonly location?: string;
             /** @description For example the carrier and the parcel's number. */
             readonly tracking?: string;
             /** @description Why the stock changes. The feed shows it. */
@@ -1251,6 +1255,8 @@ export interface components {
             readonly committed?: number;
             /** @description Units on the shelf: available, held and committed ones. Absent like `committed`. */
             readonly onHand?: number;
+            /** @description Held or committed units that lie here but are booked elsewhere; negative for the opposite. `onHand` includes it. */
+            readonly displaced?: number;
         };
         readonly OrderLine: {
             readonly id: number;
@@ -1322,6 +1328,7 @@ export interface components {
                 readonly line: number;
                 readonly quantity: number;
             }[];
+            readonly location?: string;
             readonly tracking?: string;
             /** Format: date-time */
             readonly cancelledAt?: string;

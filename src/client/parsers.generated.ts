@@ -32,6 +32,7 @@ export const optionalOfLocationStock = {
   sells: f.flag,
   committed: f.integer,
   onHand: f.integer,
+  displaced: f.integer,
 };
 
 export function parseLocationStock(value: unknown) {
@@ -198,6 +199,7 @@ export function parseFulfillment_lines(value: unknown) {
 }
 
 export const optionalOfFulfillment = {
+  location: f.text,
   tracking: f.text,
   cancelledAt: f.text,
 };
@@ -378,6 +380,7 @@ export function parseActor(value: unknown) {
 
 export const optionalOfStockMovement = {
   committed: f.integer,
+  displaced: f.integer,
   location: f.text,
   aside: f.integer,
 };
@@ -632,6 +635,7 @@ export function parseOrderFulfilled_fulfillment_lines(value: unknown) {
 }
 
 export const optionalOfOrderFulfilled_fulfillment = {
+  location: f.text,
   tracking: f.text,
 };
 
@@ -783,6 +787,13 @@ export function parseUnitsReturned(value: unknown) {
   };
 }
 
+export function parseUnitsRebooked(value: unknown) {
+  const from = f.fields(value, "UnitsRebooked");
+  return {
+    kind: f.word<"units-rebooked">(from, "kind"),
+  };
+}
+
 export function parseHoldMade(value: unknown) {
   const from = f.fields(value, "HoldMade");
   return {
@@ -887,6 +898,7 @@ export function parseChangeCarried_original_fulfillment_lines(value: unknown) {
 
 export const optionalOfChangeCarried_original_fulfillment = {
   lines: f.each(f.nested(parseChangeCarried_original_fulfillment_lines)),
+  location: f.text,
   tracking: f.text,
 };
 
@@ -1175,6 +1187,7 @@ export const changeParsers = {
   "tracking-changed": parseTrackingChanged,
   "order-changed": parseOrderChanged,
   "units-returned": parseUnitsReturned,
+  "units-rebooked": parseUnitsRebooked,
   "hold-made": parseHoldMade,
   "hold-changed": parseHoldChanged,
   "hold-extended": parseHoldExtended,
@@ -1247,6 +1260,8 @@ export const refusalDetails = {
   "refund-exchanged": { parsers: {}, required: [] },
   "metadata-too-large": { parsers: {}, required: [] },
   "too-many-changes": { parsers: {}, required: [] },
+  "not-at-location": { parsers: {name: f.text, location: f.text, requested: f.number, available: f.number}, required: ["name","location","requested","available"] },
+  "already-fulfilled": { parsers: {}, required: [] },
   "nothing-to-fulfill": { parsers: {}, required: [] },
   "fulfillment-too-large": { parsers: {line: f.number, requested: f.number, available: f.number}, required: ["line","requested","available"] },
   "fulfillment-not-found": { parsers: {}, required: [] },

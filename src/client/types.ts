@@ -505,7 +505,7 @@ export type Change = {
     }
   /** `item` shows the state after the change. `counted`: the change was a count of the shelf. */
   | { readonly kind: "item-added" | "item-changed"; readonly item: Item; readonly counted?: boolean }
-  | { readonly kind: "item-restocked" | "units-written-off" }
+  | { readonly kind: "item-restocked" | "units-written-off" | "units-rebooked" }
   | { readonly kind: "product-changed"; readonly product: Product }
   | { readonly kind: "location-added"; readonly location: StockLocation }
   | { readonly kind: "units-transferred"; readonly transfer: Transfer }

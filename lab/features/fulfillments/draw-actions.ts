@@ -54,7 +54,7 @@ function drawCounts(schedule: Schedule, { shelf }: Shop): Action[] {
   return (["Hoodie-M", "Hoodie-L"] as const).flatMap((name) =>
     locations.map((location): Action => {
       const delivered = shelf.find(name, location, "free").length < 4 ? schedule.between(2, 9) : 0;
-      const expected = shelf.find(name, location).length;
+      const expected = shelf.onHand(name, location);
       const found = expected + schedule.pick([0, -1, delivered, delivered]);
       return { kind: "count", name, location, onHand: Math.max(0, found), expected };
     }),
@@ -104,6 +104,7 @@ function drawChange(
         kind,
         number,
         ...(open.length > 0 && schedule.chance(0.7) && { lines: drawUnits(schedule, open) }),
+        ...(schedule.chance(0.6) && { location: schedule.pick(locations) }),
       };
     }
     case "undo":

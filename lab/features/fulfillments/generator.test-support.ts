@@ -7,12 +7,15 @@ import { type CommandGenerator, earlyOrder, requestId } from "../generator.test-
 export const generator: CommandGenerator<typeof fulfillments> = {
   fulfill: {
     weight: 5,
-    arbitrary: fc.tuple(requestId, earlyOrder, fc.boolean()).map(([id, order, isPart]) => ({
-      kind: "fulfill",
-      id,
-      order,
-      ...(isPart && { lines: [{ line: 0, quantity: 1 }], tracking: "DHL 1" }),
-    })),
+    arbitrary: fc
+      .tuple(requestId, earlyOrder, fc.boolean(), fc.constantFrom("", "default", "north", "south", "damaged"))
+      .map(([id, order, isPart, location]) => ({
+        kind: "fulfill",
+        id,
+        order,
+        ...(location && { location }),
+        ...(isPart && { lines: [{ line: 0, quantity: 1 }], tracking: "DHL 1" }),
+      })),
   },
   "change-tracking": {
     weight: 1,

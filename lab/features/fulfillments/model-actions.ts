@@ -59,7 +59,7 @@ export interface Return {
 }
 
 export type OrderAction = { readonly number: number } & Readonly<
-  | { kind: "ship"; lines?: readonly LineUnits[] }
+  | { kind: "ship"; lines?: readonly LineUnits[]; location?: string }
   | { kind: "undo"; id: number }
   | { kind: "return"; back: Return }
   | { kind: "exchange"; back: Return; basket: Basket }

@@ -10,6 +10,8 @@ export interface Unit {
   readonly pieces: readonly Piece[];
   /** The id of the fulfillment that has shipped it. */
   parcel?: number | undefined;
+  /** Where that parcel left, if not from where each piece was booked. */
+  sender?: string | undefined;
   isReturned?: true;
 }
 
@@ -44,12 +46,17 @@ export class Order {
     );
   }
 
-  /** The first unshipped units, by default all. Empty if the order does not have them. */
-  toShip(lines?: readonly LineUnits[]): readonly Unit[] {
+  /** The first unshipped units, by default all, preferring those at `location`. Empty if the order does not have them. */
+  toShip(lines?: readonly LineUnits[], location?: string): readonly Unit[] {
     const open = (line?: number) => this.kept(line, false).filter((unit) => this.ships(unit.line));
     if (lines === undefined) return open();
     if (lines.some(({ line, quantity }) => quantity > open(line).length)) return [];
-    return lines.flatMap(({ line, quantity }) => open(line).slice(0, quantity));
+    const rank = ({ pieces }: Unit): number => Number(pieces.some((piece) => piece.location !== location));
+    return lines.flatMap(({ line, quantity }) =>
+      open(line)
+        .sort((a, b) => rank(a) - rank(b))
+        .slice(0, quantity),
+    );
   }
 
   /** The last units of the named states, their share of each line, and their refund. Undefined if the return is impossible or ambiguous. */

@@ -1,17 +1,23 @@
-/** The physical shelf. Each piece of goods is an object that lies at a location, and may be reserved for a buyer. */
+/**
+ * The two physical shelves. Each piece of goods is an object that is booked at a location, and may be reserved for a buyer.
+ * A packer takes any piece from a shelf, so what lies on each shelf is counted separately.
+ */
 import { present } from "../../../src/lib/assert.ts";
 import { type GoodName, goodNames, goods, type Line, type ShownLine, sum } from "./model-actions.ts";
 
 export interface Piece {
   readonly name: GoodName;
-  readonly location: string;
+  location: string;
   state: "free" | "held" | "committed";
 }
 
 const contentsOf = (name: GoodName) => goods[name].uses ?? { name, units: 1 };
 
+export const otherThan = (location: string): string => (location === "default" ? "annex" : "default");
+
 export class Shelf {
   readonly #pieces = new Set<Piece>();
+  readonly #onHand = new Map<string, number>();
 
   constructor() {
     for (const name of goodNames)
@@ -28,17 +34,52 @@ export class Shelf {
     );
   }
 
-  put(pieces: readonly Piece[]): void {
-    for (const piece of pieces) this.#pieces.add(piece);
+  onHand(name: GoodName, location?: string): number {
+    return location === undefined ? this.find(name).length : (this.#onHand.get(`${name} ${location}`) ?? 0);
   }
 
-  remove(pieces: readonly Piece[]): void {
-    for (const piece of pieces) this.#pieces.delete(piece);
+  #add(name: GoodName, location: string, units: number): void {
+    this.#onHand.set(`${name} ${location}`, this.onHand(name, location) + units);
+  }
+
+  /** `shelf`, here and below: by default that of the location at which each piece is booked. */
+  put(pieces: readonly Piece[], shelf?: string): void {
+    for (const piece of pieces) {
+      this.#pieces.add(piece);
+      this.#add(piece.name, shelf ?? piece.location, 1);
+    }
+  }
+
+  remove(pieces: readonly Piece[], shelf?: string): void {
+    for (const piece of pieces)
+      if (this.#pieces.delete(piece)) this.#add(piece.name, shelf ?? piece.location, -1);
+  }
+
+  /** The first piece of which the shelf has too few. */
+  lacking(pieces: readonly Piece[], shelf?: string): Piece | undefined {
+    return pieces.find(
+      ({ name, location }) =>
+        pieces.filter((each) => each.name === name && (shelf !== undefined || each.location === location))
+          .length > this.onHand(name, shelf ?? location),
+    );
+  }
+
+  /** What was taken from an empty shelf came from the other one. Free pieces are booked where a piece lies for them. */
+  rebook(): void {
+    for (const name of goodNames)
+      for (const location of ["default", "annex"]) {
+        const overdrawn = Math.max(0, -this.onHand(name, location));
+        this.#add(name, location, overdrawn);
+        this.#add(name, otherThan(location), -overdrawn);
+        const missing = Math.max(0, this.find(name, location).length - this.onHand(name, location));
+        for (const piece of this.find(name, location, "free").slice(0, missing))
+          piece.location = otherThan(location);
+      }
   }
 
   /** Free pieces are delivered or lost, until the location has so many pieces in all. */
   fill(name: GoodName, location: string, units: number): void {
-    const missing = units - this.find(name, location).length;
+    const missing = units - this.onHand(name, location);
     if (missing < 0) this.remove(this.find(name, location, "free").slice(missing));
     else this.put(Array.from({ length: missing }, () => ({ name, location, state: "free" })));
   }

@@ -9,6 +9,7 @@ import {
   type Basket,
   type GoodName,
   goods,
+  type LineUnits,
   type OrderAction,
   type Return,
   type Shown,
@@ -16,7 +17,7 @@ import {
 } from "./model-actions.ts";
 import { chargeFor } from "./model-cash.ts";
 import { Order, type Unit } from "./model-order.ts";
-import { type Piece, Shelf } from "./model-shelf.ts";
+import { otherThan, type Piece, Shelf } from "./model-shelf.ts";
 import { nameOfTax } from "./model-till.ts";
 
 /** What an action does once the market has accepted it. Undefined: the market must refuse it. */
@@ -68,6 +69,7 @@ export class Shop {
     }
     assert(effect !== undefined, () => `accepted, though impossible: ${JSON.stringify(action)}`);
     effect(answer);
+    this.shelf.rebook();
     if (action.kind !== "hold" && action.kind !== "count") this.checkOrder(answer);
   }
 
@@ -98,7 +100,7 @@ export class Shop {
         quantity: count("free"),
         held: count("held"),
         committed: count("committed"),
-        onHand: goods[name].isHandedOver ? undefined : count(),
+        onHand: goods[name].isHandedOver ? undefined : this.shelf.onHand(name, location),
       },
     );
     for (const place of shown.locations ?? []) this.checkStock(name, place, place.name);
@@ -133,8 +135,8 @@ export class Shop {
     const { shelf, holds } = this;
     if (action.kind === "count") {
       const { name, location, onHand } = action;
-      const reserved = shelf.find(name, location).filter(({ state }) => state !== "free");
-      return onHand < reserved.length ? undefined : () => shelf.fill(name, location, onHand);
+      const reserved = shelf.onHand(name, location) - shelf.find(name, location, "free").length;
+      return onHand < reserved ? undefined : () => shelf.fill(name, location, onHand);
     }
     if (action.kind === "pay")
       return ({ number }) => {
@@ -151,7 +153,7 @@ export class Shop {
     if (order.isCancelled && !["edit", "refund", "reverse"].includes(action.kind)) return undefined;
     switch (action.kind) {
       case "ship":
-        return this.#ship(order, order.toShip(action.lines));
+        return this.#ship(order, action.lines, action.location);
       case "undo":
         return this.#undo(order.units.filter(({ parcel }) => parcel === action.id));
       case "return":
@@ -186,20 +188,23 @@ export class Shop {
     this.shelf.remove(piecesOf(order.units.filter(({ line }) => !order.ships(line))));
   }
 
-  #ship(order: Order, units: readonly Unit[]): Effect {
-    if (units.length === 0) return undefined;
+  #ship(order: Order, lines: readonly LineUnits[] | undefined, sender: string | undefined): Effect {
+    const units = order.toShip(lines, sender);
+    const lacking = this.shelf.lacking(piecesOf(units), sender);
+    if (lacking && sender === undefined) return this.#ship(order, lines, otherThan(lacking.location));
+    if (lacking || units.length === 0) return undefined;
     return () => {
       order.parcels++;
-      for (const unit of units) unit.parcel = order.parcels;
-      this.shelf.remove(piecesOf(units));
+      for (const unit of units) Object.assign(unit, { parcel: order.parcels, sender });
+      this.shelf.remove(piecesOf(units), sender);
     };
   }
 
   #undo(units: readonly Unit[]): Effect {
     if (units.length === 0 || units.some(({ isReturned }) => isReturned)) return undefined;
     return () => {
-      for (const unit of units) unit.parcel = undefined;
-      this.shelf.put(piecesOf(units));
+      this.shelf.put(piecesOf(units), units[0]?.sender);
+      for (const unit of units) Object.assign(unit, { parcel: undefined, sender: undefined });
     };
   }
 
@@ -244,12 +249,12 @@ export class Shop {
   }
 
   #takeBack(units: readonly Unit[], { restock, location }: Omit<Return, "lines">): void {
-    const pieces = piecesOf(units);
     for (const unit of units) unit.isReturned = true;
-    this.shelf.remove(pieces);
-    if (restock)
+    this.shelf.remove(piecesOf(units));
+    for (const { pieces, sender } of restock ? units : [])
       this.shelf.put(
         pieces.map((piece) => ({ ...piece, location: location ?? piece.location, state: "free" })),
+        location ?? sender,
       );
   }
 }

@@ -11,8 +11,20 @@ const ofShelf: MutantTable = {
   "shipped-units-stay-on-hand": {
     rule: "shipped units leave the shelf",
     file: "features/orders/fulfillments.ts",
-    from: "commitUnits(transaction, moved, -1);",
+    from: "commitUnits(transaction, parcel.moved, -1);",
     to: "",
+  },
+  "parcel-leaves-booked-shelf": {
+    rule: "a parcel's units leave the shelf of its location",
+    file: "features/orders/fulfillments.ts",
+    from: "displaceParcel(transaction, parcel, -1);",
+    to: "",
+  },
+  "sold-from-empty-shelf": {
+    rule: "free units are for sale where they lie",
+    file: "market/stock/rebooking.ts",
+    from: "Math.min(difference - gone, stock.quantity)",
+    to: "0",
   },
   "undone-parcel-not-on-hand": {
     rule: "the units of an undone fulfillment are on the shelf again",

@@ -29,6 +29,7 @@ export function requestOf(clients: Clients, action: Action): Request {
     case "ship":
       return sent("POST", `/orders/${action.number}/fulfillments`, {
         lines: action.lines,
+        location: action.location,
         tracking: "DHL 1",
       });
     case "undo":

@@ -24,6 +24,12 @@ function suppliedBy(change: JournalChange): readonly Units[] {
       return change.lines
         .flatMap((line) => takenBy(line))
         .flatMap((units) => (units.isUnstocked ? [] : { ...units, quantity: -units.quantity }));
+    case "units-rebooked":
+      return change.moved.map(({ id, location = "default", quantity, aside = 0 }) => ({
+        id,
+        location,
+        quantity: quantity + aside,
+      }));
     case "units-transferred":
       return change.transfer.lines.flatMap(({ id, quantity }) => [
         { id, location: change.transfer.from.name, quantity: -quantity },

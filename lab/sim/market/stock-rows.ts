@@ -71,7 +71,7 @@ interface Traded {
 /** The state of one unit of a line. A number is the id of the fulfillment that has shipped it. */
 type UnitState = "unshipped" | "returned" | number;
 
-/** A fulfillment ships a line's first unshipped units. A return gives back its last shipped or unshipped ones. */
+/** A fulfillment ships a line's first unshipped units, preferring those from its location. A return gives back its last shipped or unshipped ones. */
 export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): Traded {
   /** Only of orders that the journal names, for each line. */
   const states = new Map<number, UnitState[][]>();
@@ -89,7 +89,11 @@ export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): Tr
     .flatMap((entry) => {
       if (entry.kind === "order-fulfilled")
         for (const { line, quantity } of entry.lines)
-          replaceFirst(statesOf(entry.order, line), quantity, "unshipped", entry.id);
+          replaceFirst(statesOf(entry.order, line), quantity, "unshipped", entry.id, (i) =>
+            takenBy(present(linesOf(entry.order)[line], "a shipped line"), i, i + 1).every(
+              ({ location, isUnstocked }) => isUnstocked || location === entry.location,
+            ),
+          );
       if (entry.kind === "fulfillment-cancelled")
         for (const units of states.get(entry.order) ?? [])
           replaceFirst(units, units.length, entry.id, "unshipped");
@@ -110,8 +114,16 @@ export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): Tr
   return { kept, returned };
 }
 
-function replaceFirst(states: UnitState[], count: number, from: UnitState, to: UnitState): void {
-  for (const i of [...states.keys()].filter((at) => states[at] === from).slice(0, count)) states[i] = to;
+function replaceFirst(
+  states: UnitState[],
+  count: number,
+  from: UnitState,
+  to: UnitState,
+  isPreferred = (_: number): boolean => true,
+): void {
+  const indexes = [...states.keys()].filter((at) => states[at] === from);
+  indexes.sort((a, b) => Number(isPreferred(b)) - Number(isPreferred(a)));
+  for (const i of indexes.slice(0, count)) states[i] = to;
 }
 
 /** Returns the indexes of the units. */

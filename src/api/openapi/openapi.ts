@@ -197,6 +197,7 @@ function changeSchema(apis: readonly FeatureApi[]): Reader {
         {
           held: describe("The change of the units that holds reserve.", integer),
           committed: describe("The change of the sold units that are not shipped yet.", integer),
+          displaced: describe("The change of the location's `displaced`.", integer),
           location: describe("Absent: `default`.", string),
           aside: describe("The change of the units at a location that does not sell.", integer),
         },

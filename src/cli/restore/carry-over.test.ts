@@ -249,3 +249,26 @@ longTest("changes before damage are carried over, and a warning stands for those
   assert.deepEqual(notCarried(restored), ["2 refund beyond-damage"]);
   assert.match(restored.file(standingWarning), /could not be read.*such as order 2/);
 });
+
+longTest(
+  "a carried parcel keeps its location and its corrected tracking, unless its delivery is dropped",
+  async (t) => {
+    const [shop] = await withOrders(t);
+    const deliver = () => command("edit-item", { item: lamp, location: "south", delta: 2 });
+    await shop.run(command("add-location", { name: "south", sells: true }), deliver());
+    const moment = Date.now();
+    await shop.run(
+      ship(0, { location: "south", tracking: "mistyped" }),
+      command("change-tracking", { order: 0, fulfillment: 1, tracking: "corrected" }),
+      deliver(),
+      ship(1, { location: "south" }),
+    );
+    const restored = await shop.restore(moment);
+    assert.equal(await summary(restored), "fulfilled 0, fulfilled 0, unfulfilled 0; 6 free");
+    assert.partialDeepStrictEqual((await stateOf(restored, 0)).events, [
+      { location: "south" },
+      { texts: { tracking: "corrected" } },
+    ]);
+    assert.equal(notCarried(restored).length, 1);
+  },
+);

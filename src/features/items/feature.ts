@@ -93,8 +93,8 @@ function decideEdit(transaction: Transaction, request: EditRequest) {
   const { count, location: named = defaultLocation, delta: given, beforeEdit, ...others } = request;
   const location = findLocation(market, named)?.name;
   if (location === undefined) return { reason: "location-not-found", location: named } as const;
-  const { quantity, held, committed = 0 } = stockAt(item, location);
-  const onHand = quantity + held + committed;
+  const { quantity, held, committed = 0, displaced = 0 } = stockAt(item, location);
+  const onHand = quantity + held + committed + displaced;
   if (count !== undefined && count.expected !== onHand)
     return {
       reason: "stock-changed",

@@ -1,22 +1,34 @@
-/** Shipping takes an order's committed units off the shelf. Neither it nor its undoing changes what can be bought. */
+/**
+ * Shipping takes an order's committed units off the shelf. Neither it nor its undoing changes how many units can be bought,
+ * unless the parcel leaves from a location that does not sell.
+ */
 
-import { optional, varint } from "../../lib/codec.ts";
+import { constant, optional, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { fulfillmentCancelled, orderFulfilled, trackingChanged } from "../../market/changes/event-changes.ts";
-import { committedParts, countUnits, orderUnits, splitUnits } from "../../market/changes/order-units.ts";
+import { countUnits, orderUnits } from "../../market/changes/order-units.ts";
 import { command, noItems } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
+import { locationName } from "../../market/items/item-stock.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { recordEvent } from "../../market/state/transaction.ts";
 import { commitUnits } from "../../market/stock/ledger.ts";
-import { ofUnits } from "../../market/stock/stock-refusals.ts";
-import { eventsOfKind, lineQuantities, type OrderEvent } from "../../market/tables/order-events.ts";
+import { findLocation } from "../../market/stock/locations.ts";
+import { unitsRebooked } from "../../market/stock/rebooking.ts";
+import { ofUnits, unknownLocation } from "../../market/stock/stock-refusals.ts";
+import {
+  eventsOfKind,
+  type LineQuantities,
+  lineQuantities,
+  type OrderEvent,
+} from "../../market/tables/order-events.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { lineIndex, text } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { correctionsSince } from "../../market/versions.ts";
+import { correctionsSince, integritySince } from "../../market/versions.ts";
 import { erasedWith, eventCommand, eventLimitRefusal, tooManyEvents } from "./amendments.ts";
 import { reversibleOrder } from "./cancel-order.ts";
+import { displaceParcel, notAtLocation, packParcel, shelfRefusal } from "./parcels.ts";
 import { reversalRefusals, stateReply } from "./replies.ts";
 import { repeatsLine } from "./returns.ts";
 
@@ -38,6 +50,37 @@ function standingFulfillments(state: OrderState) {
   return eventsOfKind(state, "order-fulfilled").filter(({ id }) => !undone.has(id));
 }
 
+/** Whether a fulfilment that was not undone has this tracking text, or had it before a correction. */
+function hasTracking(state: OrderState, tracking: string | undefined): boolean {
+  const standing = new Set(standingFulfillments(state).map(({ id }) => id));
+  return [...eventsOfKind(state, "order-fulfilled"), ...eventsOfKind(state, "tracking-changed")].some(
+    ({ id, texts }) => standing.has(id) && texts?.tracking === tracking,
+  );
+}
+
+interface Shipment {
+  readonly lines?: LineQuantities;
+  readonly tracking?: string;
+  readonly once?: true;
+}
+
+/** The units that the request ships of an order that is not cancelled, or a refusal. It does not look at the shelves. */
+function linesToShip(state: OrderState, request: Shipment) {
+  if (request.once && hasTracking(state, request.tracking)) return { reason: "already-fulfilled" } as const;
+  const units = orderUnits(state);
+  const rest = (state.order.details?.shipping ?? [])
+    .map(({ line }) => ({ line, quantity: countUnits(units[line]?.unfulfilled ?? []) }))
+    .filter(({ quantity }) => quantity > 0);
+  const { lines = rest } = request;
+  if (lines.length === 0) return { reason: "nothing-to-fulfill" } as const;
+  for (const { line, quantity: requested } of lines) {
+    const available = rest.find((each) => each.line === line)?.quantity ?? 0;
+    if (requested > available)
+      return { reason: "fulfillment-too-large", line, requested, available } as const;
+  }
+  return (unitsIn(lines) < unitsIn(rest) && shippingLimitRefusal(state, "order-fulfilled")) || lines;
+}
+
 const trackingField = optional(2, text("a tracking text"));
 const unknownFulfillment = refusal("fulfillment-not-found", 212, {});
 
@@ -45,11 +88,15 @@ const fulfill = command({
   ...eventCommand,
   kind: "fulfill",
   code: 210,
+  since: ({ location, once }) => ((location ?? once) === undefined ? integritySince : correctionsSince),
   body: {
     order: varint<OrderNumber>(),
     /** Absent: all units that are still to ship. */
     lines: optional(1, lineQuantities),
     tracking: trackingField,
+    location: optional(4, locationName),
+    /** Refuse a tracking text that the order has already, so that a table of parcels can be sent again. */
+    once: optional(8, constant(true)),
   },
   problem: ({ lines = [] }) => (repeatsLine(lines) ? "a line that is shipped twice" : undefined),
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
@@ -57,38 +104,37 @@ const fulfill = command({
     ...reversalRefusals,
     refusal("nothing-to-fulfill", 210, {}),
     refusal("fulfillment-too-large", 211, { line: lineIndex, ...ofUnits }),
+    refusal("already-fulfilled", 247, {}),
+    unknownLocation,
+    notAtLocation,
     tooManyEvents,
   ],
-  changes: [orderFulfilled],
-  decide(transaction, { order, lines: given, tracking }) {
+  changes: [orderFulfilled, unitsRebooked],
+  decide(transaction, request) {
+    const { market, actor } = transaction;
+    const { order, tracking, location: named } = request;
     const state = reversibleOrder(transaction, order);
     if ("reason" in state) return state;
-    const unshipped = orderUnits(state).map(({ unfulfilled }) => unfulfilled);
-    const rest = (state.order.details?.shipping ?? [])
-      .map(({ line }) => ({ line, quantity: countUnits(unshipped[line] ?? []) }))
-      .filter(({ quantity }) => quantity > 0);
-    const lines = given ?? rest;
-    if (lines.length === 0) return { reason: "nothing-to-fulfill" } as const;
-    for (const { line, quantity: requested } of lines) {
-      const available = rest.find((each) => each.line === line)?.quantity ?? 0;
-      if (requested > available)
-        return { reason: "fulfillment-too-large", line, requested, available } as const;
-    }
+    const lines = linesToShip(state, request);
+    if ("reason" in lines) return lines;
+    const location = named === undefined ? undefined : findLocation(market, named)?.name;
+    if (named !== undefined && location === undefined)
+      return { reason: "location-not-found", location: named } as const;
+    const parcel = packParcel(market, state, lines, location);
+    // A parcel that a restore carries over has left, whatever the restored shelves have.
+    const missing = actor?.carriedFrom === undefined && shelfRefusal(market, parcel);
+    if (missing) return missing;
     const kind = "order-fulfilled";
-    const tooMany = unitsIn(lines) < unitsIn(rest) && shippingLimitRefusal(state, kind);
-    if (tooMany) return tooMany;
-    const moved = lines.flatMap(({ line, quantity }) =>
-      committedParts(state.order, line, splitUnits(unshipped[line] ?? [], quantity)[0]),
-    );
-    commitUnits(transaction, moved, -1);
+    displaceParcel(transaction, parcel, -1);
+    commitUnits(transaction, parcel.moved, -1);
     const id = eventsOfKind(state, kind).length + 1;
     const texts = tracking !== undefined && {
       texts: { ...erasedWith(transaction, state.order.customer), tracking },
     };
-    return stateReply(recordEvent(transaction, state, { kind, order, id, lines, moved, ...texts }));
+    return stateReply(recordEvent(transaction, state, { kind, order, id, lines, ...parcel, ...texts }));
   },
-  describe: ({ order, lines }) =>
-    `ship ${lines === undefined ? "the rest" : `${unitsIn(lines)} units`} of order ${order}`,
+  describe: ({ order, lines, location }) =>
+    `ship ${lines === undefined ? "the rest" : `${unitsIn(lines)} units`} of order ${order}${location === undefined ? "" : ` from ${location}`}`,
 });
 
 const cancelFulfillment = command({
@@ -103,7 +149,7 @@ const cancelFulfillment = command({
     refusal("fulfillment-returned", 213, {}),
     tooManyEvents,
   ],
-  changes: [fulfillmentCancelled],
+  changes: [fulfillmentCancelled, unitsRebooked],
   decide(transaction, { order, fulfillment: id }) {
     const state = reversibleOrder(transaction, order);
     if ("reason" in state) return state;
@@ -116,6 +162,7 @@ const cancelFulfillment = command({
     if (countUnits(kept) < unitsIn(shipped.lines)) return { reason: "fulfillment-returned" } as const;
     const tooMany = shippingLimitRefusal(state, kind);
     if (tooMany) return tooMany;
+    displaceParcel(transaction, shipped, 1);
     commitUnits(transaction, shipped.moved, 1);
     return stateReply(recordEvent(transaction, state, { kind, order, id, moved: shipped.moved }));
   },

@@ -35,6 +35,7 @@ import { correctionsSince, integritySince, journalSince, stockSince } from "../.
 import { countLines } from "../customers/purchases.ts";
 import { reversibleOrder } from "./cancel-order.ts";
 import { orderRules } from "./order-request.ts";
+import { returnToSender } from "./parcels.ts";
 import { orderStateReply, refundTooLarge, returnedReply, reversalRefusals, stateReply } from "./replies.ts";
 
 /** `available`: units of the line that were not returned yet. */
@@ -187,6 +188,7 @@ export function applyReturn(
     -1,
     order.position,
   );
+  if (restock && target === undefined) returnToSender(transaction, state, lines);
   const row = {
     order: order.number,
     position: transaction.market.position,

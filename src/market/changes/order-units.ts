@@ -1,6 +1,7 @@
 /**
  * Which units of an order are shipped, and which the buyer still has. A line's units are numbered, because they may come
- * from different locations. A fulfilment takes the lowest unshipped units, and a return the highest of their state.
+ * from different locations. A fulfilment takes the lowest unshipped units, first those that are booked at its location.
+ * A return takes the highest units of their state.
  */
 import { present } from "../../lib/assert.ts";
 import { joinLines, type LinePart, type OrderLine, partsOf, sliceLine } from "../tables/order-line.ts";
@@ -44,8 +45,40 @@ export function splitUnits(ranges: Ranges, count: number): readonly [low: Ranges
 const merged = (first: Ranges, second: Ranges): Ranges =>
   [...first, ...second].sort((a, b) => a.start - b.start);
 
-function fulfill(units: LineUnits, quantity: number, fulfillment: number): void {
-  const [shipped, rest] = splitUnits(units.unfulfilled, quantity);
+/** The line's units whose shipped parts are all booked at the location. The range is empty if there are none. */
+function bookedAt(order: OrderRow, line: number, location: string): UnitRange {
+  const whole = present(order.lines[line], "a line of the order");
+  const items = order.details?.shipping?.find((each) => each.line === line)?.items;
+  let [start, end] = [0, whole.quantity];
+  for (const { id, units, from } of [{ ...whole, units: 1 }, ...(whole.uses ?? [])]) {
+    if (from === undefined || !items?.includes(id)) continue;
+    const index = from.findIndex((source) => source.location === location);
+    const before = from.slice(0, index).reduce((sum, { quantity }) => sum + quantity, 0);
+    start = Math.max(start, Math.ceil(before / units));
+    end = Math.min(end, Math.floor((before + (from[index]?.quantity ?? 0)) / units));
+  }
+  return { start, end: Math.max(start, end) };
+}
+
+/** Splits a line's unshipped units into those that a fulfilment takes, and the rest. */
+export function unitsToShip(
+  order: OrderRow,
+  unshipped: Ranges,
+  { line, quantity }: { readonly line: number; readonly quantity: number },
+  location: string | undefined,
+): readonly [shipped: Ranges, rest: Ranges] {
+  if (location === undefined) return splitUnits(unshipped, quantity);
+  const { start, end } = bookedAt(order, line, location);
+  const between = (low: number, high: number): Ranges =>
+    unshipped
+      .map((range) => ({ start: Math.max(range.start, low), end: Math.min(range.end, high) }))
+      .filter((range) => range.start < range.end);
+  const preferred = [...between(start, end), ...between(0, start), ...between(end, Number.POSITIVE_INFINITY)];
+  const [shipped, rest] = splitUnits(preferred, quantity);
+  return [merged(shipped, []), merged(rest, [])];
+}
+
+function fulfill(units: LineUnits, [shipped, rest]: readonly [Ranges, Ranges], fulfillment: number): void {
   units.unfulfilled = rest;
   units.fulfilled = merged(
     units.fulfilled,
@@ -86,7 +119,8 @@ export function orderUnits({
     if ("restocked" in step)
       for (const { line, quantity, fulfilled } of step.lines) giveBack(of(line), quantity, fulfilled);
     else if (step.kind === "order-fulfilled")
-      for (const { line, quantity } of step.lines) fulfill(of(line), quantity, step.id);
+      for (const each of step.lines)
+        fulfill(of(each.line), unitsToShip(order, of(each.line).unfulfilled, each, step.location), step.id);
     else if (step.kind === "fulfillment-cancelled") for (const units of all) undo(units, step.id);
   }
   return all;

@@ -87,6 +87,7 @@ function itemDetails(item: ItemRow, audience: Audience): object {
       stocksOf(item).map((place) => ({
         ...{ name: place.location, quantity: place.quantity, held: place.held },
         ...shelf(place),
+        displaced: audience === "public-without-figures" ? undefined : place.displaced,
         ...(place.isAside && { sells: false }),
       })),
   };

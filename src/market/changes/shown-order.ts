@@ -38,8 +38,8 @@ export function shownReturn({
   return { lines: units, restocked, location: lines[0]?.location, refundMinor, exchangedFor };
 }
 
-export function shownFulfillment({ id, lines, texts }: RecordedEvent<"order-fulfilled">): object {
-  return { id, lines, tracking: texts?.tracking };
+export function shownFulfillment({ id, lines, texts, location }: RecordedEvent<"order-fulfilled">): object {
+  return { id, lines, location, tracking: texts?.tracking };
 }
 
 export function shownRefund({ refundMinor, texts, of, line }: RecordedEvent<"order-refunded">): object {

@@ -31,6 +31,7 @@ import {
   rememberKey,
   type Transaction,
 } from "../state/transaction.ts";
+import { rebookUnits } from "../stock/rebooking.ts";
 import type { ItemRow, Mutable } from "../tables/rows.ts";
 import type { AnswerId, ClientKeyId, KeyId, SequenceId } from "../values/request-id.ts";
 import type { AnyCommand } from "./command.ts";
@@ -133,6 +134,7 @@ function decide(schema: Schema, transaction: Transaction, command: AnyCommand): 
     (hasRows(transaction) || transaction.cancellations.size > cancellations)
   )
     recordActor(transaction, transaction.actor, command, kind.loads(command).orders?.[0]);
+  rebookUnits(transaction, movements);
   runOnStockReleased(schema, transaction, movements);
   const reply = ("kind" in result ? result : { kind: "refused", refusal: result }) as Mutable<AnyReply>;
   reply.position = transaction.market.position;

@@ -34,6 +34,11 @@ const place = record("an item's units at a location", {
   writtenOff: optional(4, varint()),
   /** Sold units that are not shipped yet; absent if there are none. */
   committed: optional(8, varint()),
+  /**
+   * Held or committed units that lie here but are booked elsewhere; negative for the opposite, and absent for none. The sum
+   * over all locations is zero. See market/stock/rebooking.ts.
+   */
+  displaced: optional(16, signed(32)),
 });
 export type Place = Described<typeof place>;
 
@@ -53,6 +58,8 @@ export interface StockMovement {
   readonly aside?: number;
   /** The change of the sold units that are not shipped yet. */
   readonly committed?: number;
+  /** The change of the location's `displaced`. */
+  readonly displaced?: number;
 }
 
 /** An item in any of its forms. */
@@ -95,9 +102,10 @@ export function stockAt(item: StockedItem, location: string = defaultLocation): 
     rest.held -= held;
     rest.supplied -= supplied;
   }
-  if (item.committed === undefined) return rest;
-  const committed = places.reduce((left, each) => left - (each.committed ?? 0), item.committed);
-  return committed === 0 ? rest : { ...rest, committed };
+  const displaced = places.reduce((left, each) => left - (each.displaced ?? 0), 0);
+  const committed = places.reduce((left, each) => left - (each.committed ?? 0), item.committed ?? 0);
+  if (committed === 0 && displaced === 0) return rest;
+  return { ...rest, ...(committed !== 0 && { committed }), ...(displaced !== 0 && { displaced }) };
 }
 
 /** The units on the shelf of an item's own stock, or of one of its places. */
@@ -106,8 +114,9 @@ export const onHand = ({
   quantity,
   held = 0,
   committed = 0,
-}: Pick<StockedItem, "links" | "quantity" | "held" | "committed">): number =>
-  (links?.own ?? quantity) + held + committed;
+  displaced = 0,
+}: Pick<StockedItem & Place, "links" | "quantity" | "displaced"> &
+  Pick<StockedItem, "held" | "committed">): number => (links?.own ?? quantity) + held + committed + displaced;
 
 /** The net units that restocks, edits and transfers have added to the free stock at the location. */
 export function adjustedUnits(item: StockedItem, location: string = defaultLocation): number {
@@ -119,9 +128,16 @@ export function adjustedUnits(item: StockedItem, location: string = defaultLocat
 export function stocksOf(item: StockedItem): readonly Place[] {
   const first = stockAt(item);
   const isUsed =
-    first.quantity !== 0 || first.held !== 0 || first.supplied !== 0 || first.committed !== undefined;
+    first.quantity !== 0 ||
+    first.held !== 0 ||
+    first.supplied !== 0 ||
+    (first.committed ?? first.displaced) !== undefined;
   return [...(isUsed ? [first] : []), ...(item.places ?? [])];
 }
+
+/** The locations that have units which are booked elsewhere. */
+export const surplusLocations = (item: StockedItem): readonly string[] =>
+  stocksOf(item).flatMap(({ location, displaced = 0 }) => (displaced > 0 ? location : []));
 
 const usedItem = (items: readonly StockedItem[], id: number): StockedItem =>
   present(items[id - 1], "a used item");

@@ -98,6 +98,30 @@ export function commitUnits(transaction: Transaction, parts: readonly LinePart[]
   }
 }
 
+/** Moves units from one shelf to another, and leaves them booked where they are. See rebooking.ts. */
+export function displaceUnits(
+  transaction: Transaction,
+  item: Mutable<Item>,
+  units: number,
+  from: string,
+  to: string,
+): void {
+  if (units === 0 || from === to) return;
+  for (const [location, change] of [
+    [from, -units],
+    [to, units],
+  ] as const) {
+    item.places = item.places?.map((at) => {
+      if (at.location !== location) return at;
+      const { displaced = 0, ...place } = at;
+      return displaced + change === 0 ? place : { ...place, displaced: displaced + change };
+    });
+    const where = location !== defaultLocation && { location };
+    transaction.movements.push({ id: item.id, quantity: 0, held: 0, displaced: change, ...where });
+  }
+  recordItemChange(transaction, item);
+}
+
 /** Rows share an item's places, so these are replaced and never modified. */
 function changePlace(
   market: Market,
@@ -117,6 +141,7 @@ function changePlace(
     supplied: before.supplied + change.supplied,
     ...(before.writtenOff !== undefined && { writtenOff: before.writtenOff }),
     ...(before.committed !== undefined && { committed: before.committed }),
+    ...(before.displaced !== undefined && { displaced: before.displaced }),
   };
   if (index !== -1) item.places = places.with(index, place);
   else {

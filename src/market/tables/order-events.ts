@@ -56,7 +56,15 @@ const afterCancellation = optional(64, constant(true));
 
 /** Each order numbers its fulfilments from 1, in `id`. */
 export const eventFields = {
-  fulfilled: { order, id: varint(), lines: lineQuantities, moved: committedUnits, texts: optional(1, texts) },
+  fulfilled: {
+    order,
+    id: varint(),
+    lines: lineQuantities,
+    moved: committedUnits,
+    texts: optional(1, texts),
+    /** Where the parcel left. Absent: each unit left from where `moved` says that it was booked. */
+    location: optional(2, locationName),
+  },
   undone: { order, id: varint(), moved: committedUnits },
   refunded: { order, refundMinor: varint(), texts: optional(1, texts), ...refundTarget, afterCancellation },
   reversed: { order, refundId: varint(), refundMinor: varint(), afterCancellation },

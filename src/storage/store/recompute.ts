@@ -10,7 +10,7 @@ import { formatHash, HashSum } from "../../lib/hash128.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
 import { remainingLines } from "../../market/changes/order-changes.ts";
 import { stillCommitted } from "../../market/changes/order-units.ts";
-import { stockAt } from "../../market/items/item-stock.ts";
+import { onHand, stockAt } from "../../market/items/item-stock.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import type { MarketState } from "../../market/state/state.ts";
 import { hashOfRows, reservedUnits } from "../../market/state/state-checks.ts";
@@ -131,7 +131,11 @@ function checkItem(item: ItemRow, traded: Totals, report: (problem: string) => v
   };
   check(item);
   if (item.places !== undefined)
-    for (const place of [stockAt(item), ...item.places]) check(place, place.location);
+    for (const place of [stockAt(item), ...item.places]) {
+      check(place, place.location);
+      if (onHand(place) < place.quantity)
+        report(`item ${id} has more units for sale at ${place.location} than on its shelf`);
+    }
   const volume = traded.volume.total(id);
   if (item.volume !== volume)
     report(`item ${id} has a volume of ${item.volume}, but its orders add up to ${volume}`);

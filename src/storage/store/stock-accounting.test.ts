@@ -51,11 +51,11 @@ function net(movements: readonly StockMovement[]): readonly string[] {
   const sums = Array.from(
     Map.groupBy(movements, ({ id, location }) => `${id} ${location}`),
     ([key, own]) => {
-      const fields = ["quantity", "held", "aside", "committed"] as const;
+      const fields = ["quantity", "held", "aside", "committed", "displaced"] as const;
       return `${key}: ${fields.map((field) => own.reduce((sum, each) => sum + (each[field] ?? 0), 0))}`;
     },
   );
-  return sums.filter((line) => !line.endsWith(": 0,0,0,0")).sort();
+  return sums.filter((line) => !line.endsWith(": 0,0,0,0,0")).sort();
 }
 
 function throughBytes(shop: Shop): Shop {

@@ -11,6 +11,7 @@ const reasons: Readonly<Record<string, string>> = {
   "order-placed": "Ordered",
   "order-cancelled": "Cancelled",
   "units-returned": "Returned",
+  "units-rebooked": "Rebooked to match the shelves",
   "units-written-off": "Written off",
   "item-added": "Added",
   "order-fulfilled": "Fulfilled",

@@ -66,8 +66,19 @@ export function attributionOf(
   return { ...(by && { by }), ...(note?.reference !== undefined && { note: note.reference }) };
 }
 
-function renderMovement({ id, quantity, held, location, aside, committed }: StockMovement): string {
-  const where = location === undefined ? "" : `,${JSON.stringify({ location, aside }).slice(1, -1)}`;
+function renderMovement({
+  id,
+  quantity,
+  held,
+  location,
+  aside,
+  committed,
+  displaced,
+}: StockMovement): string {
+  const where =
+    (location ?? displaced) === undefined
+      ? ""
+      : `,${JSON.stringify({ location, aside, displaced }).slice(1, -1)}`;
   return `{"id":${id},"quantity":${quantity}${held === 0 ? "" : `,"held":${held}`}${committed === undefined ? "" : `,"committed":${committed}`}${where}}`;
 }
 

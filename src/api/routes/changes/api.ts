@@ -51,7 +51,10 @@ const original = reply(
     returned: reply({ number: integer, ...returnedUnits }, returnedTo),
     ...eventSchemas["order-refunded"],
     ...eventSchemas["refund-reversed"],
-    fulfillment: reply({ number: integer, id: integer }, { lines: fulfillment.lines, tracking: string }),
+    fulfillment: reply(
+      { number: integer, id: integer },
+      { lines: fulfillment.lines, location: string, tracking: string },
+    ),
   },
 );
 

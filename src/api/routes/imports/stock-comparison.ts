@@ -141,8 +141,8 @@ function countedStocks(
   { listsAllStores, mayHaveTotals }: StockOptions,
 ): { readonly stocks: readonly FileStock[]; readonly note?: string } | string {
   const stocks = quantitiesOf(row);
-  const { quantity, held, committed = 0 } = stockAt(item);
-  const atDefault = quantity + held + committed;
+  const { held, committed = 0 } = stockAt(item);
+  const atDefault = onHand(stockAt(item));
   const elsewhere = onHand(item) - atDefault;
   if (row.stocks === undefined && elsewhere > 0) {
     if (mayHaveTotals && row.quantity !== atDefault)
@@ -176,14 +176,14 @@ function countedChange(
   about: string,
 ): number | string {
   const { held, committed = 0, location } = place;
-  const reserved = held + committed;
+  const reserved = onHand(place) - place.quantity;
   if (meaning === "exported" && reserved > 0 && quantity > place.quantity)
     return `Of ${about}, ${reserved} units are held or sold and not yet shipped, and an export's quantity leaves them out. If your ${quantity} include them, replace "quantity" in the heading by "on hand", and otherwise by "available".`;
   if (meaning !== "onHand") return quantity - place.quantity;
   // Orders that both the shop and the market know must not be deducted twice.
   const deducted = row.committed?.find((at) => nameKey(at.location) === nameKey(location))?.quantity ?? 0;
   const counted = quantity + Math.min(deducted, committed);
-  if (counted < held)
+  if (counted < held && held <= reserved)
     return `Of ${about}, ${held} units are held for customers, so there cannot be only ${counted}. Count again, or release holds first.`;
   if (counted < reserved)
     return `Of ${about}, ${reserved} units are held or sold and not yet shipped, so there cannot be only ${counted}. Count these too, or record the parcels that have left.`;

@@ -1,10 +1,11 @@
 /** Shipping over HTTP. */
 
+import { describeValue } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { noteField, route, submit } from "../../http/route.ts";
 import { integerIn, text } from "../../http/schemas/fields.ts";
 import { annotate, describe, object, optional } from "../../http/schemas/reader.ts";
-import { integer, nullable } from "../../http/schemas/replies.ts";
+import { integer, nullable, string } from "../../http/schemas/replies.ts";
 import { ofUnits } from "../items/refusals.ts";
 import { counter, onOrder } from "./amendments-api.ts";
 import { distinctLines, lineUnits } from "./return-fields.ts";
@@ -15,6 +16,9 @@ const newFulfillment = object("a fulfillment", {
       "By default all units that are still to ship.",
       distinctLines(object("a shipped line", lineUnits)),
     ),
+  ),
+  location: optional(
+    describe("Where the whole parcel leaves. By default each unit leaves from where it is booked.", text),
   ),
   tracking: optional(describe("For example the carrier and the parcel's number.", text)),
   ...noteField,
@@ -62,7 +66,20 @@ export const api = featureApi({
       },
     }),
   ],
+  changes: { "units-rebooked": {} },
   refusals: {
+    "not-at-location": {
+      status: 409,
+      meaning: "The location has fewer units on hand than the parcel takes.",
+      facts: { name: string, location: string, ...ofUnits },
+      message: ({ name, location, requested, available }) =>
+        `The parcel takes ${requested} of ${describeValue(name)} from ${describeValue(location)}, which has only ${available} on hand. Name the location from which it leaves, or first record the delivery or transfer that brought the units there.`,
+    },
+    "already-fulfilled": {
+      status: 409,
+      meaning: "In a table of parcels: the order has a fulfillment with this tracking text already.",
+      message: "The order has a fulfillment with this tracking text already.",
+    },
     "nothing-to-fulfill": {
       status: 409,
       meaning: "The order has no units to ship.",

@@ -175,14 +175,19 @@ const orderDetails = {
   fulfillments: array(
     named(
       "Fulfillment",
-      reply({ at: timestamp, ...fulfillment }, { tracking: string, cancelledAt: timestamp }),
+      reply(
+        { at: timestamp, ...fulfillment },
+        { location: string, tracking: string, cancelledAt: timestamp },
+      ),
     ),
   ),
 };
 
 /** The events of orders in the feed. */
 export const eventSchemas = {
-  "order-fulfilled": { fulfillment: reply({ number: integer, ...fulfillment }, { tracking: string }) },
+  "order-fulfilled": {
+    fulfillment: reply({ number: integer, ...fulfillment }, { location: string, tracking: string }),
+  },
   "fulfillment-cancelled": { fulfillment: reply({ number: integer, id: integer }) },
   "order-refunded": { refund: reply({ number: integer, refundMinor: integer }, refundDetails) },
   "refund-reversed": { reversal: reply({ number: integer, refundId: integer, refundMinor: integer }) },

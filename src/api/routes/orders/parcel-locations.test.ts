@@ -1,0 +1,118 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+
+const places = ["north", "south", "reserve"];
+const one = { lines: [{ line: 0, quantity: 1 }] };
+
+test("a parcel leaves from any location that has its units", async (t) => {
+  const { ok, add, refused, world } = await shopFor(t);
+  for (const name of places) await ok("POST /locations", { name, sells: name !== "reserve" });
+  let name = "";
+  const stock = async (...units: number[]): Promise<void> => {
+    name += "I";
+    await add(name, { quantity: 0, requiresShipping: true });
+    for (const [i, delta] of units.entries())
+      await ok(`PATCH /stocks/${name}`, { delta, location: places[i] });
+  };
+  const buy = async (quantity = 1, item = name): Promise<string> =>
+    `POST /orders/${(await ok("POST /orders", linesOf({ [item]: quantity }))).number}`;
+  /** Checks the units for sale and on hand at each location, and that true counts change neither. */
+  const expect = async (forSale: readonly number[], shelves: readonly number[]): Promise<void> => {
+    for (const [i, onHand] of shelves.entries()) {
+      const { locations } = await ok(`PATCH /stocks/${name}`, {
+        location: places[i],
+        onHand,
+        expected: onHand,
+      });
+      assert.partialDeepStrictEqual(
+        locations,
+        forSale.map((quantity, at) => ({ name: places[at], quantity, onHand: shelves[at] })),
+      );
+    }
+  };
+  /** Order A is booked north and order B south, and A's parcel has left south. */
+  const crossed = async () => {
+    await stock(1, 1);
+    const orders = { a: await buy(), b: await buy() };
+    await ok(`${orders.a}/fulfillments`, { location: "SOUTH" });
+    await expect([0, 0], [1, 0]);
+    return orders;
+  };
+
+  await t.test("one order's units that are booked there go first", async () => {
+    await stock(1, 1);
+    const order = await buy(2);
+    await ok(`${order}/fulfillments`, { ...one, location: "south" });
+    await expect([0, 0], [1, 0]);
+    assert.equal(
+      (await ok("GET /changes?after=0")).some(({ kind }: { kind: string }) => kind === "units-rebooked"),
+      false,
+    );
+  });
+
+  await t.test("the other order then ships from where a unit is left", async () => {
+    for (const body of [{ location: "north" }, {}]) {
+      const { b } = await crossed();
+      await refused("not-at-location", `${b}/fulfillments`, { location: "south" });
+      await refused("location-not-found", `${b}/fulfillments`, { location: "west" });
+      assert.equal((await ok(`${b}/fulfillments`, body)).fulfillments[0].location, "north");
+      await expect([0, 0], [0, 0]);
+    }
+  });
+
+  await t.test("or is cancelled, and its unit is for sale or written off there", async () => {
+    await ok(`${(await crossed()).b}/cancel`);
+    await expect([1, 0], [1, 0]);
+    await ok(`${(await crossed()).b}/cancel`, { restock: false });
+    await expect([0, 0], [0, 0]);
+    await ok(`${(await crossed()).b}/return`, { ...one, location: "north" });
+    await expect([1, 0], [1, 0]);
+  });
+
+  await t.test("an undone or returned parcel is on the shelf that it left", async () => {
+    await ok(`${(await crossed()).a}/fulfillments/cancel`, { id: 1 });
+    await expect([0, 0], [1, 1]);
+    await ok(`${(await crossed()).a}/return`, one);
+    await expect([1, 0], [1, 1]);
+  });
+
+  await t.test("a delivery replaces the other order's unit", async () => {
+    await crossed();
+    await ok(`PATCH /stocks/${name}`, { delta: 3, location: "south" });
+    await expect([1, 2], [1, 3]);
+  });
+
+  await t.test("a count in a file changes nothing either", async () => {
+    await crossed();
+    const body = `name,location,on hand\n${name},north,1\n${name},south,0\n`;
+    const reply = await world.get("/stocks/import?setStock=true&column=quantity=on+hand", {
+      method: "POST",
+      headers: { "content-type": "text/csv" },
+      body,
+    });
+    assert.partialDeepStrictEqual(reply.body, { data: { changed: 0 } });
+  });
+
+  await t.test("a held unit can be taken, and the waiting list is offered the one that is left", async () => {
+    await stock(1, 1);
+    const order = await buy();
+    const hold = await ok("POST /holds", linesOf({ [name]: 1 }));
+    await ok(`${order}/fulfillments`, { location: "south" });
+    const entry = await ok("POST /waiting-list", { name, quantity: 1, customer: "ann" });
+    await ok(`DELETE /holds/${hold.id}`);
+    assert.equal((await ok(`GET /waiting-list/${entry.id}`)).hold.lines[0].from[0].location, "north");
+    await expect([0, 0], [1, 0]);
+  });
+
+  await t.test("a bundle from a location that does not sell frees its booked units", async () => {
+    await stock(1, 1, 5);
+    await add("Pair", { uses: [{ name, units: 2 }] });
+    const order = await buy(1, "Pair");
+    await ok(`${order}/fulfillments`, { location: "reserve" });
+    await expect([1, 1, 3], [1, 1, 3]);
+    await buy();
+    await ok(`${order}/fulfillments/cancel`, { id: 1 });
+    await expect([0, 0, 4], [1, 1, 5]);
+  });
+});

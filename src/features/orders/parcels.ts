@@ -1,0 +1,102 @@
+/** Which units a parcel takes, and from which shelves. market/stock/rebooking.ts explains displaced units. */
+import {
+  committedParts,
+  countUnits,
+  orderUnits,
+  splitUnits,
+  unitsToShip,
+} from "../../market/changes/order-units.ts";
+import {
+  defaultLocation,
+  locationName,
+  onHand,
+  stockAt,
+  surplusLocations,
+} from "../../market/items/item-stock.ts";
+import { itemWithId, type Market } from "../../market/state/market.ts";
+import { refusal } from "../../market/state/reply.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
+import { displaceUnits } from "../../market/stock/ledger.ts";
+import { ofItem, ofUnits } from "../../market/stock/stock-refusals.ts";
+import { eventsOfKind, type LineQuantities } from "../../market/tables/order-events.ts";
+import type { LinePart } from "../../market/tables/order-line.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+
+interface Parcel {
+  /** Its units, with the locations at which they are booked. */
+  readonly moved: readonly LinePart[];
+  /** Where it leaves. Absent: each unit leaves from where it is booked. */
+  readonly location?: string;
+}
+
+/** `available`: the units on that shelf, whoever has bought them. */
+export const notAtLocation = refusal("not-at-location", 246, {
+  ...ofItem,
+  ...ofUnits,
+  location: locationName,
+});
+
+/** Returns a refusal if a shelf has fewer units than the parcel takes from it. */
+export function shelfRefusal(market: Market, parcel: Parcel) {
+  const taken = parcel.moved.map((part) => ({
+    ...part,
+    location: parcel.location ?? part.location ?? defaultLocation,
+  }));
+  for (const same of Map.groupBy(taken, ({ id, location }) => `${id} ${location}`).values()) {
+    const { id, location } = same[0] as (typeof taken)[number];
+    const item = itemWithId(market, id);
+    const requested = same.reduce((sum, { quantity }) => sum + quantity, 0);
+    const available = onHand(stockAt(item, location));
+    if (requested > available)
+      return { reason: "not-at-location", id, name: item.name, requested, available, location } as const;
+  }
+  return undefined;
+}
+
+/**
+ * Chooses the units of a parcel. Without a location it leaves as booked, unless other parcels have emptied that shelf and
+ * have left their own units at a single location, which has the whole parcel.
+ */
+export function packParcel(
+  market: Market,
+  state: OrderState,
+  lines: LineQuantities,
+  location?: string,
+): Parcel {
+  const { order } = state;
+  const units = orderUnits(state);
+  const moved = lines.flatMap((each) => {
+    const [shipped] = unitsToShip(order, units[each.line]?.unfulfilled ?? [], each, location);
+    return committedParts(order, each.line, shipped);
+  });
+  if (location !== undefined) return { moved, location };
+  const missing = shelfRefusal(market, { moved });
+  const others = missing === undefined ? [] : surplusLocations(itemWithId(market, missing.id));
+  const elsewhere = others.length === 1 ? packParcel(market, state, lines, others[0]) : undefined;
+  return elsewhere && shelfRefusal(market, elsewhere) === undefined ? elsewhere : { moved };
+}
+
+/** Corrects the shelves when a parcel leaves from its location (`sign` -1), or comes back to it (1). */
+export function displaceParcel(transaction: Transaction, { moved, location }: Parcel, sign: 1 | -1): void {
+  if (location === undefined) return;
+  for (const { id, quantity, location: booked = defaultLocation } of moved)
+    displaceUnits(transaction, itemWithId(transaction.market, id), sign * quantity, booked, location);
+}
+
+/** Puts returned units back on the shelves from which their parcels left. `state`: before their return. */
+export function returnToSender(
+  transaction: Transaction,
+  state: OrderState,
+  lines: readonly (LineQuantities[number] & { readonly fulfilled?: boolean })[],
+): void {
+  const parcels = eventsOfKind(state, "order-fulfilled");
+  if (parcels.every(({ location }) => location === undefined)) return;
+  const units = orderUnits(state);
+  for (const { line, quantity } of lines.filter(({ fulfilled }) => fulfilled)) {
+    const shipped = units[line]?.fulfilled ?? [];
+    for (const range of splitUnits(shipped, countUnits(shipped) - quantity)[1]) {
+      const parcel = parcels.find(({ id }) => id === range.fulfillment);
+      displaceParcel(transaction, { ...parcel, moved: committedParts(state.order, line, [range]) }, 1);
+    }
+  }
+}

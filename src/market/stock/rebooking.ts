@@ -1,0 +1,90 @@
+/**
+ * A parcel can leave from another location than the one at which its order is booked. Orders and holds keep their booking,
+ * and each location records in `displaced` how its shelf differs from its books. After every command, `rebookUnits`
+ * removes as much of that difference as it can. So a location never has more units for sale than on its shelf.
+ */
+import { list, optional, record, signed } from "../../lib/codec.ts";
+import { change } from "../changes/change.ts";
+import { locationName, onHand, type StockMovement, stockAt, stocksOf } from "../items/item-stock.ts";
+import { type Item, itemWithId } from "../state/market.ts";
+import { recordChange, type Transaction } from "../state/transaction.ts";
+import { existingItemId } from "../values/field-codecs.ts";
+import { displaceUnits, moveUnits } from "./ledger.ts";
+
+const movement = record("rebooked units", {
+  id: existingItemId,
+  quantity: signed(1),
+  location: optional(2, locationName),
+  aside: optional(4, signed(8)),
+  displaced: optional(16, signed(32)),
+});
+
+export const unitsRebooked = change({
+  kind: "units-rebooked",
+  code: 247,
+  fields: { moved: list(movement, 1) },
+  personal: undefined,
+  movements: ({ moved }) => moved.map((units) => ({ ...units, held: 0 })),
+  show: () => ({ number: 0 }),
+  followsStockRelease: true,
+});
+
+/** `short` has fewer units on its shelf than on its books, and `surplus` has more. */
+function rebookBetween(transaction: Transaction, item: Item, short: string, surplus: string): void {
+  const stock = stockAt(item, short);
+  const difference = Math.min(-(stock.displaced ?? 0), stockAt(item, surplus).displaced ?? 0);
+  // Units that were written off or handed over cannot have come from an empty shelf, so they came from the other one.
+  const gone = Math.min(difference, Math.max(0, -onHand(stock)));
+  const free = Math.min(difference - gone, stock.quantity);
+  moveUnits(transaction, item, "free", "supply", free, short);
+  moveUnits(transaction, item, "supply", "free", free, surplus);
+  displaceUnits(transaction, item, gone + free, surplus, short);
+}
+
+function rebookItem(transaction: Transaction, item: Item): void {
+  const stocks = stocksOf(item);
+  const surpluses = stocks.filter(({ displaced = 0 }) => displaced > 0);
+  for (const stock of stocks)
+    if (onHand(stock) < 0 || ((stock.displaced ?? 0) < 0 && stock.quantity > 0))
+      for (const { location } of surpluses) rebookBetween(transaction, item, stock.location, location);
+}
+
+/** Sums the movements by item and location, and leaves out those that cancel each other. */
+function netMovements(movements: readonly StockMovement[]) {
+  const groups = Map.groupBy(movements, ({ id, location = "" }) => `${id} ${location}`);
+  return [...groups.values()].flatMap((same) => {
+    const { id, location } = same[0] as StockMovement;
+    const [quantity = 0, aside, displaced] = (["quantity", "aside", "displaced"] as const).map((field) =>
+      same.reduce((sum, each) => sum + (each[field] ?? 0), 0),
+    );
+    if (!quantity && !aside && !displaced) return [];
+    return {
+      id,
+      quantity,
+      ...(location && { location }),
+      ...(aside && { aside }),
+      ...(displaced && { displaced }),
+    };
+  });
+}
+
+/**
+ * Rebooks the items that the current command has moved, and records that together with what the command has displaced.
+ * `from` is the index of the command's first movement.
+ */
+export function rebookUnits(transaction: Transaction, from: number): void {
+  const { market, movements } = transaction;
+  const end = movements.length;
+  let items: Set<Item> | undefined;
+  for (let i = from; i < end; i++) {
+    const { id, displaced } = movements[i] as StockMovement;
+    const item = itemWithId(market, id);
+    if (displaced || item.places?.some((place) => place.displaced))
+      items = (items ?? new Set<Item>()).add(item);
+  }
+  if (items === undefined) return;
+  const displacements = movements.slice(from).filter(({ displaced }) => displaced);
+  for (const item of items) rebookItem(transaction, item);
+  const moved = netMovements([...displacements, ...movements.slice(end)]);
+  if (moved.length > 0) recordChange(transaction, unitsRebooked, { moved });
+}
