@@ -160,7 +160,12 @@ export class ImportPlan {
     if (rows.length === 0) return true;
     const found = await lookUpCandidates(rows, find, this.#findSources, this.#findRelatives);
     if (found === undefined) return false;
-    const changes = rows.flatMap((row) => this.#compareRow(row, found) ?? []);
+    const changes: PlannedRow[] = [];
+    for (const [i, row] of rows.entries()) {
+      if (row.variant !== undefined && i % importLimits.variantsPerTurn === 0) await setImmediate();
+      const planned = this.#compareRow(row, found);
+      if (planned !== undefined) changes.push(planned);
+    }
     const used = this.#links.unknown(
       changes.flatMap(({ change }) => change.links.uses?.map(({ name }) => name) ?? []),
     );

@@ -5,6 +5,8 @@ export const importLimits = {
   drainBytes: 256 * 1024 * 1024,
   /** Rows that are compared with the market's items at once. */
   rowsPerComparison: 250,
+  /** Rows of a table with options that are matched without a pause. Each is compared with all variants of its product. */
+  variantsPerTurn: 25,
   /** Encoded rows of a part, which the market checks and carries out without a pause. */
   partBytes: 32 * 1024,
   /** Commands that carry out parts of an accepted import, sent at once. */

@@ -49,6 +49,10 @@ const cases: Readonly<Record<string, readonly [files: readonly string[], outcome
     [sizes("Polo\u00a0top,S,9,1", "Polo top,M,9,2", "POLO  top,L,9,3")],
     "Polo top - S 9 1; Polo top - M 9 2; Polo top - L 9 3",
   ],
+  "a no-break space in Square's file": [
+    [square("A,Mint\u00a0tea,S,2,1", "B,Mint tea,L,3,1")],
+    "Mint tea - S 2 1; Mint tea - L 3 1",
+  ],
   "a variant with a name of its own": [
     ["name,product,options,price\nRed 42,Air,color=red; size=42,9", both("Air,42,red,8,3")],
     "Red 42 8 3",

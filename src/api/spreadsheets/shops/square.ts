@@ -1,4 +1,5 @@
 /** Square's item library. Each row is a variation of the item that it names, with several columns for each store. */
+import { cleanName } from "../../../market/values/names.ts";
 import {
   noteOtherPrice,
   numberedPairs,
@@ -17,9 +18,10 @@ function open(): ShopReader {
   const products = new Set<string>();
   return {
     survey(row, { name = "" }) {
-      if (!isRegular(row)) products.add(name);
+      if (!isRegular(row)) products.add(cleanName(name));
     },
-    item(row, { name: product = "" }, note) {
+    item(row, { name = "" }, note) {
+      const product = cleanName(name);
       const [id, label] = [row("Token"), row("Variation Name")];
       noteOtherPrice(row, note, "Online Sale Price");
       if (!products.has(product)) return { id, otherName: `${product} - Regular` };
