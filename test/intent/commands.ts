@@ -30,6 +30,14 @@ const payment = (draw: Draws, { row }: Hold) => ({
   totalMinor: row.totalMinor + Number(draw.chance(0.15)),
 });
 
+/** The fields with which an exchange takes an active offer, usually for the right customer. */
+function forOffer(draw: Draws) {
+  const offer = draw.pick([...draw.model.holds.values()].filter(({ row }) => row.marks?.isOffer && !row.end));
+  if (offer?.customer === undefined) return undefined;
+  const lines = offer.lines.map(({ id, quantity }) => ({ item: { kind: "id", id } as const, quantity }));
+  return { offer: offer.row.hold, lines, ...(draw.chance(0.8) && { customer: offer.customer }) };
+}
+
 const writeOff = (draw: Draws) => (draw.chance(0.3) ? ({ writeOff: true } as const) : {});
 const someOrder = (draw: Draws) => orderNumber(Math.max(0, draw.model.orders.length - draw.between(1, 5)));
 const saleName = (draw: Draws): string => draw.oneOf("drop", "fair");
@@ -51,6 +59,7 @@ export const commands: { readonly [Kind in Command["kind"]]: Drawn<Kind> | strin
       ...basket(draw),
       order: someOrder(draw),
       returned: { lines: [{ line: 0, quantity: 1 }], restock: draw.chance(0.8) },
+      ...(draw.chance(0.5) && forOffer(draw)),
       by: draw.caller(),
     }),
   ],

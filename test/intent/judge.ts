@@ -36,7 +36,9 @@ function* judgeOrder(
   command: Command,
   { lines, customer, reference }: OrderRow,
 ): Iterable<string> {
-  const hold = "hold" in command ? model.holds.get(command.hold.join()) : undefined;
+  const offer = command.kind === "exchange" ? command.offer : undefined;
+  const hold = model.holds.get(("hold" in command ? command.hold : offer)?.join() ?? "");
+  if (offer && !isSameName(hold?.customer, customer ?? "")) yield "an exchange took another customer's offer";
   const purchase = { customer, lines, reference, takenAt: model.position, sales: new Set(hold?.sales) };
   model.orders.push(purchase);
   moveStock(model, lines, -1);
