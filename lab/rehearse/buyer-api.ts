@@ -20,6 +20,7 @@ export interface Call {
 export interface Refusal {
   readonly reason: string;
   readonly message: string;
+  readonly available?: number | undefined;
 }
 
 export type Reply<Data> = { readonly data: Data; readonly error?: undefined } | { readonly error: Refusal };

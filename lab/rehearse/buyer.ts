@@ -1,4 +1,4 @@
-/** One buyer of a rehearsal, who does what the queue says: waits, holds a unit when admitted, and pays. */
+/** One buyer of a rehearsal, who does what the queue says: waits, holds units when admitted, and pays. */
 
 import type { QueueState as Place } from "../../src/client/sale-types.ts";
 import { signBuyerToken } from "../../src/client/sign-buyer-token.ts";
@@ -21,6 +21,8 @@ export interface Stage {
   readonly opensMs: number;
   /** From the sale's creation to its opening. */
   readonly leadMs: number;
+  /** Equally many buyers want each number of units from 1 to this. */
+  readonly wantsMax: number;
   readonly holdSeconds: number;
   readonly frontends: number;
   readonly hasBuyerTokens: boolean;
@@ -125,11 +127,8 @@ export class Buyer {
     this.#hasTried = true;
     let isOnlyRefused = true;
     for (let tried = 0; tried < items.length; tried++) {
-      const startMs = performance.now();
-      const reply = await this.hold(ticket, Math.floor(taste * items.length) + tried);
-      tally.holds.record((performance.now() - startMs) * 1e6);
+      const reply = await this.#holdWanted(ticket, Math.floor(taste * items.length) + tried);
       if (reply.error === undefined) return reply.data;
-      tally.refused(reply.error.reason);
       // The admission has just expired, which the queue will say.
       if (reply.error.reason === "not-admitted") return undefined;
       if (reply.error.reason === "insufficient-stock") isOnlyRefused = false;
@@ -137,6 +136,19 @@ export class Buyer {
     if (isOnlyRefused) return "refused";
     this.story.foundNothing = true;
     return undefined;
+  }
+
+  /** A buyer who cannot have all the units that they want takes fewer. */
+  async #holdWanted(ticket: string, choice: number): Promise<Reply<Hold>> {
+    const { tally, wantsMax } = this.#stage;
+    for (let quantity = 1 + (this.role.number % wantsMax); ; quantity--) {
+      const startMs = performance.now();
+      const reply = await this.hold(ticket, choice, quantity);
+      tally.holds.record((performance.now() - startMs) * 1e6);
+      if (reply.error === undefined) return reply;
+      tally.refused(reply.error.reason);
+      if (quantity === 1 || !reply.error.available) return reply;
+    }
   }
 
   /** `undefined`: units have come back meanwhile. */
@@ -190,10 +202,10 @@ export class Buyer {
   }
 
   /** `choice`: the item's index, counted around. */
-  hold(ticket: string | undefined, choice = 0): Promise<Reply<Hold>> {
+  hold(ticket: string | undefined, choice = 0, quantity = 1): Promise<Reply<Hold>> {
     const { api, items, holdSeconds } = this.#stage;
     const name = items[choice % items.length];
-    const body = { name, quantity: 1, customer: this.role.customer, expiresIn: holdSeconds, ticket };
+    const body = { name, quantity, customer: this.role.customer, expiresIn: holdSeconds, ticket };
     return api.call<Hold>({ path: "holds", token: this.#token, body });
   }
 }

@@ -5,13 +5,14 @@ import { ClientFailure } from "../../src/client/failure.ts";
 import type { SaleState } from "../../src/client/sale-types.ts";
 import type { Order } from "../../src/client/types.ts";
 import { seededRandom } from "../../src/lib/random.ts";
+import { greatestLimit } from "../../src/market/items/greatest-limit.ts";
 import type { Market } from "../harness/market.ts";
 import { counted } from "../shopper/report-text.ts";
 import { audit } from "./audit.ts";
 import { BuyerApi, deadlineMs, gaveUp } from "./buyer-api.ts";
 import { startCopy } from "./market-copy.ts";
 import { addShopKey, stockOf } from "./operator.ts";
-import type { RehearsalOptions } from "./options.ts";
+import { type RehearsalOptions, wantsLimit } from "./options.ts";
 import { Play } from "./play.ts";
 import { type RehearsalReport, reportOf } from "./report.ts";
 import { drawRole } from "./roles.ts";
@@ -61,13 +62,15 @@ async function rehearseOn(
   const { commitIndex = 0 } = await market.process(await market.leader());
   const before = await stockOf(client, goods.names);
   const shop = new Shop(connect(key), api.sleep, client.position);
-  const created = await createSale(client, goods, options.buyers);
+  const created = await createSale(client, goods, options);
   const units = (await saleNamed(client, created.name)).available;
   say(
     `${counted(options.buyers, "buyer")} for ${counted(units, "unit")}; the sale opens at ${created.opensAt}`,
   );
   const readOrders = (): Promise<Order[]> => ordersAfter(client, lastOrder);
+  const limit = created.unitsPerBuyer ?? greatestLimit(before) ?? 1;
   const play = new Play({
+    wantsMax: options.wantsMax ?? Math.min(limit, wantsLimit),
     market,
     client,
     api,

@@ -27,6 +27,10 @@ export interface RehearsalOptions {
   readonly shares: Shares;
   /** `undefined`: as in the market's sale, or else by the number of buyers. */
   readonly admissionSeconds: number | undefined;
+  /** `undefined`: as in the market's sale. */
+  readonly unitsPerBuyer: number | undefined;
+  /** The most units that a buyer wants; `undefined`: by the limits. */
+  readonly wantsMax: number | undefined;
   readonly holdSeconds: number;
   /** Each buyer sends a token of their own. Otherwise the shop's server calls for all of them, with its key. */
   readonly hasBuyerTokens: boolean;
@@ -41,6 +45,9 @@ export interface RehearsalOptions {
 /** Buyers who are far from the front ask four times during an admission. This keeps them at 3,300 requests a second. */
 export const admissionSecondsFor = (buyers: number): number =>
   Math.min(120, Math.max(10, Math.ceil((4 * buyers) / 3_300)));
+
+/** A buyer wants no more units than this, even if the limits allow it. */
+export const wantsLimit = 10;
 
 /** The time from the sale's creation to its opening, in which most buyers arrive. */
 export const leadSecondsFor = (buyers: number): number => 3 + buyers / 2_500;

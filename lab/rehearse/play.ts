@@ -27,6 +27,7 @@ export interface Setting {
   readonly items: readonly string[];
   /** How many can be bought at the beginning. */
   readonly units: number;
+  readonly wantsMax: number;
   readonly readOrders: () => Promise<readonly Order[]>;
   readonly say: (line: string) => void;
 }
@@ -65,13 +66,13 @@ export class Play {
 
   /** Rejects if a request gets no usable answer. */
   async run(): Promise<Played> {
-    const { options, api, key, shop, sale, items, roles, readOrders } = this.#setting;
+    const { options, api, key, shop, sale, items, roles, wantsMax, readOrders } = this.#setting;
     const { holdSeconds, frontends, hasBuyerTokens } = options;
     const tally = this.#tally;
     const leadMs = 1_000 * leadSecondsFor(roles.length);
     const stage: Stage = {
       ...{ api, key, shop, tally, sale: sale.name, items, opensMs: this.#opensMs, leadMs },
-      ...{ holdSeconds, frontends, hasBuyerTokens, start: (task) => this.#start(task) },
+      ...{ holdSeconds, frontends, hasBuyerTokens, wantsMax, start: (task) => this.#start(task) },
     };
     for (const role of roles) {
       const buyer = new Buyer(stage, role);
@@ -140,11 +141,11 @@ export class Play {
 
   /** Cancels only so many orders of an item that its waiting list will buy all units again, although some do not pay. */
   async #cancelSome(orders: readonly Order[]): Promise<number> {
-    const { client, shop, options, roles } = this.#setting;
+    const { client, shop, options, roles, wantsMax } = this.#setting;
     const reliable = roles.filter(({ pays }) => pays === "on-time" || pays === "twice");
     const waiting = Map.groupBy(reliable, ({ customer }) => shop.awaitedOffers.get(customer)?.item);
     const chosen = [...Map.groupBy(orders, ({ lines }) => lines[0]?.name ?? "")].flatMap(([item, own]) => {
-      const takers = Math.floor((waiting.get(item)?.length ?? 0) / 2);
+      const takers = Math.floor((waiting.get(item)?.length ?? 0) / 2 / wantsMax);
       return own.slice(0, Math.min(takers, Math.ceil(options.shares.cancel * own.length)));
     });
     for (const { number } of chosen) {

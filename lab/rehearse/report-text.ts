@@ -61,9 +61,10 @@ function facts(report: RehearsalReport): Readonly<Record<string, string>> {
   });
   const lastOrder =
     seconds.lastOrder === null ? "no order" : `last order after ${seconds.lastOrder.toFixed(1)} s`;
+  const limit = report.unitsPerBuyer === null ? "" : ` and ${counted(report.unitsPerBuyer, "unit")}`;
   return {
     duration: `from the opening, ${lastOrder}, last answer after ${seconds.lastAnswer.toFixed(1)} s; ${seconds.all.toFixed(1)} s in all`,
-    admissions: `${grouped(room.admitted)} admitted for ${report.admissionSeconds} s; ${grouped(room.foundNothing)} found nothing, ${grouped(room.missed)} missed their turn`,
+    admissions: `${grouped(room.admitted)} admitted for ${report.admissionSeconds} s${limit}; ${grouped(room.foundNothing)} found nothing, ${grouped(room.missed)} missed their turn`,
     ranks: `as the published seed gives them for ${right(ranks.greedy)} greedy buyers, and ${right(ranks.others)} others`,
     draw: `${grouped(ranks.greedy.early)} of these greedy buyers and ${grouped(ranks.others.early)} of the others had a ticket before the opening`,
     cheating: `${counted(sum("tried"), "attempt")} without an admission; ${grouped(sum("succeeded"))} succeeded`,

@@ -26,6 +26,7 @@ export interface RehearsalReport {
   readonly frontends: number;
   readonly items: readonly string[];
   readonly admissionSeconds: number;
+  readonly unitsPerBuyer: number | null;
   /** That could be bought at the beginning. */
   readonly units: number;
   /** In orders that are not cancelled. */
@@ -141,8 +142,11 @@ export function reportOf(seen: Observations): RehearsalReport {
     frontends: options.frontends,
     items,
     admissionSeconds: sale.admissionSeconds,
+    unitsPerBuyer: sale.unitsPerBuyer ?? null,
     units,
-    sold: count(orders, ({ status }) => status === "filled"),
+    sold: orders
+      .flatMap(({ status, lines }) => (status === "filled" ? lines : []))
+      .reduce((sum, { quantity }) => sum + quantity, 0),
     killedLeader: played.killed ?? null,
     seconds: {
       lastOrder: lastOrderMs === undefined ? null : (lastOrderMs - Date.parse(sale.opensAt)) / 1_000,

@@ -18,6 +18,8 @@ export interface Role {
   readonly taste: number;
   /** In [0, 1): how long the buyer takes to pay. */
   readonly slowness: number;
+  /** Counted from 0. */
+  readonly number: number;
 }
 
 /** Of the buyers who are not greedy. */
@@ -67,5 +69,6 @@ export function drawRole(number: number, shares: Shares, random: Random): Role {
     joinsWaitingList: random() < shares.waitingList,
     taste: random(),
     slowness: random(),
+    number,
   };
 }

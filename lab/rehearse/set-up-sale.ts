@@ -9,7 +9,7 @@ import { admissionSecondsFor, leadSecondsFor, type RehearsalOptions } from "./op
 
 export interface Goods {
   /** The fields of `POST /sales`. */
-  readonly terms: Pick<Sale, "items" | "products" | "admissionSeconds">;
+  readonly terms: Pick<Sale, "items" | "products" | "admissionSeconds" | "unitsPerBuyer">;
   /** All that buyers can choose. */
   readonly names: readonly string[];
 }
@@ -49,6 +49,7 @@ async function chooseTerms(
       items: sale.items,
       products: sale.products,
       admissionSeconds: options.admissionSeconds ?? sale.admissionSeconds,
+      ...(sale.unitsPerBuyer && { unitsPerBuyer: sale.unitsPerBuyer }),
     };
   }
   for await (const { name, quantity } of client.eachItem())
@@ -108,6 +109,12 @@ export async function prepareGoods(client: BazaarClient, options: RehearsalOptio
   const offered = items.filter(({ id, retired }) => !(retired && used.has(id)));
   for (const { id, name } of offered)
     requireDone(`sell ${name}`, await client.changeItem(id, { ...noDates, retired: false }));
+  for (const id of used) {
+    const { name, product, coversBundles } = await itemNamed(client, id);
+    if (!coversBundles) continue;
+    requireDone(`sell ${name}`, await client.changeItem(id, noDates));
+    if (product !== undefined) requireDone(`sell ${product}`, await client.changeProduct(product, noDates));
+  }
   const stocked = items.filter(({ uses, ownQuantity }) => uses === undefined || ownQuantity !== undefined);
   if (options.units !== undefined && stocked.length === 0)
     throw usageFailure(
@@ -123,11 +130,21 @@ export async function prepareGoods(client: BazaarClient, options: RehearsalOptio
   return { terms, names: offered.map(({ name }) => name) };
 }
 
-export async function createSale(client: BazaarClient, { terms }: Goods, buyers: number): Promise<Sale> {
+export async function createSale(
+  client: BazaarClient,
+  { terms }: Goods,
+  { buyers, unitsPerBuyer = terms.unitsPerBuyer }: RehearsalOptions,
+): Promise<Sale> {
   const { items, products, admissionSeconds } = terms;
   const opensAt = new Date(Date.now() + 1_000 * leadSecondsFor(buyers)).toISOString();
   const goods = { ...(items.length > 0 && { items }), ...(products.length > 0 && { products }) };
-  const result = await client.addSale({ name: "rehearsal", ...goods, opensAt, admissionSeconds });
+  const result = await client.addSale({
+    name: "rehearsal",
+    ...goods,
+    opensAt,
+    admissionSeconds,
+    ...(unitsPerBuyer && { unitsPerBuyer }),
+  });
   if (result.kind === "refused") throw cannot("create its sale", result);
   return result.sale;
 }

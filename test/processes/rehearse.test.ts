@@ -42,6 +42,7 @@ test("a sale is created, shown, paused, resumed, ended and listed", async () => 
     /^sale laces\/2 is open: .*\nitems +Laces\n[\s\S]*for 30 s each[\s\S]*seed hash +[0-9a-f]{64}\n/,
   );
   assert.match(await sale("show", "laces/2"), /^units +5 available, 0 held$/m);
+  assert.match((await market().run("doctor")).stdout, /^notice +sales: The sale "laces\/2" may admit more/m);
   assert.match(await sale("pause", "laces/2"), /^sale laces\/2 is paused/);
   assert.equal(JSON.parse(await sale("resume", "laces/2", "--json")).status, "open");
   assert.match(await sale("end", "laces/2"), /^sale laces\/2 is ended/);

@@ -46,6 +46,8 @@ async function optionsOf(flags: Flags, settings: readonly SettingInForce[]): Pro
     source: market === undefined ? { data: flags.data } : { market },
     shares: sharesOf(flags),
     admissionSeconds: flags["admission-seconds"],
+    unitsPerBuyer: flags["units-per-buyer"],
+    wantsMax: flags.wants,
     holdSeconds: flags["hold-seconds"],
     hasBuyerTokens: flags["buyer-tokens"],
     killsLeader: !flags["no-kill"],

@@ -90,6 +90,7 @@ export class Buyer {
       await this.#take(
         schedule.pick([
           { ticket, lines: [{ name: "Pin", quantity: 50 }] },
+          { ticket, lines: [{ ...this.#line(), quantity: 2 }] },
           { ticket, customer: "friend" },
         ]),
       );

@@ -4,9 +4,16 @@
  * Only an administrator takes a sale's units without an admission of their own. An admission is used once, and nobody who
  * has one is turned away. The leader adds at most one `admit` a tick, and admits no more buyers than the free stock allows.
  */
-import { addedLines, saleStocks, takesFrom } from "./model-goods.ts";
+import { addedLines, demandOf, saleStocks, takesFrom } from "./model-goods.ts";
 import type { Judge, Market, Sale, Step } from "./model-market.ts";
-import { type Claim, callsOf, demand, type FeedChange, type Recording } from "./model-recording.ts";
+import {
+  type Claim,
+  callsOf,
+  demand,
+  type FeedChange,
+  type Line,
+  type Recording,
+} from "./model-recording.ts";
 import { arrivalOf, secondOf, ticketsOf } from "./model-tickets.ts";
 
 const refusals = {
@@ -35,6 +42,11 @@ type Verdict = keyof typeof refusals | "admitted" | "kept" | "unknown";
 const voidedAfterMs = 2_000;
 /** The leader decides on a state that is not older than this. */
 const leaderLagTicks = 15;
+
+function exceedsLimit(sale: Sale | undefined, lines: readonly Line[]): boolean {
+  const units = saleStocks.reduce((sum, stock) => sum + (demandOf(lines).get(stock) ?? 0), 0);
+  return units > (sale?.shown.unitsPerBuyer ?? units);
+}
 
 export class AdmissionJudge implements Judge {
   readonly #market: Market;
@@ -69,6 +81,8 @@ export class AdmissionJudge implements Judge {
     for (const call of callsOf(step.calls, "claim")) {
       const { asked, error } = call;
       if (error === undefined) continue;
+      if (error.reason === "admission-limit")
+        demand(exceedsLimit(sale, asked.lines), "a sale refused units within its limit", call, sale);
       const added = addedLines(asked.lines, holds.get(asked.hold ?? "")?.lines);
       const verdict =
         sale !== undefined && takesFrom(added, saleStocks) ? this.#verdictOf(sale, asked) : "kept";
@@ -95,6 +109,7 @@ export class AdmissionJudge implements Judge {
       change,
       sale,
     );
+    demand(!exceedsLimit(sale, claim.lines), "an admission took more than the limit", claim, sale);
     if (verdict === "kept") return this.#reached("a hold was changed with the admission that it had used");
     const issued = this.#issued.get(claim.ticket);
     if (issued !== undefined) return void this.#issued.set(claim.ticket, { ...issued, isUsed: true });
@@ -146,7 +161,7 @@ export class AdmissionJudge implements Judge {
 
   /**
    * A sale begins with one buyer for each free unit. It may add as many for each length of an admission, or double them twice
-   * as often, if they buy nothing.
+   * as often, if they buy nothing. With `unitsPerBuyer`, it admits one buyer for so many free units.
    */
   #checkPace(step: Step): void {
     const { tick, sale } = this.#market;
@@ -156,12 +171,11 @@ export class AdmissionJudge implements Judge {
     if (sale === undefined || count === 0 || !this.#recording.hadTrueClocks) return;
     const free = Math.max(...this.#mostFree.slice(Math.max(0, tick - leaderLagTicks)));
     const age = (step.time - sale.opensAt) / 1_000 / sale.shown.admissionSeconds;
-    const factor = Math.max(1 + age, 2 ** (2 * age));
-    demand(
-      count <= Math.ceil(free * factor),
-      `${count} buyers were admitted for ${free} free units`,
-      step,
-      sale,
-    );
+    const { unitsPerBuyer } = sale.shown;
+    const most =
+      unitsPerBuyer === undefined
+        ? Math.ceil(free * Math.max(1 + age, 2 ** (2 * age)))
+        : Math.max(1, free / unitsPerBuyer);
+    demand(count <= most, `${count} buyers were admitted for ${free} free units`, step, sale);
   }
 }

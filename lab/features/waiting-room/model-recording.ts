@@ -34,6 +34,7 @@ export interface ShownSale {
   readonly status: string;
   readonly opensAt: string;
   readonly admissionSeconds: number;
+  readonly unitsPerBuyer?: number;
   readonly seedHash: string;
   readonly seed?: string;
 }

@@ -62,6 +62,18 @@ export const mutants: MutantTable = ofScarceGoods({
     from: "Math.min(wanted, ",
     to: "Math.min(1_000 * wanted, ",
   },
+  "admission-without-limit": {
+    rule: "an admission takes no more than the sale's units per buyer",
+    file: "features/waiting-room/gate.ts",
+    from: "grows && requested > available",
+    to: "false",
+  },
+  "paced-for-single-units": {
+    rule: "a sale keeps its units per buyer for each admission",
+    file: "features/waiting-room/pace.ts",
+    from: "- promised) / unitsPerBuyer",
+    to: "- promised)",
+  },
   "dead-front-end-awaited": {
     rule: "a sale goes on without the reports of a front-end that has died",
     file: "features/waiting-room/pace.ts",

@@ -37,6 +37,7 @@ export class Seller {
           opensAt: presale ? "2100-01-01T00:00:00Z" : opensAt,
           admissionSeconds,
           presale,
+          unitsPerBuyer: clients.schedule.pick([undefined, undefined, 1, 2]),
         }),
       );
       if (presale) {

@@ -25,6 +25,7 @@ import { api as returns } from "./orders/returns-api.ts";
 import { api as reports } from "./reports/api.ts";
 import { api as waitingLists } from "./waiting-lists/api.ts";
 import { api as waitingRoom } from "./waiting-room/api.ts";
+import { api as saleWarnings } from "./waiting-room/warnings-api.ts";
 import { api as webhooks } from "./webhooks/api.ts";
 
 export const featureApis: readonly FeatureApi[] = [
@@ -45,6 +46,7 @@ export const featureApis: readonly FeatureApi[] = [
   locations,
   products,
   waitingRoom,
+  saleWarnings,
   waitingLists,
   payments,
   live,

@@ -89,6 +89,16 @@ export const labSubcommands = {
         [10, 900],
         "how long an admission lasts (default: as in the sale; otherwise 10 to 120, by the number of buyers)",
       ),
+      "units-per-buyer": integer(
+        "N",
+        [1, 1_000_000],
+        "how many units one admission can take (default: as in the sale)",
+      ),
+      wants: integer(
+        "N",
+        [1, 10],
+        "each buyer wants from 1 to N units (default: the limit of the sale or its items; otherwise 1)",
+      ),
       "hold-seconds": integer("S", [1, 900], "how long a hold or an offer lasts", 10),
       "buyer-tokens": toggle("let each buyer call with a token of their own, instead of the shop's key"),
       "no-kill": toggle("do not kill the leader when half of the units are held"),

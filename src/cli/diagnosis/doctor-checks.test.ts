@@ -53,6 +53,7 @@ const healthy: Facts = {
   fileSystemProblem: undefined,
   access: { kind: "shop", hideSalesFigures: true },
   retiredItems: [{ name: "Draft", hidden: true }],
+  saleWarnings: [],
   keys: [{ status: "active", scopes: ["checkout"] }],
   webhooks: [{ id: 4, status: "active" }],
 };

@@ -32,6 +32,10 @@ export interface Facts {
   /** These two only lead to suggestions, so nothing counts as unchecked without them. */
   readonly access: { readonly kind: string; readonly hideSalesFigures?: boolean } | string;
   readonly retiredItems: readonly { readonly name: string; readonly hidden?: boolean }[] | string;
+  /** A market whose upgrade to rules 10 is not complete has none. */
+  readonly saleWarnings:
+    | readonly Readonly<Record<"kind" | "title" | "meaning" | "advice", string>>[]
+    | string;
   readonly webhooks:
     | readonly { readonly id: number; readonly status: string; readonly error?: string }[]
     | string;
@@ -161,6 +165,15 @@ const publicDrafts: Check = ({ access, retiredItems }) => {
     },
   ];
 };
+
+const saleSettings: Check = ({ saleWarnings }) =>
+  (typeof saleWarnings === "string" ? [] : saleWarnings).map(({ kind, title, meaning, advice }) => ({
+    topic: "sales",
+    severity: kind === "no-units-per-buyer" ? "notice" : "warning",
+    title,
+    meaning,
+    remedy: { advice },
+  }));
 
 const encryption: Check = ({ cluster }) =>
   cluster.processes
@@ -322,6 +335,7 @@ const checks: readonly Check[] = [
     laggingWebhooks,
     publicFigures,
     publicDrafts,
+    saleSettings,
   ],
 ];
 

@@ -36,15 +36,16 @@ async function isArchiveBeside(data: string, { processes }: Facts["cluster"]): P
 
 async function gather(data: string): Promise<Facts> {
   const cluster = await askStatus(data);
-  const [metrics, keys, webhooks, access, retiredItems] = await Promise.all([
+  const [metrics, keys, webhooks, access, retiredItems, saleWarnings] = await Promise.all([
     ask(data, { verb: "metrics" }),
     read<Facts["keys"]>(data, "-/keys"),
     read<Facts["webhooks"]>(data, "webhooks"),
     read<Facts["access"]>(data, "-/access"),
     read<Facts["retiredItems"]>(data, "-/items?retired=true&limit=1000"),
+    read<Facts["saleWarnings"]>(data, "-/sale-warnings"),
   ]);
   return {
-    ...{ cluster, keys, webhooks, access, retiredItems },
+    ...{ cluster, keys, webhooks, access, retiredItems, saleWarnings },
     metrics: metrics.kind === "metrics" ? metrics.processes : [],
     isArchiveBesideData: await isArchiveBeside(data, cluster),
     fileSystemProblem: fileSystemProblem(resolve(data)),

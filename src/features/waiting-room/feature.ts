@@ -22,10 +22,12 @@ import { foldName } from "../../market/values/names.ts";
 import { unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
 import { correctionsSince, integritySince, salesSince } from "../../market/versions.ts";
 import { partialTick } from "../holds/tables.ts";
+import { defaultsOf } from "../items/item-defaults.ts";
 import { unknownProduct } from "../items/products.ts";
 import { salesTaken } from "./gate.ts";
 import { nextSteps, step } from "./pace.ts";
 import { issueAdmission, issuedTable } from "./presale.ts";
+import { proposedUnits } from "./proposed-units.ts";
 import { saleQueries } from "./queries.ts";
 import { changeRefusals, creationRefusals, saleChanged, saleOpened, saleReply } from "./replies.ts";
 import { itemsOf, type UnitsAwaited } from "./stock.ts";
@@ -126,7 +128,10 @@ const create = command({
     };
     const overlap = overlapOf(market, itemsOf(market, goods));
     if (overlap !== undefined) return { reason: "sale-overlaps", ...overlap } as const;
-    const { opensAt = 0, unitsPerBuyer: units } = request;
+    const { saleUnitsPerBuyer } = defaultsOf(market);
+    const units =
+      request.unitsPerBuyer ?? (saleUnitsPerBuyer && proposedUnits(market, goods, saleUnitsPerBuyer));
+    const { opensAt = 0 } = request;
     const all = rowsOf(market, salesTable);
     const [oldest] = all.size < saleLimits.kept ? [] : all.all(({ state }) => state === "ended");
     if (oldest !== undefined) removeRows(transaction, salesTable, oldest.id);

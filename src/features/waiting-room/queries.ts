@@ -8,6 +8,7 @@ import { census, waitingAhead } from "./census.ts";
 import { noteReport, queueOf } from "./pace.ts";
 import { type Goods, stockOf } from "./stock.ts";
 import { factsOf, findSale, type SaleRow, saleFacts, salesTable, thresholdOf, viewedSale } from "./tables.ts";
+import { warningsQuery } from "./warnings.ts";
 
 /** A sale as it is now. `waiting` is known only to the leader. */
 export const saleView = record("a sale's state", {
@@ -78,4 +79,4 @@ const listQuery = query({
       .map((sale) => viewOf(market, sale, false)),
 });
 
-export const saleQueries = [saleQuery, listQuery] as const;
+export const saleQueries = [saleQuery, listQuery, warningsQuery] as const;

@@ -15,16 +15,20 @@ export function itemsOf(market: Market, { items, products }: Goods): readonly It
   return [...new Set([...items.map(({ id }) => itemWithId(market, id)), ...variants])];
 }
 
+/** The sale's items and those that use them, in no particular order. */
+export function ticketedItems(market: Market, sale: Goods): readonly Item[] {
+  const ids = new Set(itemsOf(market, sale).flatMap(({ id }) => [id, ...(market.users.get(id) ?? [])]));
+  return Array.from(ids, (id) => itemWithId(market, id));
+}
+
 /**
  * The items that need the sale's ticket and can be bought. Those that take the fewest shared units come first. The greatest
  * possible count would be an integer packing problem; this order gives one that can be reached, and 0 only if nothing is left.
  */
 function countedItems(market: Market, sale: Goods, isSold: (item: Item) => boolean): readonly Item[] {
-  const ids = new Set(itemsOf(market, sale).flatMap(({ id }) => [id, ...(market.users.get(id) ?? [])]));
   const shared = ({ links }: Item): number => links?.uses?.reduce((sum, { units }) => sum + units, 0) ?? 0;
-  const all = Array.from(ids, (id) => itemWithId(market, id));
   // A sale of hidden items alone is not sold out: they are yet to be revealed, or the shop's server sells them.
-  const sold = all.filter(isSold);
+  const sold = ticketedItems(market, sale).filter(isSold);
   return (sold.every(isHidden) ? sold : sold.filter((item) => !isHidden(item))).sort(
     (a, b) => shared(a) - shared(b) || a.id - b.id,
   );

@@ -17,6 +17,7 @@ export interface FieldProps {
   readonly required?: boolean;
   readonly min?: number;
   readonly max?: number;
+  readonly onChange?: (event: { readonly currentTarget: { readonly value: string } }) => void;
 }
 
 export function Field({ label, value, type = "text", options, hint, ...rest }: FieldProps): JSX.Element {

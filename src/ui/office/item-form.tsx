@@ -36,6 +36,12 @@ export function TermFields({ terms }: { readonly terms: Terms }): JSX.Element {
         value={localTime(terms.availableUntil)}
       />
       <Field
+        label="Cover bundles: these limits and dates also apply to what uses it"
+        name="coversBundles"
+        type="checkbox"
+        value={terms.coversBundles ? "on" : ""}
+      />
+      <Field
         label="Retired: it cannot be ordered"
         name="retired"
         type="checkbox"
@@ -84,6 +90,11 @@ export function ItemFields({ item }: { readonly item: Partial<Api["Item"]> }): J
         <p>
           The terms below include those of {item.product}, and the stricter one applies. To lift those, edit
           the product's terms.
+        </p>
+      )}
+      {item.uses && (
+        <p>
+          The terms below include those of the used items that cover bundles. To lift those, edit these items.
         </p>
       )}
       <TermFields terms={item} />

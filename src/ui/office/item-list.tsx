@@ -43,6 +43,7 @@ export const termPairs = (terms: NonNullable<Item["productTerms"]>): Pairs => [
   ["Most for one customer", terms.maxPerCustomer],
   ["On sale from", terms.availableFrom && when(terms.availableFrom)],
   ["On sale until", terms.availableUntil && when(terms.availableUntil)],
+  ["Bundles", terms.coversBundles && "Its limits and dates also apply to what uses it"],
   ["Retired", terms.retired && "It cannot be ordered"],
   ["Hidden", terms.hidden && "Buyers cannot see it, nor can strangers unless the market is open"],
 ];
@@ -107,6 +108,7 @@ export function ItemList(): JSX.Element {
     const body = {
       ...(given.uses === undefined && { quantity: 0 }),
       ...(defaults?.requiresShipping && { requiresShipping: false }),
+      ...(defaults?.coversBundles && { coversBundles: false }),
       ...changeOf(given, caller.decimals),
     };
     const { data } = await request<Item>("POST", "items", body);

@@ -10,6 +10,7 @@ import { productLink, termPairs, unitsOf } from "./item-list.tsx";
 import { Movements } from "./movements.tsx";
 import { type Api, useOffice, useRead, withQuery } from "./office.ts";
 import { Await, DescriptionList, Heading, itemLink, Link, List } from "./pieces.tsx";
+import { SaleWarnings } from "./sale-warnings.tsx";
 import { NewSale } from "./sales.tsx";
 
 type Item = Api["Item"];
@@ -212,6 +213,7 @@ export function ItemPage({ id }: { readonly id: string }): JSX.Element {
         )}
         {item && <NewSale item={item.name} />}
       </Heading>
+      {item && <SaleWarnings item={item.id} />}
       <Await loaded={loaded}>{(data) => <Details item={data} />}</Await>
     </div>
   );

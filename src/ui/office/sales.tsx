@@ -1,5 +1,7 @@
 /** Sales with a waiting room: the list, a new one, and one as it runs. */
 import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { greatestLimit } from "../../market/items/greatest-limit.ts";
 import { formatInteger } from "../shared/format.ts";
 import { ActionButton, Section } from "../shared/parts.tsx";
 import { localTime, when } from "./days.ts";
@@ -7,6 +9,7 @@ import { linesOf, type Values } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
 import { type Api, useCurrent, useOffice, useRead, withQuery } from "./office.ts";
 import { Await, Badge, DescriptionList, Heading, Link, List, markedItemLink } from "./pieces.tsx";
+import { SaleWarnings } from "./sale-warnings.tsx";
 
 type Sale = Api["Sale"];
 type Item = Api["Item"];
@@ -20,6 +23,55 @@ interface SaleOf {
   readonly product?: string;
 }
 
+function useItems(items: readonly string[], products: readonly string[], everyMs?: number) {
+  const { request } = useOffice();
+  const paths = [
+    ...items.map((name) => `items/${encodeURIComponent(name)}`),
+    ...products.map((product) => withQuery("items", { product })),
+  ];
+  const load = async (): Promise<readonly Item[]> => {
+    const replies = paths.slice(0, namesRead).map((path) => request<Item | Item[]>("GET", path));
+    const all = (await Promise.all(replies)).flatMap(({ data }) => data);
+    return [...new Map(all.map((item) => [item.id, item])).values()];
+  };
+  return useCurrent(paths.join(), load, everyMs);
+}
+
+/** The items' limit is proposed as the units per buyer, until the user types a number. */
+function GoodsFields({ item, product }: Required<SaleOf>): JSX.Element {
+  const [items, setItems] = useState(item);
+  const [products, setProducts] = useState(product);
+  const { data = [] } = useItems(linesOf(items), linesOf(products));
+  return (
+    <>
+      <Field
+        label="Items"
+        name="items"
+        type="lines"
+        value={item}
+        onChange={({ currentTarget }) => setItems(currentTarget.value)}
+        hint="One name on each line. An item's page fills this in for you."
+      />
+      <Field
+        label="Products"
+        name="products"
+        type="lines"
+        value={product}
+        onChange={({ currentTarget }) => setProducts(currentTarget.value)}
+        hint="Each with all its variants"
+      />
+      <Field
+        label="Units per buyer"
+        name="unitsPerBuyer"
+        type="number"
+        min={1}
+        value={greatestLimit(data)}
+        hint="The most that one buyer can take. So many are kept for each who is let in. Empty: the market's default, if it has one."
+      />
+    </>
+  );
+}
+
 export function NewSale({ item, product }: SaleOf): JSX.Element | null {
   const { request, may, go } = useOffice();
   const run = async (values: Values): Promise<string> => {
@@ -31,6 +83,7 @@ export function NewSale({ item, product }: SaleOf): JSX.Element | null {
       ...(items.length > 0 && { items }),
       ...(products.length > 0 && { products }),
       ...(values.presale && { presale: true }),
+      ...(values.unitsPerBuyer && { unitsPerBuyer: Number(values.unitsPerBuyer) }),
       ...(opensAt && { opensAt: new Date(opensAt).toISOString() }),
     });
     go(withQuery("/sales", { name }));
@@ -50,20 +103,7 @@ export function NewSale({ item, product }: SaleOf): JSX.Element | null {
       </p>
       <Field label="Name of the sale" name="name" required />
       <Field label="Opens at" name="opensAt" type="datetime-local" hint="Empty: now" />
-      <Field
-        label="Items"
-        name="items"
-        type="lines"
-        value={item}
-        hint="One name on each line. An item's page fills this in for you."
-      />
-      <Field
-        label="Products"
-        name="products"
-        type="lines"
-        value={product}
-        hint="Each with all its variants"
-      />
+      <GoodsFields item={item ?? ""} product={product ?? ""} />
       <Field
         label="Seconds to order, once it is a buyer's turn"
         name="seconds"
@@ -83,22 +123,10 @@ export function NewSale({ item, product }: SaleOf): JSX.Element | null {
 }
 
 function SaleItems({ sale: { items, products } }: { readonly sale: Sale }): JSX.Element {
-  const { request } = useOffice();
-  const paths = [
-    ...items.map((name) => `items/${encodeURIComponent(name)}`),
-    ...products.map((product) => withQuery("items", { product })),
-  ];
-  const load = async (): Promise<readonly Item[]> => {
-    const replies = paths.slice(0, namesRead).map((path) => request<Item | Item[]>("GET", path));
-    const all = (await Promise.all(replies)).flatMap(({ data }) => data);
-    return [...new Map(all.map((item) => [item.id, item])).values()];
-  };
-  const loaded = useCurrent(paths.join(), load, refreshMs.items);
+  const loaded = useItems(items, products, refreshMs.items);
+  const names = items.length + products.length;
   return (
-    <Section
-      title="Its items"
-      aside={paths.length > namesRead && `the first ${namesRead} of ${paths.length}`}
-    >
+    <Section title="Its items" aside={names > namesRead && `the first ${namesRead} of ${names}`}>
       <Await loaded={loaded}>
         {(rows) => (
           <List<Item>
@@ -159,6 +187,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
           </DialogButton>
         )}
       </Heading>
+      <SaleWarnings sale={loaded.data?.name ?? name} />
       <Await loaded={loaded}>
         {(sale) => (
           <>
@@ -186,6 +215,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
                   ],
                   ["Opening", when(sale.opensAt)],
                   ["An admission lasts", `${sale.admissionSeconds} seconds`],
+                  ["Units per buyer", known(sale.unitsPerBuyer)],
                 ]}
               />
             </div>
@@ -207,6 +237,7 @@ function SaleList(): JSX.Element {
       <p class="muted">
         A sale puts a fair queue before scarce items. For a price or a selling period, edit the item.
       </p>
+      <SaleWarnings />
       <div class="card">
         <Await loaded={sales}>
           {(all) => (

@@ -160,3 +160,12 @@ test("an admission takes no more than the limit, by an order, a pack, a growing 
   await ok(exchange, { ...one, ...taking({ LP: 3 }) });
   await ok("POST /orders", linesOf({ LP: 5 }), local);
 });
+
+test("with the market's default, a sale gets its items' limit, or else the default, and enough for its largest bundle", async (t) => {
+  const { ok, add } = await shopFor(t);
+  await add("LP", { quantity: 9, maxPerOrder: 5, maxPerCustomer: 3 });
+  await add("Family", { uses: [{ name: "BoarCo", units: 4 }] });
+  await ok("PATCH /item-defaults", { saleUnitsPerBuyer: 2 });
+  for (const [name, units] of Object.entries({ LP: 3, FishCo: 2, BoarCo: 4 }))
+    assert.equal((await ok("POST /sales", { name, items: [name] })).unitsPerBuyer, units);
+});

@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+
+const kindsOf = (warnings: readonly { readonly kind: string }[]) => warnings.map(({ kind }) => kind);
+
+test("a bundle that bypasses a limit or a date is reported until the terms cover it", async (t) => {
+  const { ok, add } = await shopFor(t);
+  const record = await add("LP", { quantity: 4, product: "Album", availableFrom: "2020-01-01T00:00:00Z" });
+  const bundle = await add("Bundle", { uses: [{ name: "LP" }], product: "Album" });
+  await ok("PATCH /product-groups/Album", { maxPerCustomer: 2 });
+  assert.deepEqual(await ok("GET /sale-warnings"), []);
+  for (const terms of [{ availableFrom: "2030-01-01T00:00:00Z" }, { availableFrom: null, maxPerOrder: 1 }]) {
+    await ok("PATCH /stocks/LP", terms);
+    for (const query of ["", `?item=${record.id}`, `?item=${bundle.id}`])
+      assert.deepEqual(kindsOf(await ok(`GET /sale-warnings${query}`)), ["bypassed-terms"]);
+  }
+  assert.deepEqual(await ok("GET /sale-warnings?item=1"), []);
+  await ok("PATCH /stocks/LP", { coversBundles: true });
+  assert.deepEqual(await ok("GET /sale-warnings"), []);
+});
+
+test("a sale is reported if its items are hidden, it has no limit, or a bundle exceeds its limit", async (t) => {
+  const { ok, add } = await shopFor(t);
+  await add("LP", { quantity: 4, hidden: true, maxPerCustomer: 3, coversBundles: true });
+  await ok("POST /sales", { name: "drop", items: ["LP"] });
+  const warnings = await ok("GET /sale-warnings");
+  assert.deepEqual(kindsOf(warnings), ["hidden-item", "no-units-per-buyer"]);
+  assert.match(warnings[1].advice, /with 3 as its units per buyer/);
+  await ok("POST /sales/drop/end");
+  await ok("PATCH /stocks/LP", { retired: true });
+  await add("Pair", { uses: [{ name: "LP", units: 2 }] });
+  await ok("POST /sales", { name: "drop", items: ["LP"], unitsPerBuyer: 1 });
+  assert.deepEqual(kindsOf(await ok("GET /sale-warnings")), ["bundle-too-large"]);
+});

@@ -1,0 +1,71 @@
+/** The warnings about sales and bundles over HTTP, with their texts. */
+import { bundleWarningsMax, type Warning, warningRow } from "../../../features/waiting-room/warnings.ts";
+import { correctionsSince } from "../../../market/versions.ts";
+import { operators } from "../../http/exchange/caller.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { readCurrent } from "../../http/reads/read-services.ts";
+import { route } from "../../http/route.ts";
+import { describe } from "../../http/schemas/reader.ts";
+import { array, data, named, reply, string, words } from "../../http/schemas/replies.ts";
+import { digits, parameter } from "../../http/schemas/url.ts";
+import { quote } from "../items/refusals.ts";
+
+const recreate = (units: number | undefined): string =>
+  `End the sale and create it again with ${units} as its units per buyer (unitsPerBuyer). Buyers who wait lose their places.`;
+
+const texts: Readonly<
+  Record<Warning["kind"], (warning: Warning) => Record<"title" | "meaning" | "advice", string>>
+> = {
+  "hidden-item": ({ name, item }) => ({
+    title: `The sale ${quote(name)} has hidden items`,
+    meaning: `Admitted buyers can neither see nor hold ${quote(item)}. The opening does not reveal it.`,
+    advice: "Stop hiding the items before the sale opens, or retire those that are sold only in bundles.",
+  }),
+  "bundle-too-large": ({ name, item, unitsPerBuyer }) => ({
+    title: `No buyer can take ${quote(item)}`,
+    meaning: `It uses more units than one admission to the sale ${quote(name)} allows.`,
+    advice: recreate(unitsPerBuyer),
+  }),
+  "no-units-per-buyer": ({ name, item, unitsPerBuyer }) => ({
+    title: `The sale ${quote(name)} may admit more buyers than it can serve`,
+    meaning: `A buyer of ${quote(item)} can take several units, so the first in line may get nothing.`,
+    advice: recreate(unitsPerBuyer),
+  }),
+  "bypassed-terms": ({ name, item }) => ({
+    title: `Bundles bypass the limits or sale dates of ${quote(name)}`,
+    meaning: `One of them is ${quote(item)}.`,
+    advice: `Edit ${quote(name)}, and let its terms cover bundles (coversBundles).`,
+  }),
+};
+
+const shownWarning = named(
+  "SaleWarning",
+  reply({
+    kind: words(...Object.keys(texts)),
+    name: describe("The sale, or for `bypassed-terms` the used item.", string),
+    title: string,
+    meaning: string,
+    advice: string,
+  }),
+);
+
+export const api = featureApi({
+  routes: [
+    route("GET /sale-warnings", {
+      summary: `What may go wrong in the running sales, and up to ${bundleWarningsMax} items whose terms bundles bypass.`,
+      allow: operators("read", "stock"),
+      since: correctionsSince,
+      query: {
+        item: parameter(
+          "An item's id: only the terms that it bypasses, or its own bypassed terms.",
+          digits(1),
+        ),
+      },
+      reply: data(array(shownWarning)),
+      handle: ({ context, exchange, query: { item } }) =>
+        readCurrent(context, exchange, { kind: "sale-warnings", ...(item && { item }) }, warningRow, (rows) =>
+          JSON.stringify(rows.map((row) => ({ kind: row.kind, name: row.name, ...texts[row.kind](row) }))),
+        ),
+    }),
+  ],
+});

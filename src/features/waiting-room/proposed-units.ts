@@ -1,0 +1,18 @@
+import { effectiveTerms } from "../../market/items/bundle-terms.ts";
+import { greatestLimit } from "../../market/items/greatest-limit.ts";
+import { isRetired } from "../../market/items/item-table.ts";
+import type { Market } from "../../market/state/market.ts";
+import { type Goods, itemsOf, ticketedItems } from "./stock.ts";
+import { saleLimits } from "./tables.ts";
+
+/** A `unitsPerBuyer` for these goods: their greatest limit, or else `fallback`, but enough for one of each bundle. */
+export function proposedUnits(market: Market, goods: Goods, fallback: number): number {
+  const items = itemsOf(market, goods);
+  const ids = new Set(items.map(({ id }) => id));
+  let proposed = greatestLimit(items.map((item) => effectiveTerms(market.items, item))) ?? fallback;
+  for (const { links } of ticketedItems(market, goods).filter((item) => !isRetired(item))) {
+    const used = links?.uses?.reduce((sum, { id, units }) => sum + (ids.has(id) ? units : 0), 0) ?? 0;
+    proposed = Math.max(proposed, used);
+  }
+  return Math.min(proposed, saleLimits.unitsPerBuyerMax);
+}

@@ -1,0 +1,96 @@
+/** Finds settings of sales and bundles that probably do not do what the shop means. The back office and `doctor` show them. */
+import { choice, type Described, optional, record, varint } from "../../lib/codec.ts";
+import { query } from "../../market/core/query.ts";
+import { coversBundles, effectiveTerms, inheritableTerms } from "../../market/items/bundle-terms.ts";
+import { isHidden, isRetired } from "../../market/items/item-table.ts";
+import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
+import { itemName } from "../../market/values/field-codecs.ts";
+import { proposedUnits } from "./proposed-units.ts";
+import { lineOf, unitsOfSale } from "./sale-units.ts";
+import { ticketedItems } from "./stock.ts";
+import { type SaleRow, salesTable } from "./tables.ts";
+
+export const bundleWarningsMax = 20;
+/** What is suggested for items without a limit. */
+const usualUnits = 2;
+
+export const warningRow = record("a warning", {
+  kind: choice(["hidden-item", "bundle-too-large", "no-units-per-buyer", "bypassed-terms"]),
+  /** The sale, or for `bypassed-terms` the used item. */
+  name: itemName,
+  /** The first item that shows the problem. */
+  item: itemName,
+  /** A `unitsPerBuyer` that would fit. */
+  unitsPerBuyer: optional(1, varint()),
+});
+export type Warning = Described<typeof warningRow>;
+
+function canStillBeSold(market: Market, item: Item): boolean {
+  const { availableUntil = Number.POSITIVE_INFINITY } = effectiveTerms(market.items, item);
+  return !isRetired(item) && market.time < availableUntil;
+}
+
+function* saleWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
+  const { name, unitsPerBuyer: limit } = sale;
+  const items = ticketedItems(market, sale).filter((item) => canStillBeSold(market, item));
+  const hidden = items.find(isHidden);
+  if (hidden !== undefined) yield { kind: "hidden-item", name, item: hidden.name };
+  const misfit = items.find((item) => {
+    const units = unitsOfSale(market, sale, [lineOf(item)]);
+    const { maxPerOrder, maxPerCustomer } = effectiveTerms(market.items, item);
+    return limit === undefined ? units > 1 || (maxPerOrder !== 1 && maxPerCustomer !== 1) : units > limit;
+  });
+  if (misfit === undefined) return;
+  const kind = limit === undefined ? "no-units-per-buyer" : "bundle-too-large";
+  yield { kind, name, item: misfit.name, unitsPerBuyer: proposedUnits(market, sale, usualUnits) };
+}
+
+/** Whether the bundle can be bought at times or in numbers that the used item's terms forbid. */
+function bypasses(market: Market, bundle: Item, used: Item): boolean {
+  const { availableFrom: from = 0, availableUntil: until = Number.POSITIVE_INFINITY } = effectiveTerms(
+    market.items,
+    bundle,
+  );
+  const {
+    availableFrom = 0,
+    availableUntil = until,
+    maxPerOrder,
+    maxPerCustomer,
+  } = inheritableTerms(used) ?? {};
+  if (availableFrom > Math.max(from, market.time) || availableUntil < until) return true;
+  const sharesLimits =
+    (used.terms?.maxPerOrder ?? used.terms?.maxPerCustomer) === undefined &&
+    bundle.links?.product?.name === used.links?.product?.name &&
+    bundle.links?.uses?.some(({ id, units }) => id === used.id && units === 1);
+  return (maxPerOrder ?? maxPerCustomer) !== undefined && !sharesLimits;
+}
+
+/** With `only`, those in which that item is the bundle or the used item. */
+function bundleWarnings(market: Market, only: number | undefined): readonly Warning[] {
+  const found: Warning[] = [];
+  for (const [id, users] of market.users) {
+    const used = itemWithId(market, id);
+    if (coversBundles(used) || inheritableTerms(used) === undefined) continue;
+    const bundle = [...users]
+      .filter((user) => only === undefined || only === id || only === user)
+      .map((user) => itemWithId(market, user))
+      .find((each) => canStillBeSold(market, each) && bypasses(market, each, used));
+    if (bundle !== undefined) found.push({ kind: "bypassed-terms", name: used.name, item: bundle.name });
+    if (found.length === bundleWarningsMax) break;
+  }
+  return found;
+}
+
+export const warningsQuery = query({
+  kind: "sale-warnings",
+  code: 234,
+  fields: { item: optional(1, varint()) },
+  row: warningRow,
+  run(market, { item }) {
+    const sales = item === undefined ? [...indexOf(market, salesTable).byName.values()] : [];
+    return [
+      ...sales.sort((a, b) => a.id - b.id).flatMap((sale) => [...saleWarnings(market, sale)]),
+      ...bundleWarnings(market, item),
+    ];
+  },
+});

@@ -1,0 +1,14 @@
+interface Limits {
+  readonly maxPerOrder?: number | undefined;
+  readonly maxPerCustomer?: number | undefined;
+}
+
+/** The most units that one order may have of any of the limited items; undefined if none is limited. */
+export function greatestLimit(items: readonly Limits[]): number | undefined {
+  let greatest = 0;
+  for (const { maxPerOrder = Number.POSITIVE_INFINITY, maxPerCustomer = Number.POSITIVE_INFINITY } of items) {
+    const limit = Math.min(maxPerOrder, maxPerCustomer);
+    if (Number.isFinite(limit)) greatest = Math.max(greatest, limit);
+  }
+  return greatest === 0 ? undefined : greatest;
+}

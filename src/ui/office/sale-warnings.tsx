@@ -1,0 +1,32 @@
+import type { JSX } from "preact";
+import { useCurrent, useOffice, withQuery } from "./office.ts";
+
+type Warning = Readonly<Record<"kind" | "name" | "title" | "meaning" | "advice", string>>;
+
+/** Warnings about bundles and sales. `item`: an item's id. `sale`: leaves out the warnings about other sales. */
+export function SaleWarnings({
+  item,
+  sale,
+}: {
+  readonly item?: number;
+  readonly sale?: string;
+}): JSX.Element | null {
+  const { request, may } = useOffice();
+  const path = withQuery("sale-warnings", { item });
+  const { data = [] } = useCurrent(path, async () =>
+    may("stock") || may("read") ? (await request<readonly Warning[]>("GET", path)).data : [],
+  );
+  const shown = data.filter(
+    ({ kind, name }) => sale === undefined || name === sale || kind === "bypassed-terms",
+  );
+  if (shown.length === 0) return null;
+  return (
+    <section class="card stack" aria-label="Warnings">
+      {shown.map(({ title, meaning, advice }) => (
+        <p key={title}>
+          <strong class="failure">{title}.</strong> {meaning} {advice}
+        </p>
+      ))}
+    </section>
+  );
+}
