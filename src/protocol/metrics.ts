@@ -155,6 +155,10 @@ export const metricFamilies = {
     type: "gauge",
     help: "The limit for client connections, which depends on the limit on open files (ulimit -n).",
   },
+  bazaar_connections_evicted_total: {
+    type: "counter",
+    help: "Idle client connections that were closed to make room for new ones.",
+  },
   bazaar_connections_refused_total: {
     type: "counter",
     help: "Client connections that were refused because of the limit.",

@@ -1,42 +1,86 @@
-/** More connections than a process may have open files: the newest are refused, and the others continue. */
+/** More connections than a process may have open files: idle ones make room, and only busy ones cause refusals. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { Agent, request } from "node:http";
 import { connect, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
-import { call, metric } from "../../lab/harness/http.ts";
+import { call, dataOf, metric } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { startMarket } from "./market.test-support.ts";
 
 const openFilesMax = 320;
-/** Few enough that the kernel need not reject any, and that every refused one gets an answer. */
 const openedAtOnce = 16;
 
-/** Opens a connection, over which one request is answered with this status, and which then stays idle. */
-async function idleConnection(port: number): Promise<{ readonly socket: Socket; readonly status: number }> {
-  const socket = connect(port, "127.0.0.1");
-  socket.write("GET /livez HTTP/1.1\r\nHost: a\r\n\r\n");
-  const [reply] = (await once(socket, "data")) as [Buffer];
-  socket.resume().on("error", () => undefined);
-  return { socket, status: Number(reply.toString("latin1", 9, 12)) };
+const order = { name: "FishCo", quantity: 1 };
+
+function post(path: string, fields: object): string {
+  const body = JSON.stringify(fields);
+  return `POST ${path} HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
 }
 
-/** Opens idle connections until one is refused. Returns the function that closes them. */
-async function crowd(t: TestContext, port: number, most: number): Promise<() => void> {
-  const idle: Socket[] = [];
+const probe = "GET /livez HTTP/1.1\r\nHost: a\r\n\r\n";
+
+/** A connection that stays open until the market closes it. */
+const open = (port: number): Socket => connect(port, "127.0.0.1").on("error", () => undefined);
+
+async function statusOf(socket: Socket, request: string): Promise<number> {
+  assert.ok(socket.writable, "the market has closed the connection");
+  socket.write(request);
+  const [reply] = (await once(socket, "data")) as [Buffer];
+  return Number(reply.toString("latin1", 9, 12));
+}
+
+/** Opens connections until one is refused. Each has sent an order except for its last byte. */
+async function occupy(
+  t: TestContext,
+  port: number,
+  most: number,
+): Promise<{ busy: Socket[]; leave(): void }> {
+  const busy: Socket[] = [];
   const leave = (): void => {
-    for (const socket of idle) socket.destroy();
+    for (const socket of busy) socket.destroy();
   };
   t.after(leave);
-  while (idle.length <= most) {
-    const opened = await Promise.all(Array.from({ length: openedAtOnce }, () => idleConnection(port)));
-    for (const { socket, status } of opened) {
-      if (status === 200) idle.push(socket);
-      else assert.equal(status, 503);
-    }
-    if (opened.some(({ status }) => status === 503)) return leave;
+  while (busy.length <= most) {
+    const socket = open(port);
+    if ((await statusOf(socket, probe + post("/orders", order).slice(0, -1))) === 503) return { busy, leave };
+    busy.push(socket);
   }
-  throw new Error(`${idle.length} connections were served, and ${most} are the most`);
+  throw new Error(`${busy.length} connections were served, and ${most} are the most`);
+}
+
+/** So many buyers ask once and keep their connections. Then the shop orders. */
+async function orderBehindCrowd({ url, port }: { url: string; port: number }, buyers: number): Promise<void> {
+  dataOf(await call(`${url}/stocks`, { body: { name: "LP", priceMinor: 1, quantity: 300 } }));
+  // Before an opening buyers are told to wait long. In a short queue they are not, so their connections must be evicted.
+  dataOf(
+    await call(`${url}/sales`, {
+      body: { name: "later", items: ["LP"], opensAt: new Date(Date.now() + 600_000) },
+    }),
+  );
+  dataOf(await call(`${url}/sales`, { body: { name: "now", items: ["GameStart"], admissionSeconds: 10 } }));
+  dataOf(await call(`${url}/sales/now/pause`, { body: {} }));
+  const kept = [post("/orders", order), probe].map((request) => ({ request, socket: open(port) }));
+  const useKept = async (): Promise<void> => {
+    for (const { socket, request } of kept) assert.equal(await statusOf(socket, request), 200);
+  };
+  await useKept();
+  let joined = 0;
+  const join = async (): Promise<void> => {
+    while (joined < buyers) {
+      const path = `/sales/${++joined % 4 === 0 ? "later" : "now"}/queue`;
+      assert.equal(await statusOf(open(port), post(path, { customer: `buyer-${joined}` })), 200);
+    }
+  };
+  await Promise.all(Array.from({ length: openedAtOnce }, join));
+  dataOf(await call(`${url}/orders`, { body: order }));
+  await useKept();
+  const last = open(port);
+  last.write(post("/sales/later/queue", { customer: "last" }));
+  assert.match(String(await once(last, "data")), /^HTTP\/1.1 200.*Connection: close/s);
+  await eventually(
+    "counted evictions",
+    async () => (await metric(url, "bazaar_connections_evicted_total")) > 0,
+  );
 }
 
 /** Whether a new connection is served. One that is refused may be closed at once. */
@@ -47,49 +91,35 @@ async function isServed(url: string): Promise<boolean> {
   );
 }
 
-/** The status of an order that `agent` sends. */
-function order(port: number, agent: Agent): Promise<number | undefined> {
-  const body = '{"name":"FishCo","quantity":1}';
-  const headers = { "content-type": "application/json", "content-length": body.length };
-  const { promise, resolve, reject } = Promise.withResolvers<number | undefined>();
-  const options = { port, host: "127.0.0.1", agent, path: "/orders", method: "POST", headers };
-  request(options, (reply) => reply.resume().once("end", () => resolve(reply.statusCode)))
-    .once("error", reject)
-    .end(body);
-  return promise;
-}
+test("with 4,096 open files, 6,000 waiting buyers are all answered, and so is the shop's next order", async (t) => {
+  await orderBehindCrowd(await startMarket(t, { openFilesMax: 4_096, standalone: true }), 6_000);
+});
 
-for (const frontends of [1, 2]) {
-  test(`${frontends} front-end(s) refuse connections beyond the limit on open files, and serve those that they have`, async (t) => {
-    const market = await startMarket(t, { openFilesMax, frontends, orders: 1, catalogs: 0 });
-    const { url, port } = market;
-    const kept = new Agent({ keepAlive: true, maxSockets: 1 });
-    t.after(() => kept.destroy());
-    assert.equal(await order(port, kept), 200);
-    const max = await metric(url, "bazaar_connections_max", frontends);
-    assert.ok(max > 0 && max < openFilesMax * frontends, `${max} connections`);
-    assert.match(market.said, new RegExp(`^connections ${max / frontends} at most`, "m"));
+test("two front-ends refuse connections only while all of theirs are busy", async (t) => {
+  const market = await startMarket(t, { openFilesMax, frontends: 2, orders: 1, catalogs: 0 });
+  const { url, port } = market;
+  const max = await metric(url, "bazaar_connections_max", 2);
+  assert.ok(max > 0 && max < openFilesMax * 2, `${max} connections`);
+  assert.match(market.said, new RegExp(`^connections ${max / 2} at most`, "m"));
 
-    if (frontends > 1) {
-      const [full] = await market.processes("frontend");
-      const leave = await crowd(t, full?.port ?? 0, max / 2);
-      // The other front-end has room.
-      await eventually("twenty connections in a row to be served", async () => {
-        for (let i = 0; i < 20; i++) if (!(await isServed(url))) return false;
-        return true;
-      });
-      leave();
-    }
-
-    const leave = await crowd(t, port, max);
-    assert.equal(await order(port, kept), 200, "over a connection from before");
-    await eventually("a warning", () => /connections are open, and new ones are refused/.test(market.said));
-    leave();
-    await eventually("new connections to be served", () => isServed(url));
-    await eventually(
-      "counted refusals",
-      async () => (await metric(url, "bazaar_connections_refused_total")) > 0,
-    );
-    assert.deepEqual(await market.unexpectedEnds(), []);
+  const [full] = await market.processes("frontend");
+  const ofOne = await occupy(t, full?.port ?? 0, max / 2);
+  // The other front-end has room.
+  await eventually("twenty connections in a row to be served", async () => {
+    for (let i = 0; i < 20; i++) if (!(await isServed(url))) return false;
+    return true;
   });
-}
+  ofOne.leave();
+  const allHaveLeft = async (): Promise<boolean> => (await metric(url, "bazaar_connections", 2)) < 8;
+  await eventually("the connections to be closed", allHaveLeft);
+
+  const { busy, leave } = await occupy(t, port, max);
+  assert.equal(await statusOf(busy[0] as Socket, "}"), 200, "an order from before");
+  await eventually("a warning", () => /connections are open, and new ones are refused/.test(market.said));
+  leave();
+  await eventually("new connections to be served", () => allHaveLeft().catch(() => false));
+  assert.ok((await metric(url, "bazaar_connections_refused_total", 2)) > 0);
+
+  await orderBehindCrowd(market, 2 * max);
+  assert.deepEqual(await market.unexpectedEnds(), []);
+});

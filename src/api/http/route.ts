@@ -137,6 +137,7 @@ export function route<
     const proceed = (body: unknown): void => {
       const early = unsupported(context.replicas.rules, since);
       if (early !== undefined) return reject(exchange, early);
+      if (changes !== undefined) exchange.peer?.spare?.();
       const call = {
         exchange,
         context,

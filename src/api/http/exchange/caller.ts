@@ -58,6 +58,10 @@ export interface Arrival {
 }
 export interface Peer {
   readonly remoteAddress?: string | undefined;
+  /** When connections run short, this one is among the last to be closed. */
+  spare?(): void;
+  /** The client will be silent for long. If connections run short, the next reply ends this one, unless it is spared. */
+  release?(): void;
 }
 
 /** Until the gate has decided. */

@@ -10,7 +10,7 @@ import type { Position } from "../../../lib/units.ts";
 import { decimal } from "../../../market/values/money.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import type { AccessLog, LoggedRequest } from "./access-log.ts";
-import type { Allow, Caller, Gate } from "./caller.ts";
+import type { Allow, Caller, Gate, Peer } from "./caller.ts";
 import { nobody } from "./caller.ts";
 import { countDuration, countError, type MeteredRoute, type Metrics } from "./metrics.ts";
 import { changeFailed, internalError, type Problem, renderProblem } from "./problem.ts";
@@ -19,6 +19,7 @@ import { admitReply, isDisconnected, tooManyUnreadReplies } from "./unread-repli
 /** A request and the means to answer it: what the handlers of short requests need. */
 export interface Exchange {
   readonly request: { readonly rawHeaders: readonly string[] };
+  readonly peer?: Peer;
   readonly metrics: Metrics;
   /** Monotonic milliseconds. */
   readonly now: () => number;
@@ -78,6 +79,10 @@ export class HttpExchange implements Exchange {
     this.now = now;
     this.startedMs = now();
     this.logged = accessLog?.of(request);
+  }
+
+  get peer(): Peer {
+    return this.request.socket;
   }
 
   get isAnswered(): boolean {

@@ -180,6 +180,14 @@ export const httpLimits = {
   connectionTimeoutMs: 60_000,
   /** Open connections. Fewer if the limit on open files is lower (client-connections.ts). */
   connections: 20_000,
+  /** With more than this share of them open, a reply that tells a buyer to wait long ends its connection. */
+  crowdedShare: 1 / 2,
+  /** At the limit, a connection that has been idle for this long can be closed for a new one. */
+  evictableAfterMs: 1_000,
+  /** If idle connections that are not spared take more than this share, the oldest can be closed sooner. */
+  newcomersShare: 1 / 8,
+  /** Connections that wait in the kernel to be accepted. A client that finds this queue full retries only after a second. */
+  backlog: 4_096,
   /** File descriptors reserved for everything except client connections. */
   reservedFiles: 64,
   /**

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { clientAddresses } from "./client-address.ts";
 
 test("X-Forwarded-For counts from the right, as far as trusted proxies reach", () => {
-  const addressOf = clientAddresses(["10.0.0.0/8", "::1"]);
+  const { addressOf } = clientAddresses(["10.0.0.0/8", "::1"]);
   const cases = [
     ["192.0.2.1", "203.0.113.9", "192.0.2.1"],
     ["10.0.0.1", undefined, "10.0.0.1"],

@@ -24,8 +24,15 @@ interface Hop {
   readonly isTrusted: boolean;
 }
 
-/** `trusted`: addresses, or ranges such as `10.0.0.0/8`. The function returns a text that names the client. */
-export function clientAddresses(trusted: readonly string[]): (request: Arrival, peer: Peer) => string {
+export interface ClientAddresses {
+  /** A text that names the client. */
+  readonly addressOf: (request: Arrival, peer: Peer) => string;
+  /** Whether the connection comes from a trusted proxy. */
+  readonly isProxy: (peer: Peer) => boolean;
+}
+
+/** `trusted`: addresses, or ranges such as `10.0.0.0/8`. */
+export function clientAddresses(trusted: readonly string[]): ClientAddresses {
   const ranges = trusted.map(parseRange);
   // Parsing an address takes longer than answering a cached read.
   const known = new RecentMap<Hop>(20_000);
@@ -44,11 +51,15 @@ export function clientAddresses(trusted: readonly string[]): (request: Arrival, 
     known.set(Buffer.from(text).toString(), { client, isTrusted });
     return { client, isTrusted };
   };
-  return (request, { remoteAddress = "" }) => {
+  const addressOf = (request: Arrival, { remoteAddress = "" }: Peer): string => {
     let hop = hopAt(remoteAddress) ?? { client: "an unknown address", isTrusted: false };
     const forwarded = hop.isTrusted ? (header(request, "x-forwarded-for")?.split(",") ?? []) : [];
     while (hop.isTrusted && forwarded.length > 0)
       hop = hopAt(forwarded.pop() ?? "") ?? { ...hop, isTrusted: false };
     return hop.client;
+  };
+  return {
+    addressOf,
+    isProxy: (peer) => ranges.length > 0 && hopAt(peer.remoteAddress ?? "")?.isTrusted === true,
   };
 }

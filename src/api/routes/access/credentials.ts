@@ -5,12 +5,13 @@
 import { hash, timingSafeEqual } from "node:crypto";
 import type { KeyRow } from "../../../features/access/tables.ts";
 import { formatHash } from "../../../lib/hash128.ts";
+import { type Hmac, hmacWith } from "../../../lib/hmac.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { text } from "../../http/schemas/fields.ts";
 import { readValue } from "../../http/schemas/reader.ts";
 import { parseDigits } from "../../http/schemas/url.ts";
-import { readPlainToken, readTokenPart } from "./plain-token.ts";
+import { readPlainToken, readTokenHeader } from "./plain-token.ts";
 import { RecentMap } from "./recent-map.ts";
 
 /** A day, and a minute for clocks that differ. */
@@ -42,12 +43,13 @@ export function keySecret(
 
 const actorOf = ({ id, name }: KeyRow): Identity["actor"] => ({ key: { id, name } });
 
-const digest = (secret: string): Buffer => hash("sha256", secret, "buffer");
+/** A digest as a text is copied into Node's pool, which is cheaper than a buffer with memory of its own. */
+const digest = (secret: string): Buffer => Buffer.from(hash("sha256", secret, "binary"), "binary");
 
 /** The `kid` of what looks like a JWT, which libraries write as a text or as a number. */
 function keyIdOfToken(token: string): number | undefined {
   const [, encoded] = /^([\w-]+)\.[\w-]*\.[\w-]*$/.exec(token) ?? [];
-  const kid = readTokenPart(encoded ?? "")?.kid;
+  const kid = readTokenHeader(encoded ?? "")?.kid;
   return typeof kid === "string" || typeof kid === "number" ? parseDigits(String(kid)) : undefined;
 }
 
@@ -56,6 +58,7 @@ export class Credentials {
   /** Tokens are compared by their hashes and in constant time, which reveals nothing about either. */
   readonly #operators: readonly (readonly [digest: Buffer, name: string])[];
   readonly #verified = new RecentMap<Identity>(rememberedMax);
+  readonly #signers = new WeakMap<KeyRow, Hmac>();
 
   constructor({
     config: { token, earlierTokenHash, localToken },
@@ -92,7 +95,7 @@ export class Credentials {
 
   /** The buyer of a valid token of the usual form. `verify` decides about any other claim. */
   verifyAtOnce(authorization: string, claim: Claim, key: KeyRow): Identity | undefined {
-    const claims = claim.isBuyer && readPlainToken(claim.text, keySecret(this.#keys, key), Date.now());
+    const claims = claim.isBuyer && readPlainToken(claim.text, this.#signerOf(key), Date.now());
     const identity = claims && this.#buyerOf(authorization, claims, key);
     return typeof identity === "object" ? identity : undefined;
   }
@@ -108,6 +111,12 @@ export class Credentials {
     const claims = await verifyToken(claim.text, secret, Date.now());
     if (typeof claims === "string") return `The buyer's token ${claims}. Get a new one from the shop.`;
     return this.#buyerOf(authorization, claims, key);
+  }
+
+  #signerOf(key: KeyRow): Hmac {
+    const signer = this.#signers.get(key) ?? hmacWith(keySecret(this.#keys, key));
+    this.#signers.set(key, signer);
+    return signer;
   }
 
   #buyerOf(authorization: string, claims: Readonly<Record<string, unknown>>, key: KeyRow): Identity | string {

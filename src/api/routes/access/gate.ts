@@ -7,7 +7,7 @@ import { header } from "../../http/exchange/http-exchange.ts";
 import { type Problem, problem } from "../../http/exchange/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import type { AccessCopy } from "./access-copy.ts";
-import { clientAddresses } from "./client-address.ts";
+import { type ClientAddresses, clientAddresses } from "./client-address.ts";
 import { type Claim, Credentials, type Identity, unknownKey } from "./credentials.ts";
 import { keyLacks, strangerLacks, tokenWrong } from "./permissions.ts";
 import { RateLimit, tooFast } from "./rate-limit.ts";
@@ -31,7 +31,7 @@ export class AccessGate implements Gate {
   readonly #context: RouteContext;
   readonly #copy: AccessCopy;
   readonly #credentials: Credentials;
-  readonly #addressOf: (request: Arrival, peer: Peer) => string;
+  readonly #addresses: ClientAddresses;
   readonly #rates = { buyers: new RateLimit(), strangers: new RateLimit(), wrong: new RateLimit() };
   readonly #stranger: Caller;
   /** A stranger whose token is none of ours. In an open market that matters only where one is needed. */
@@ -48,7 +48,7 @@ export class AccessGate implements Gate {
     this.#context = context;
     this.#copy = copy;
     this.#credentials = new Credentials(context);
-    this.#addressOf = clientAddresses(settingsOf(accessSettings, context.config).trustedProxies);
+    this.#addresses = clientAddresses(settingsOf(accessSettings, context.config).trustedProxies);
     const lacks = (allow: Allow): Problem | undefined => strangerLacks(allow, copy.kind, context.hasToken);
     this.#stranger = { actor: undefined, market: copy, lacks };
     this.#pretender = { actor: undefined, market: copy, lacks: (allow) => lacks(allow) && tokenWrong };
@@ -60,10 +60,14 @@ export class AccessGate implements Gate {
   }
 
   pass(request: Arrival, peer: Peer, allow: Allow): Caller | undefined {
-    if (allow.strangers === "private") return this.#stranger;
+    if (allow.strangers === "private") {
+      peer.spare?.();
+      return this.#stranger;
+    }
     if (this.#looksForProxy) this.#lookForProxy(request);
     const caller = this.#identify(request, allow);
     if (caller === undefined || caller.lacks(allow) !== undefined) return undefined;
+    this.#spareServers(caller, peer);
     return this.#exceeds(caller, request, peer) === undefined ? caller : undefined;
   }
 
@@ -83,6 +87,7 @@ export class AccessGate implements Gate {
       const lacking = caller.lacks(allow);
       if (lacking?.reason === "invalid-token" || (caller === this.#pretender && !this.isOpen))
         return this.#refuseWrong(request, peer, lacking ?? tokenWrong, then);
+      this.#spareServers(caller, peer);
       const exceeded = this.#exceeds(caller, request, peer);
       if (exceeded !== undefined) this.counts["too-many-requests"]++;
       return then(exceeded ?? lacking ?? caller);
@@ -156,8 +161,14 @@ export class AccessGate implements Gate {
       return isCurrent ? lacks(allow) : accessUnknown;
     };
     const caller: Caller = { actor, market: copy, expiresMs: identity.expiresMs, lacks, stillLacks };
-    this.#callers.set(identity, caller);
+    // A crowd of buyers in a weak map would cost more in garbage collection than their callers cost to make.
+    if (actor.buyer === undefined) this.#callers.set(identity, caller);
     return caller;
+  }
+
+  /** A program with a key, and a trusted proxy, send the requests of many buyers over each of their connections. */
+  #spareServers({ actor }: Caller, peer: Peer): void {
+    if ((actor !== undefined && actor.buyer === undefined) || this.#addresses.isProxy(peer)) peer.spare?.();
   }
 
   /** Counts the request, or returns the limit that it exceeds. Keys have none. */
@@ -170,14 +181,17 @@ export class AccessGate implements Gate {
       return this.#rates.buyers.take(actor.buyer, perBuyer, nowMs)
         ? undefined
         : tooFast("buyer", perBuyer, "of this buyer");
-    if (perAddress === 0 || this.#rates.strangers.take(this.#addressOf(request, peer), perAddress, nowMs))
+    if (
+      perAddress === 0 ||
+      this.#rates.strangers.take(this.#addresses.addressOf(request, peer), perAddress, nowMs)
+    )
       return undefined;
     return tooFast("address", perAddress, "from this address");
   }
 
   /** They have an allowance of their own, so they lock nobody out who is at the same address. */
   #refuseWrong(request: Arrival, peer: Peer, why: Problem, then: (verdict: Verdict) => void): void {
-    const address = this.#addressOf(request, peer);
+    const address = this.#addresses.addressOf(request, peer);
     this.counts["wrong-credentials"]++;
     this.#unreported = { count: this.#unreported.count + 1, address };
     if (this.isOpen) return then(why);

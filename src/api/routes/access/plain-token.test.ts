@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
+import { hmacWith } from "../../../lib/hmac.ts";
 import { readPlainToken } from "./plain-token.ts";
 import { verifyToken } from "./verify-token.ts";
 
@@ -18,7 +19,7 @@ test("a usual token is accepted at once, with the claims that jose finds", async
   for (const token of [sign({}, usual), sign({ typ: "JWT" }, { ...usual, iat: 99, sub: "Zoë", cart: [1] })]) {
     const claims = await verifyToken(token, "secret", nowMs);
     assert.equal(typeof claims, "object");
-    assert.deepEqual(readPlainToken(token, "secret", nowMs), claims);
+    assert.deepEqual(readPlainToken(token, hmacWith("secret"), nowMs), claims);
   }
 });
 
@@ -45,6 +46,6 @@ test("no token that jose refuses is accepted", async () => {
   ];
   for (const token of tokens) {
     assert.equal(typeof (await verifyToken(token, "secret", nowMs)), "string", token);
-    assert.equal(readPlainToken(token, "secret", nowMs), undefined, token);
+    assert.equal(readPlainToken(token, hmacWith("secret"), nowMs), undefined, token);
   }
 });

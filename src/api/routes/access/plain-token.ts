@@ -2,7 +2,7 @@
  * Accepts the usual form of a buyer's token at once. `jose` verifies on a thread pool, which took half of a front-end's
  * time in a sale, where every buyer brings a new token. Nothing is refused here: `jose` judges every other token.
  */
-import { createHmac, timingSafeEqual } from "node:crypto";
+import { type Hmac, isSameSignature } from "../../../lib/hmac.ts";
 import { isFields } from "../../http/schemas/reader.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -10,7 +10,7 @@ type Fields = Readonly<Record<string, unknown>>;
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
 /** A token's header or claims; `undefined` unless the part is a JSON object. */
-export function readTokenPart(part: string): Fields | undefined {
+function readTokenPart(part: string): Fields | undefined {
   try {
     const value: unknown = JSON.parse(decoder.decode(Buffer.from(part, "base64url")));
     return isFields(value) ? value : undefined;
@@ -19,16 +19,22 @@ export function readTokenPart(part: string): Fields | undefined {
   }
 }
 
+let lastHeader = { part: "", fields: readTokenPart("") };
+
+/** The same for a header. All tokens of a shop have the same one, so the last is remembered. */
+export function readTokenHeader(part: string): Fields | undefined {
+  if (part !== lastHeader.part) lastHeader = { part, fields: readTokenPart(part) };
+  return lastHeader.fields;
+}
+
 /**
  * The claims of an unexpired token that is signed with HS256 (RFC 7515, 5.2), and has no extension and no `nbf`.
  * `token` is three parts of base64url, separated by dots.
  */
-export function readPlainToken(token: string, secret: string, nowMs: number): Fields | undefined {
+export function readPlainToken(token: string, sign: Hmac, nowMs: number): Fields | undefined {
   const [head = "", body = "", signature = ""] = token.split(".");
-  const expected = Buffer.from(createHmac("sha256", secret).update(`${head}.${body}`).digest("base64url"));
-  const given = Buffer.from(signature);
-  if (given.length !== expected.length || !timingSafeEqual(given, expected)) return undefined;
-  const [header, claims] = [readTokenPart(head), readTokenPart(body)];
+  if (!isSameSignature(signature, sign(`${head}.${body}`, "base64url"))) return undefined;
+  const [header, claims] = [readTokenHeader(head), readTokenPart(body)];
   if (header?.alg !== "HS256" || "crit" in header || claims === undefined || "nbf" in claims)
     return undefined;
   const { exp, iat = 0, sub } = claims;

@@ -48,6 +48,8 @@ import { forged, hashOfSeed, invalidTicket, issueTicket, lotOf, readTicket, seed
 const seedAfterMs = 2_000;
 /** A front-end that has not heard from a leader for this long may be cut off, and sends its buyers to another. */
 const unheardMsMax = 10_000;
+/** A buyer who is told to wait this long can do without a connection meanwhile. */
+const longPauseSeconds = 5;
 
 const noNews = problem(
   "unavailable",
@@ -116,6 +118,8 @@ function visitQueue({ context, exchange, parameter: name, body }: Visit, rooms: 
       const place = room.visit(customer, ticket, nowMs);
       if (nowMs > room.heardMs + unheardMsMax) return respondProblem(exchange, noNews);
       rooms.answers[place.status]++;
+      if (place.expiresIn !== undefined) exchange.peer?.spare?.();
+      else if (place.retryIn >= longPauseSeconds) exchange.peer?.release?.();
       return respondData(exchange, JSON.stringify(place));
     }),
   );

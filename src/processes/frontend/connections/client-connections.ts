@@ -1,11 +1,12 @@
 /**
- * Counts clients' connections and limits their number. Beyond the limit, open connections continue, and a new
- * one is refused: its first request is answered with 503, so that the client knows that nothing was done.
+ * Counts clients' connections and limits their number. At the limit, a new connection replaces an idle one. If none can
+ * be closed, the new one is refused: its first request is answered with 503, so that the client knows that nothing was done.
  * Only a few are refused in this way at a time; any more are closed at once, as are those that would speak TLS.
  */
 import type { Socket } from "node:net";
 import { httpLimits } from "../../../api/http/exchange/limits.ts";
 import { connectionsWithin } from "../../../lib/net/connection-limit.ts";
+import { LruList, type LruNode } from "../cache/lru-list.ts";
 
 /** How many connections a front-end serves, given the process's limit on open files and connections. */
 export function servedConnectionsMax(openFilesMax: number | undefined): number {
@@ -13,11 +14,31 @@ export function servedConnectionsMax(openFilesMax: number | undefined): number {
   return connectionsWithin(openFilesMax, reserved, httpLimits.connections);
 }
 
+/** A served connection's place among the others. */
+export interface Slot extends LruNode<Slot> {
+  /** The accepted socket, below TLS. Undefined once the slot is freed. */
+  socket: Socket | undefined;
+  /** See `Peer.spare`. */
+  isSpared: boolean;
+  /** Undefined while a request is in progress. */
+  idleIn: IdleSlots | undefined;
+  idleSinceMs: number;
+}
+
+interface IdleSlots {
+  readonly list: LruList<Slot>;
+  count: number;
+}
+
 export class ClientConnections {
   readonly max: number;
   readonly #now: () => number;
   readonly #warn: (message: string) => void;
+  /** It includes connections that have not completed a handshake or the head of a request. */
+  readonly #ordinary: IdleSlots = { list: new LruList(), count: 0 };
+  readonly #spared: IdleSlots = { list: new LruList(), count: 0 };
   #open = 0;
+  #evictions = 0;
   #refusals = 0;
   #warnedMs = Number.NEGATIVE_INFINITY;
   /** Refused connections that wait for their 503. */
@@ -40,14 +61,74 @@ export class ClientConnections {
     return this.#refusals;
   }
 
-  /** Counts a new connection until it closes. Returns false if it is refused; it may then be destroyed already. */
-  add(socket: Socket): boolean {
-    if (this.#open >= this.max) {
+  /** Idle connections that were closed for new ones since the start. */
+  get evictions(): number {
+    return this.#evictions;
+  }
+
+  /** Whether connections that will not be needed soon should end with their replies. */
+  get isCrowded(): boolean {
+    return this.#open > this.max * httpLimits.crowdedShare;
+  }
+
+  /** Counts a new connection until it closes. Undefined: it is refused, and may be destroyed already. */
+  add(socket: Socket): Slot | undefined {
+    if (this.#open >= this.max && !this.#evict()) {
       this.#refuse(socket);
-      return false;
+      return undefined;
     }
+    const slot: Slot = {
+      socket,
+      isSpared: false,
+      idleIn: undefined,
+      idleSinceMs: 0,
+      newer: undefined,
+      older: undefined,
+    };
     this.#open++;
-    socket.once("close", () => this.#open--);
+    this.markIdle(slot);
+    socket.on("close", () => this.#free(slot));
+    return slot;
+  }
+
+  /** The connection is not closed for another until `markIdle`. */
+  markBusy(slot: Slot): void {
+    if (slot.idleIn === undefined) return;
+    slot.idleIn.list.remove(slot);
+    slot.idleIn.count--;
+    slot.idleIn = undefined;
+  }
+
+  markIdle(slot: Slot): void {
+    if (slot.socket === undefined || slot.idleIn !== undefined) return;
+    slot.idleIn = slot.isSpared ? this.#spared : this.#ordinary;
+    slot.idleIn.list.touch(slot);
+    slot.idleIn.count++;
+    slot.idleSinceMs = this.#now();
+  }
+
+  #free(slot: Slot): void {
+    if (slot.socket === undefined) return;
+    this.markBusy(slot);
+    slot.socket = undefined;
+    this.#open--;
+  }
+
+  /**
+   * A request may be on its way over a connection that was opened or used a moment ago, so such a connection stays.
+   * The exception is the oldest of many ordinary ones. Otherwise a fast stream of silent clients could keep everybody out.
+   */
+  #evict(): boolean {
+    const [ordinary, spared] = [this.#ordinary.list.oldest, this.#spared.list.oldest];
+    const areMany = this.#ordinary.count > Math.ceil(this.max * httpLimits.newcomersShare);
+    const idleBeforeMs = this.#now() - httpLimits.evictableAfterMs;
+    const slot = areMany
+      ? ordinary
+      : [ordinary, spared].find((one) => one && one.idleSinceMs <= idleBeforeMs);
+    if (slot === undefined) return false;
+    slot.socket?.destroy();
+    this.#free(slot);
+    this.#evictions++;
     return true;
   }
 

@@ -6,14 +6,8 @@
  * dialect. Credentials mode (cookies) is not allowed, because the API has no cookies.
  */
 
-import type { IncomingMessage } from "node:http";
 import type { Exchange } from "../../../api/http/exchange/http-exchange.ts";
-import {
-  type HttpExchange,
-  header,
-  respondData,
-  respondProblem,
-} from "../../../api/http/exchange/http-exchange.ts";
+import { header, respondData, respondProblem } from "../../../api/http/exchange/http-exchange.ts";
 import { describeValue, problem } from "../../../api/http/exchange/problem.ts";
 
 /** The methods of the API and of all dialects. */
@@ -52,7 +46,7 @@ export interface Cors {
   /** The headers of the reply, as names and values. */
   headers(request: Exchange["request"]): readonly (readonly [string, string])[];
   /** The preflight, if the request is one. The caller must answer it. */
-  preflight(request: IncomingMessage): Preflight | undefined;
+  preflight(request: Exchange["request"] & { readonly method?: string | undefined }): Preflight | undefined;
 }
 
 /** `allowedOrigins` as browsers write them, or `*`. Returns undefined if there are none. */
@@ -78,7 +72,7 @@ export function createCors(allowedOrigins: readonly string[]): Cors | undefined 
   };
 }
 
-export function answerPreflight(exchange: HttpExchange, { origin, isAllowed }: Preflight): void {
+export function answerPreflight(exchange: Exchange, { origin, isAllowed }: Preflight): void {
   if (isAllowed) {
     respondData(exchange, "{}", [
       "access-control-allow-methods",

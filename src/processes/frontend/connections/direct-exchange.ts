@@ -2,7 +2,7 @@
 
 import { STATUS_CODES } from "node:http";
 import type { LoggedRequest } from "../../../api/http/exchange/access-log.ts";
-import type { Caller } from "../../../api/http/exchange/caller.ts";
+import type { Caller, Peer } from "../../../api/http/exchange/caller.ts";
 import {
   cacheControl,
   type Exchange,
@@ -16,10 +16,11 @@ import type { RequestHead } from "./request-head.ts";
 export class DirectExchange implements WholeExchange {
   readonly request: RequestHead;
   readonly body: Buffer;
+  readonly peer: Peer;
   readonly metrics: Metrics;
   readonly now: () => number;
   readonly startedMs: number;
-  readonly route: MeteredRoute;
+  readonly route: MeteredRoute | undefined;
   readonly caller: Caller;
   readonly translator = undefined;
   onAnswered: (() => void) | undefined;
@@ -32,13 +33,15 @@ export class DirectExchange implements WholeExchange {
     send: SendReply,
     request: RequestHead,
     body: Buffer,
-    route: MeteredRoute,
+    peer: Peer,
+    route: MeteredRoute | undefined,
     caller: Caller,
     { metrics, now }: Pick<Exchange, "metrics" | "now">,
   ) {
     this.#send = send;
     this.request = request;
     this.body = body;
+    this.peer = peer;
     this.route = route;
     this.caller = caller;
     this.metrics = metrics;

@@ -10,6 +10,8 @@ import type { Duplex } from "node:stream";
 import { clientEnded } from "../../../api/http/exchange/abandoned-request.ts";
 import type { Peer } from "../../../api/http/exchange/caller.ts";
 import { httpLimits } from "../../../api/http/exchange/limits.ts";
+import type { ClientConnections, Slot } from "./client-connections.ts";
+import { isPoll, type PollQueue } from "./poll-queue.ts";
 import { type RequestHead, readRequestHead } from "./request-head.ts";
 import { createSocketStream } from "./socket-stream.ts";
 
@@ -29,6 +31,10 @@ export interface ConnectionHost {
   readonly answerDirectly: AnswerDirectly | undefined;
   /** Gives the stream to Node's server. Called once, for the first request that is not answered directly. */
   attach(stream: Duplex): void;
+  readonly connections: ClientConnections;
+  /** Undefined: the connection is beyond the limit. */
+  readonly slot: Slot | undefined;
+  readonly polls: PollQueue;
   /** For how long an idle connection stays open. */
   readonly keepAliveMs: number;
   now(): number;
@@ -56,14 +62,16 @@ function dateLine(): string {
   return cachedDateLine;
 }
 
-export class HttpConnection {
+export class HttpConnection implements Peer {
   readonly #socket: Socket;
   readonly #host: ConnectionHost;
   /** What Node's server takes for the socket, once it has one. */
   #stream: Duplex | undefined;
   #state: State = { kind: "open" };
-  /** The request whose direct reply is pending. */
+  /** The request whose direct reply is pending, or the poll that waits for its turn. */
   #direct: RequestHead | undefined;
+  /** Whether the pending direct reply ends the connection, although its client has not asked for that. */
+  #isReleased = false;
   /** Replies of Node's server that are not completely written, in order. */
   readonly #replies: ServerResponse[] = [];
   /** Bytes of the current request that are still to come. Negative once the boundaries of requests are unknown. */
@@ -89,6 +97,21 @@ export class HttpConnection {
       this.#stream?.emit(clientEnded);
       this.#finishIfAnswered();
     });
+  }
+
+  get remoteAddress(): string | undefined {
+    return this.#socket.remoteAddress;
+  }
+
+  spare(): void {
+    if (this.#host.slot !== undefined) this.#host.slot.isSpared = true;
+  }
+
+  release(): void {
+    const { slot, connections } = this.#host;
+    if (slot?.isSpared || !connections.isCrowded || this.#socket.readableLength > 0) return;
+    if (this.#direct === undefined) this.closeAfterReply();
+    else this.#isReleased = true;
   }
 
   destroy(): void {
@@ -133,6 +156,7 @@ export class HttpConnection {
     this.#latest = { request, startedMs: this.#headStartedMs ?? this.#host.now() };
     this.#headStartedMs = undefined;
     this.#replies.push(response);
+    this.#reportUse();
     response.on("close", this.#replied);
     answer(request, response);
     if (response.getHeader("connection") === "close") this.#state = { kind: "closing" };
@@ -172,28 +196,50 @@ export class HttpConnection {
       return;
     }
     if (this.#missingBytes > 0) this.#missingBytes -= chunk.length;
-    else if (this.#missingBytes === 0 && this.#offerDirectly(chunk)) return;
+    else if (this.#missingBytes === 0 && this.#take(chunk)) return;
+    this.#passOn(chunk);
+  }
+
+  #passOn(chunk: Buffer): void {
     if (!(this.#stream ?? this.#attach()).push(chunk)) this.#socket.pause();
   }
 
-  /** `chunk` begins a request. Returns whether it is answered directly. */
-  #offerDirectly(chunk: Buffer): boolean {
-    const { answerDirectly } = this.#host;
-    const head = answerDirectly && readRequestHead(chunk);
+  #reportUse(): void {
+    const { slot, connections } = this.#host;
+    if (slot === undefined) return;
+    if (this.#direct === undefined && this.#replies.length === 0) connections.markIdle(slot);
+    else connections.markBusy(slot);
+  }
+
+  /** `chunk` begins a request. Returns false if the caller must pass it on to Node's server. */
+  #take(chunk: Buffer): boolean {
+    const head = this.#host.answerDirectly && readRequestHead(chunk);
     this.#missingBytes = head === undefined ? -1 : head.headBytes + head.bodyBytes - chunk.length;
-    if (this.#missingBytes !== 0 || !head?.isPlain) return false;
+    if (this.#missingBytes < 0 || !head?.isPlain) return false;
     if (this.#stream === undefined) this.#headStartedMs = undefined;
     if (!this.isIdle) return false;
     this.#direct = head;
-    if (answerDirectly?.(head, chunk.subarray(head.headBytes), this.#sendDirectly, this.#socket)) return true;
+    this.#reportUse();
+    if (isPoll(head)) this.#host.polls.add(() => this.#answer(head, chunk));
+    else this.#answer(head, chunk);
+    return true;
+  }
+
+  /** Answers directly if that is possible, and otherwise through Node's server. */
+  #answer(head: RequestHead, chunk: Buffer): void {
+    if (this.#socket.destroyed) return;
+    const body = chunk.subarray(head.headBytes);
+    if (this.#missingBytes === 0 && this.#host.answerDirectly?.(head, body, this.#sendDirectly, this)) return;
     this.#direct = undefined;
-    return false;
+    if (this.#socket.isPaused()) this.#socket.resume();
+    this.#passOn(chunk);
   }
 
   readonly #sendDirectly: SendReply = (head, body, encoding) => {
     const socket = this.#socket;
-    const isLast = this.#direct?.isLast;
+    const isLast = this.#isReleased || this.#direct?.isLast;
     this.#direct = undefined;
+    this.#reportUse();
     if (socket.destroyed) return;
     const connection = isLast
       ? "close"
@@ -205,7 +251,7 @@ export class HttpConnection {
   };
 
   #attach(): Duplex {
-    const stream = createSocketStream(this.#socket, () => this.#end());
+    const stream = createSocketStream(this.#socket, this, () => this.#end());
     this.#stream = stream;
     // Node's server adds its listener later, so this one runs before the parser.
     stream.on("data", (chunk: Buffer) => this.#beforeParsing(chunk));
@@ -222,6 +268,7 @@ export class HttpConnection {
 
   readonly #replied = (): void => {
     this.#replies.shift();
+    this.#reportUse();
     this.#finishIfAnswered();
   };
 

@@ -9,9 +9,10 @@ import { httpLimits } from "../../../api/http/exchange/limits.ts";
 import { type Problem, problem } from "../../../api/http/exchange/problem.ts";
 import { OperatingFailure, systemCode } from "../../../lib/failure.ts";
 import type { Address } from "../../../lib/net/address.ts";
-import type { ClientConnections } from "./client-connections.ts";
+import type { ClientConnections, Slot } from "./client-connections.ts";
 import { type Answer, type AnswerDirectly, HttpConnection } from "./http-connection.ts";
 import { connectReply, parserErrorReply, timeoutReply } from "./parser-errors.ts";
+import { PollQueue } from "./poll-queue.ts";
 import { TlsHandshakes, type TlsOptions } from "./tls-handshakes.ts";
 
 export interface HttpListener {
@@ -62,6 +63,7 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   const open = new Set<HttpConnection>();
   /** The connections that Node's server knows, by their streams. One beyond the limit is not served. */
   const attached = new Map<Duplex, { readonly connection: HttpConnection; readonly isServed: boolean }>();
+  const polls = new PollQueue(now);
   let draining = false;
   let keepsAlive = true;
 
@@ -92,7 +94,8 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   const offer: AnswerDirectly | undefined =
     answerDirectly &&
     ((head, body, send, peer) => !draining && keepsAlive && answerDirectly(head, body, send, peer));
-  const speakHttp = (socket: Socket, isServed: boolean): void => {
+  const speakHttp = (socket: Socket, slot: Slot | undefined): void => {
+    const isServed = slot !== undefined;
     // A client may close its sending side and still wait for replies.
     socket.allowHalfOpen = true;
     const connection = new HttpConnection(socket.setNoDelay(true), {
@@ -102,18 +105,21 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
         stream.on("close", () => attached.delete(stream));
         http.emit("connection", stream);
       },
+      connections,
+      slot,
+      polls,
       keepAliveMs,
       now,
     });
     open.add(connection);
     socket.on("close", () => open.delete(connection)).resume();
   };
-  const handshakes = options.tls && new TlsHandshakes(options.tls, (socket) => speakHttp(socket, true));
+  const handshakes = options.tls && new TlsHandshakes(options.tls);
   const accept = (socket: Socket): void => {
-    const isServed = connections.add(socket);
+    const slot = connections.add(socket);
     if (socket.destroyed) return;
-    if (!handshakes?.isNeededFor(socket)) speakHttp(socket, isServed);
-    else if (isServed) handshakes.begin(socket);
+    if (!handshakes?.isNeededFor(socket)) speakHttp(socket, slot);
+    else if (slot !== undefined) handshakes.begin(socket, (secured) => speakHttp(secured, slot));
     // A client whose handshake fails has sent no request, so it needs no 503 to know that nothing was done.
     else socket.destroy();
   };
@@ -154,7 +160,7 @@ async function listen(server: Server, { host, port }: Address): Promise<number> 
   // The listener stays: if a connection cannot be accepted later, such as without a free file descriptor, its
   // client tries again.
   server.on("error", reject);
-  server.listen({ host, port, exclusive: true }, resolve);
+  server.listen({ host, port, exclusive: true, backlog: httpLimits.backlog }, resolve);
   await promise.catch((error: unknown) => {
     const why =
       systemCode(error) === "EADDRINUSE"

@@ -13,7 +13,7 @@ interface HeaderFields {
   readonly bodyBytes: number;
   /** Its `X-Request-Id`, if that is usable. */
   readonly requestId: string | undefined;
-  /** False with an idempotency key or a request id, which makes the fields of each request different. */
+  /** False with an idempotency key, a request id or a buyer's token, which make the fields of most requests different. */
   readonly isRepeated: boolean;
   /** Whether it has `Connection: close`. */
   readonly isLast: boolean;
@@ -32,17 +32,16 @@ export interface RequestHead extends HeaderFields {
 const headBytesMax = 2_048;
 
 const requestLine = /^([A-Z]+) ([\x21-\x7e]+) HTTP\/1\.1$/;
-/** The value begins after all blanks. If it could begin at any of them, a long run would take quadratic time. */
-const fieldLine = /^([!#$%&'*+.^_`|~0-9A-Za-z-]+):[ \t]*(?![ \t])([\x20-\x7e]*)$/;
+/** A value begins after all blanks. If it could begin at any of them, a long run would take quadratic time. */
+const fieldLines = /^(?:[!#$%&'*+.^_`|~0-9A-Za-z-]+:[ \t]*(?![ \t])[\x20-\x7e]*(?:\r\n|$))+$/;
 const length = /^[0-9]{1,9}$/;
 
 /** With one of these, the body may not end where `Content-Length` says, or the connection may change its protocol. */
-const unrecognised: ReadonlySet<string> = new Set(["transfer-encoding", "expect", "upgrade", "trailer"]);
+const unrecognised: readonly string[] = ["transfer-encoding", "expect", "upgrade", "trailer"];
 
 /**
  * Heads and fields that were read lately, by their text: clients send the same ones again and again, and reading one
- * anew would take longer than finding it. Those with an idempotency key or a request id are not kept, because each
- * has another.
+ * anew would take longer than finding it. Only those with `isRepeated` are kept.
  */
 class Recent<T> {
   readonly #values = new Map<string, T>();
@@ -63,6 +62,7 @@ const recentHeads = new Recent<RequestHead>();
 const recentFields = new Recent<HeaderFields>();
 
 function readFields(text: string): HeaderFields | undefined {
+  if (!fieldLines.test(text)) return undefined;
   const rawHeaders: string[] = [];
   let bodyBytes: number | undefined;
   let isPlain = true;
@@ -70,11 +70,15 @@ function readFields(text: string): HeaderFields | undefined {
   let hosts = 0;
   let isRepeated = true;
   let sentId: string | undefined;
-  for (const line of text.split("\r\n")) {
-    const [, name = "", sent = ""] = fieldLine.exec(line) ?? [];
-    const value = sent.trimEnd();
+  for (let at = 0; at < text.length; ) {
+    const colon = text.indexOf(":", at);
+    const lineEnd = text.indexOf("\r", colon);
+    const end = lineEnd === -1 ? text.length : lineEnd;
+    const name = text.slice(at, colon);
+    const value = text.slice(colon + 1, end).trim();
+    at = end + 2;
     const folded = name.toLowerCase();
-    if (name === "" || unrecognised.has(folded)) return undefined;
+    if (unrecognised.includes(folded)) return undefined;
     if (folded === "content-length") {
       if (bodyBytes !== undefined || !length.test(value)) return undefined;
       bodyBytes = Number(value);
@@ -84,7 +88,7 @@ function readFields(text: string): HeaderFields | undefined {
       isLast = true;
     } else if (folded === "connection" || folded === "proxy-connection") {
       isPlain &&= value.toLowerCase() === "keep-alive";
-    } else if (folded === "idempotency-key") {
+    } else if (folded === "idempotency-key" || (folded === "authorization" && value.includes("."))) {
       isRepeated = false;
     } else if (folded === requestIdHeader) {
       isRepeated = false;

@@ -32,6 +32,8 @@ async function serve(t: TestContext, limits?: Parameters<typeof listenerFor>[2])
   const listener = await listenerFor(
     t,
     {
+      // No connection is ever idle for long.
+      now: () => 0,
       tls: { plainPort: 0, certificate: () => current.certificate },
       answer: (request, response) => response.end(`node ${request.socket.remoteAddress}`),
       answerDirectly: ({ url }, _body, send, peer) => {
@@ -106,6 +108,18 @@ test("a handshake counts towards the limit on connections until it ends", { skip
   silent.end();
   await opened(0);
   assert.equal(await bodyOf(await secured(), "/direct"), `direct ${host}`);
+});
+
+test("at the limit, an unfinished handshake and an idle connection make room", { skip }, async (t) => {
+  const { port, secured, opened } = await serve(t, { connections: 2, handshakeTimeoutMs: 600_000 });
+  const silent = closed(connect(port, host));
+  await opened(1);
+  const idle = await secured();
+  await bodyOf(idle, "/node");
+  for (const evicted of [silent, closed(idle)]) {
+    assert.equal(await bodyOf(await secured(), "/direct"), `direct ${host}`);
+    await evicted;
+  }
 });
 
 test("plain HTTP ends a connection, before the handshake and after it", { skip }, async (t) => {

@@ -11,18 +11,29 @@ export interface TlsOptions {
   certificate(): Certificate;
 }
 
+/** Identifies a connection. Node documents no other link from a TLS socket to the socket below it. */
+const endpointsOf = ({ remoteAddress, remotePort, localAddress, localPort }: Socket): string =>
+  `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`;
+
 export class TlsHandshakes {
   readonly #options: TlsOptions;
   readonly #server: Server;
   /** The sockets below all TLS connections, also those that are still in their handshake. */
   readonly #sockets = new Set<Socket>();
+  /** What follows each handshake, by its endpoints. */
+  readonly #secured = new Map<string, (socket: Socket) => void>();
   #certificate: Certificate | undefined;
 
-  /** `secured` gets each connection whose handshake has succeeded in time. The others are closed. */
-  constructor(options: TlsOptions, secured: (socket: Socket) => void) {
+  constructor(options: TlsOptions) {
     this.#options = options;
     const handshakeTimeout = httpLimits.handshakeTimeoutMs;
-    this.#server = createServer({ handshakeTimeout, ALPNProtocols: ["http/1.1", "http/1.0"] }, secured);
+    this.#server = createServer({ handshakeTimeout, ALPNProtocols: ["http/1.1", "http/1.0"] });
+    this.#server.on("secureConnection", (socket) => {
+      const secured = this.#secured.get(endpointsOf(socket));
+      // A connection that was reset has no remote address.
+      if (secured === undefined || socket.remoteAddress === undefined) socket.destroy();
+      else secured(socket);
+    });
     this.#server.on("tlsClientError", (_error, socket) => socket.destroy());
   }
 
@@ -30,14 +41,20 @@ export class TlsHandshakes {
     return socket.localPort !== this.#options.plainPort;
   }
 
-  begin(socket: Socket): void {
+  /** `secured` gets the connection if its handshake succeeds in time. Otherwise it is closed. */
+  begin(socket: Socket, secured: (socket: Socket) => void): void {
     const certificate = this.#options.certificate();
     if (certificate !== this.#certificate) this.#server.setSecureContext(certificate);
     this.#certificate = certificate;
     // A client that closes its sending side cannot finish the handshake.
     socket.allowHalfOpen = false;
     this.#sockets.add(socket);
-    socket.once("close", () => this.#sockets.delete(socket));
+    const endpoints = endpointsOf(socket);
+    this.#secured.set(endpoints, secured);
+    socket.once("close", () => {
+      this.#sockets.delete(socket);
+      if (this.#secured.get(endpoints) === secured) this.#secured.delete(endpoints);
+    });
     this.#server.emit("connection", socket);
   }
 

@@ -1,10 +1,10 @@
-/** What a front-end answers without Node's HTTP server (http-connection.ts): cached reads, and the most frequent changes. */
+/** What a front-end answers without Node's HTTP server (http-connection.ts): cached reads, preflights, and the most frequent changes. */
 
 import type { LoggedRequest } from "../../../api/http/exchange/access-log.ts";
-import type { Gate } from "../../../api/http/exchange/caller.ts";
+import { type Gate, nobody } from "../../../api/http/exchange/caller.ts";
 import { type ExchangeHost, header, respondInternalError } from "../../../api/http/exchange/http-exchange.ts";
 import { requestIdHeader } from "../../../api/http/exchange/request-id.ts";
-import type { Cors } from "../connections/cors.ts";
+import { answerPreflight, type Cors } from "../connections/cors.ts";
 import { DirectExchange } from "../connections/direct-exchange.ts";
 import type { AnswerDirectly, SendReply } from "../connections/http-connection.ts";
 import type { RequestHead } from "../connections/request-head.ts";
@@ -26,7 +26,8 @@ const bodyBytesMax = 1_024;
 export function createDirectAnswers(host: DirectHost, findCachedReply: FindCachedReply): AnswerDirectly {
   const { router, cors, isTranslated, accessLog } = host;
   const withCors = (head: RequestHead, send: SendReply): SendReply => {
-    const lines = (cors?.headers(head) ?? []).map(([name, value]) => `${name}: ${value}\r\n`).join("");
+    let lines = "";
+    for (const [name, value] of cors?.headers(head) ?? []) lines += `${name}: ${value}\r\n`;
     return (start, body, encoding) => send(start + lines, body, encoding);
   };
   const withId = (head: RequestHead, send: SendReply, logged: LoggedRequest | undefined): SendReply => {
@@ -48,6 +49,12 @@ export function createDirectAnswers(host: DirectHost, findCachedReply: FindCache
       send(beforeTiming + found.timing + afterTiming, text, "latin1");
       return true;
     }
+    const preflight = cors?.preflight(head);
+    if (preflight?.isAllowed) {
+      const send = withId(head, sendWithCors, accessLog?.begin(head.requestId, head.method));
+      answerPreflight(new DirectExchange(send, head, body, peer, undefined, nobody, host), preflight);
+      return true;
+    }
     const found = head.method === "POST" ? router.findDirect(head.url) : undefined;
     if (found === undefined || body.length > bodyBytesMax) return false;
     // json-body.ts decides whether a page may send an empty body.
@@ -57,7 +64,7 @@ export function createDirectAnswers(host: DirectHost, findCachedReply: FindCache
     // A request that is left to Node's server must not be traced here too, so its record begins only now.
     const logged = accessLog?.begin(head.requestId, head.method);
     const send = withId(head, sendWithCors, logged);
-    const exchange = new DirectExchange(send, head, body, found.route, caller, host);
+    const exchange = new DirectExchange(send, head, body, peer, found.route, caller, host);
     exchange.logged = logged;
     logged?.routed(found.route, found.segment);
     logged?.admitted(caller);

@@ -74,6 +74,7 @@ export function metricSamples(parts: MeasuredParts): readonly Sample[] {
     ...(parts.certificate === undefined ? [] : [ofCertificate(parts.certificate)]),
     { name: "bazaar_connections", value: connections.open },
     { name: "bazaar_connections_max", value: connections.max },
+    { name: "bazaar_connections_evicted_total", value: connections.evictions },
     { name: "bazaar_connections_refused_total", value: connections.refusals },
     ofRoute("cached", metrics.cachedReplies),
     ...Array.from(metrics.durations, ([route, durations]) => ofRoute(nameOf(route), durations)),

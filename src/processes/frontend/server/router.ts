@@ -46,6 +46,8 @@ function partAt(path: string, place: number): string {
 /** Routes that came with these rules or later leave their first word to a market that calls its items so. */
 const yieldingSince = 6;
 
+const directUrlsMax = 1_000;
+
 const firstPart = (path: string): string | undefined => path.split("/")[1];
 
 export class Router {
@@ -56,7 +58,7 @@ export class Router {
     readonly parameterAt: number;
   }[];
 
-  /** The direct routes without a parameter, by their URLs. */
+  /** The direct routes that were found lately, by their URLs. */
   readonly #direct = new Map<string, RouteMatch>();
 
   constructor(routes: readonly ServedRoute[]) {
@@ -98,7 +100,8 @@ export class Router {
     if (known !== undefined || !/^(?:\/[\w-]+)+$/.test(url)) return known;
     const found = this.find("POST", url);
     if (found?.route.isDirect !== true) return undefined;
-    if (found.segment === "") this.#direct.set(url, found);
+    if (this.#direct.size >= directUrlsMax) this.#direct.clear();
+    this.#direct.set(url, found);
     return found;
   }
 

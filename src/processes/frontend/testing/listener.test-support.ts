@@ -14,7 +14,7 @@ export async function listenerFor(
   handlers: Pick<ListenerOptions, "answer"> & Partial<ListenerOptions>,
   limits: Partial<Record<keyof typeof httpLimits, number>> = {},
 ): Promise<TestListener> {
-  const now = (): number => performance.now();
+  const { now = (): number => performance.now() } = handlers;
   const usual = { ...httpLimits };
   Object.assign(httpLimits, limits);
   const connections = new ClientConnections(undefined, now, () => undefined);

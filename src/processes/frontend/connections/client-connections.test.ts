@@ -1,0 +1,109 @@
+/** Who gets a connection, and who is answered first, when a front-end is short of connections or of time. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect, type Socket } from "node:net";
+import { text } from "node:stream/consumers";
+import { type TestContext, test } from "node:test";
+import type { Peer } from "../../../api/http/exchange/caller.ts";
+import { until } from "../testing/fake-world.test-support.ts";
+import { listenerFor } from "../testing/listener.test-support.ts";
+
+const get = (url: string): string => `GET ${url} HTTP/1.1\r\nHost: a\r\n\r\n`;
+
+/** Words in a request's URL say what its handler does. The clock moves only by a millisecond for each request. */
+async function serve(t: TestContext, connections: number) {
+  const clock = { ms: 0 };
+  const log: string[] = [];
+  const handle = (url: string, peer: Peer, reply: () => void): boolean => {
+    clock.ms++;
+    log.push(url);
+    if (url.includes("spare")) peer.spare?.();
+    if (url.includes("release")) peer.release?.();
+    if (!url.includes("never")) reply();
+    return true;
+  };
+  const listener = await listenerFor(
+    t,
+    {
+      now: () => clock.ms,
+      answer: (request, response) =>
+        request.resume().on("end", () => handle(request.url ?? "", request.socket, () => response.end())),
+      answerDirectly: ({ url }, _body, send, peer) =>
+        !url.includes("node") &&
+        handle(url, peer, () => send("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n", "", "latin1")),
+    },
+    { connections },
+  );
+  const open = (): Socket => connect(listener.port, "127.0.0.1").on("error", () => undefined);
+  const ask = async (socket: Socket, url: string): Promise<string> => {
+    socket.write(get(url));
+    return String(await once(socket, "data"));
+  };
+  const used = async (url: string): Promise<Socket> => {
+    const socket = open();
+    assert.match(await ask(socket, url), /^HTTP\/1.1 200/);
+    return socket;
+  };
+  return { ...listener, clock, log, open, ask, used };
+}
+
+test("silent clients and unfinished heads replace each other, and no spared or busy connection", async (t) => {
+  const { connections, clock, log, open, ask, used } = await serve(t, 8);
+  const spared = [await used("/spare"), await used("/node/spare")];
+  const busy = ["/never", "/node/never"].map((url) => open().end(get(url)).resume());
+  await until("both requests", () => log.length === 4);
+  clock.ms += 5_000;
+  for (let i = 0; i < 20; i++)
+    open()
+      .resume()
+      .write(i % 2 === 0 ? "" : "GET / HT");
+  await until("all to be accepted", () => connections.evictions === 16);
+  await used("/");
+  for (const socket of spared) assert.match(await ask(socket, "/"), /^HTTP\/1.1 200/);
+  assert.deepEqual(
+    [connections.open, connections.refusals, busy.some(({ closed }) => closed)],
+    [8, 0, false],
+  );
+});
+
+test("a spared connection is closed last, and only after a second without a request", async (t) => {
+  const { clock, open, ask, used } = await serve(t, 3);
+  const [first, second, ordinary] = [await used("/spare"), await used("/spare"), await used("/")];
+  await ask(first, "/");
+  assert.match(await ask(open(), "/"), /^HTTP\/1.1 503/);
+  clock.ms += 1_000;
+  for (const next of [ordinary, second, first]) await Promise.all([once(next, "close"), used("/spare")]);
+});
+
+for (const path of ["/direct", "/node"]) {
+  test(`a reply of ${path} ends a released connection only if many are open, and never a spared one`, async (t) => {
+    const { open, ask, used } = await serve(t, 3);
+    const buyer = open();
+    assert.match(await ask(buyer, `${path}/release`), /Connection: keep-alive/);
+    assert.match(await ask(await used("/spare"), `${path}/release`), /Connection: keep-alive/);
+    const [reply] = await Promise.all([ask(buyer, `${path}/release`), once(buyer, "close")]);
+    assert.match(reply, /Connection: close/);
+  });
+}
+
+test("a hold on a new connection overtakes polls that arrived before it, and all are answered", async (t) => {
+  const { log, ask, used } = await serve(t, 100);
+  const buyers = await Promise.all(Array.from({ length: 60 }, () => used("/")));
+  log.length = 0;
+  await Promise.all([
+    ...buyers.map((buyer, i) => ask(buyer, `/sales/${i % 2 ? "node" : "drop"}/queue`)),
+    used("/holds"),
+  ]);
+  assert.ok(log.indexOf("/holds") < 20, `${log.indexOf("/holds")} polls went first`);
+});
+
+test("a waiting poll keeps its late body and the request behind it, also after the client's end", async (t) => {
+  const { log, ask, used } = await serve(t, 100);
+  const buyers = await Promise.all(Array.from({ length: 20 }, () => used("/")));
+  const last = (await used("/")).setNoDelay().pause();
+  const ahead = buyers.map((buyer) => ask(buyer, "/sales/drop/queue"));
+  last.write("POST /sales/late/queue HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n");
+  await Promise.race(ahead);
+  assert.equal((await text(last.end(`{}${get("/behind")}`))).match(/200 OK/g)?.length, 2);
+  assert.deepEqual(log.slice(-2), ["/sales/late/queue", "/behind"]);
+});
