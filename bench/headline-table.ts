@@ -38,6 +38,7 @@ export interface Comparison {
 const quantities = {
   rate: { of: rateOf, unit: "/s" },
   latency: { of: ({ p50Ms = Number.NaN }: Sample): number => p50Ms, unit: " ms" },
+  p99: { of: ({ p99Ms = Number.NaN }: Sample): number => p99Ms, unit: " ms" },
   start: { of: ({ seconds }: Sample): number => seconds, unit: " s" },
   time: { of: ({ seconds }: Sample): number => seconds, unit: " s" },
   memory: { of: memoryOf, unit: " MiB" },
@@ -68,10 +69,17 @@ export function compare(rows: readonly HeadlineRow[], results: readonly Result[]
   });
 }
 
+function crowdText(samples: readonly Sample[]): string {
+  const crowds = samples.flatMap(({ crowd, seconds }) => (crowd ? { ...crowd, seconds } : []));
+  if (crowds.length === 0) return "";
+  const opened = median(crowds.map(({ connections, seconds }) => connections / seconds));
+  return `${figure(median(crowds.map(({ buyers }) => buyers)))} buyers, ${figure(opened)} new connections/s, `;
+}
+
 function resultCell({ shows }: HeadlineRow, { samples }: Result): string {
   const { of, unit } = quantities[shows];
   const memory = shows === "start" ? `${figure(median(samples.map(memoryOf)) / 1_024)} GiB, ` : "";
-  return withErrors(`${memory}${figure(median(samples.map(of)))}${unit}`, samples);
+  return withErrors(`${memory}${crowdText(samples)}${figure(median(samples.map(of)))}${unit}`, samples);
 }
 
 export function headlineTable(comparisons: readonly Comparison[], facts: RunFacts): Table {
@@ -87,7 +95,9 @@ export function headlineTable(comparisons: readonly Comparison[], facts: RunFact
       resultCell(row, own),
       row.peer ?? "",
       peer === undefined ? "" : resultCell(row, peer),
-      ofRounds.length === 0 ? "" : `${spread(ofRounds)}${row.shows === "latency" ? " of the time" : ""}`,
+      ofRounds.length === 0
+        ? ""
+        : `${spread(ofRounds)}${quantities[row.shows].unit === " ms" ? " of the time" : ""}`,
       latency("p50Ms"),
       latency("p99Ms"),
     ];

@@ -1,6 +1,6 @@
 /** The rows that `npm run bench` measures without flags: the work that shops send, beside what they would use instead. */
 import type { HeadlineRow } from "./headline-table.ts";
-import { shop } from "./scenarios.ts";
+import { queue, shop } from "./scenarios.ts";
 
 const ours = shop.ours.name;
 const sqlite = shop.sqlite.name;
@@ -64,6 +64,40 @@ export const headline: readonly HeadlineRow[] = [
     system: ours,
     peer: postgres,
     shows: "rate",
+  },
+  {
+    name: "polls",
+    title: "polls of a queue",
+    work: "kept-polls",
+    system: queue.open.name,
+    peer: shop.bare.name,
+    shows: "rate",
+  },
+  {
+    name: "token-polls",
+    title: "polls with token and CORS",
+    work: "kept-polls",
+    system: queue.closed.name,
+    peer: (queue.basePolled ?? shop.bare).name,
+    shows: "rate",
+  },
+  {
+    name: "waiting",
+    title: "p99 of checkout beside a crowd",
+    work: "browser-polls",
+    system: queue.closed.name,
+    peer: queue.baseOrdered.name,
+    peerWork: "busy-orders",
+    shows: "p99",
+  },
+  {
+    name: "waiting-tls",
+    title: "the same with TLS",
+    work: "browser-polls",
+    system: queue.tls.name,
+    peer: queue.baseOrdered.name,
+    peerWork: "busy-orders",
+    shows: "p99",
   },
   {
     name: "alone",

@@ -105,7 +105,7 @@ export async function run(groups: readonly Group[], options: RunOptions): Promis
     };
     try {
       for (const system of systems) await attempt(system, () => system.prepare?.());
-      for (let round = 1; round <= options.rounds; round++) {
+      for (let round = 1; round <= Math.min(options.rounds, group.roundsMax ?? options.rounds); round++) {
         for (const system of rotated(systems, round)) {
           await attempt(system, () => runSystem(group, system, round));
         }

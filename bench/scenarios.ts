@@ -1,10 +1,12 @@
 /** The table of everything that `npm run bench` can measure. */
 
+import { resolve } from "node:path";
 import { cacheLimits } from "../src/api/http/exchange/limits.ts";
 import { startEtcd } from "../test/proof/engine-log.ts";
+import { crowd, polls, saleBazaar } from "./queue-load.ts";
 import { bazaar, bazaarOn, closedBazaar, closedPeer, filledBazaar, forked, type System } from "./servers.ts";
 import { hotItemHolds, shopOrders, shopReads } from "./shop-load.ts";
-import { batches, shopItemCount } from "./workload.ts";
+import { batches, oneItemOrders, shopItemCount } from "./workload.ts";
 import { closedLoop, overNetwork, ownWarmUp, preferredLeader, rest, startTime, type Work } from "./works.ts";
 
 /** Systems that do the same work in turn. Each works in the order of the list, and starts anew for each round. */
@@ -13,6 +15,8 @@ export interface Group {
   readonly title: string;
   /** The first is the one that the others are compared with. */
   readonly systems: readonly System[];
+  /** For a group whose round takes minutes. */
+  readonly roundsMax?: number;
   readonly works: readonly Work[];
 }
 
@@ -61,6 +65,27 @@ export const shop = {
   bare,
 } as const;
 
+/** `BAZAAR_BENCH_BASE` names a built checkout of another version to compare with. Without it, the base is this checkout. */
+const basePath = process.env.BAZAAR_BENCH_BASE;
+const base = basePath === undefined ? {} : { entry: resolve(basePath, "bin/bazaar.mjs") };
+
+/** The systems of the waiting room's rows. */
+export const queue = {
+  open: saleBazaar("Bazaar, open", "open"),
+  closed: saleBazaar(ours.name, "shop"),
+  tls: saleBazaar("Bazaar, TLS", "tls"),
+  basePolled: basePath === undefined ? undefined : saleBazaar("base version", "shop", base),
+  baseOrdered: bazaar(
+    `${basePath === undefined ? "Bazaar" : "base version"}, 64 ordering connections`,
+    base,
+    shopItemCount,
+  ),
+} as const;
+
+const polled = [queue.open, queue.closed, ...(queue.basePolled ? [queue.basePolled] : [])];
+const pollsOrPosts: Work["measure"] = (server, seconds) =>
+  (server.market === undefined ? closedLoop({ requests: oneItemOrders }) : polls)(server, seconds);
+
 const settled: Work = { ...warmUp(1, preferredLeader), systems: [ours.name] };
 
 const bothCaches = [shop.ours.name, shop.noCache.name];
@@ -97,6 +122,39 @@ export const groups: readonly Group[] = [
         name: "hot-holds",
         title: "a buyer's hold and its confirmation, 64 connections",
         measure: hotItemHolds(64),
+      },
+    ],
+  },
+  {
+    name: "polling",
+    title: "Polls of a sale's queue",
+    systems: [bare, ...polled],
+    works: [
+      warmUp(1, pollsOrPosts),
+      { name: "kept-polls", title: "64 connections", times: 2, measure: pollsOrPosts },
+    ],
+  },
+  {
+    name: "browsers",
+    title: "Checkout beside waiting buyers",
+    systems: [queue.closed, queue.tls, queue.baseOrdered],
+    roundsMax: 1,
+    works: [
+      { ...warmUp(3, shopOrders(64)), systems: [queue.baseOrdered.name] },
+      warmUp(1, preferredLeader),
+      {
+        name: "busy-orders",
+        title: "orders, 64 connections",
+        systems: [queue.baseOrdered.name],
+        times: 2,
+        measure: shopOrders(64),
+      },
+      {
+        name: "browser-polls",
+        title: "polls; latencies of checkout",
+        systems: [queue.closed.name, queue.tls.name],
+        times: 45,
+        measure: crowd,
       },
     ],
   },

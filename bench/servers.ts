@@ -19,6 +19,8 @@ export interface Server {
   readonly items?: number;
   /** Of the key that confirms holds and signs the tokens of buyers. */
   readonly secret?: string;
+  /** Its certificate, if it speaks TLS. */
+  readonly ca?: string;
   close(): Promise<void>;
 }
 

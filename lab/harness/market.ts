@@ -50,6 +50,8 @@ export interface MarketOptions {
   readonly logSegment?: number;
   /** The content of a market file, with which the market is created. */
   readonly definition?: object;
+  /** The `bin/bazaar.mjs` of another checkout, whose `up` runs instead of this one's. */
+  readonly entry?: string;
   /** Further flags for `up`. */
   readonly words?: readonly string[];
   /** Called before the first start, to fill the data directory. A promise is awaited. */
@@ -144,7 +146,7 @@ export class Market {
     this.#timeline = undefined;
     const started = performance.now();
     const port = this.#url === "" ? await publicPorts.choose(internalHost) : this.port;
-    const words = [entry, "up", "--data", this.data, "--port", `${port}`, ...this.#flags()];
+    const words = [options.entry ?? entry, "up", "--data", this.data, "--port", `${port}`, ...this.#flags()];
     // The console's default port would lie in the block of another market.
     if (!words.includes("--console")) words.push("--console", `${await publicPorts.choose(internalHost)}`);
     const { openFilesMax, environment, directory } = options;

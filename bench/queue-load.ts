@@ -1,0 +1,154 @@
+/** A sale of 300 units, and the loads of its waiting buyers. */
+import { execFileSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { readFileSync } from "node:fs";
+import http from "node:http";
+import https from "node:https";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { MarketOptions } from "../lab/harness/market.ts";
+import { IdempotencyKeys } from "../src/api/http/writes/idempotency-keys.ts";
+import { issueTicket, readTicket } from "../src/api/routes/waiting-room/ticket.ts";
+import { present } from "../src/lib/assert.ts";
+import { readSecret } from "../src/processes/supervisor/data-directory/data-directory.ts";
+import type { CrowdOptions, CrowdResult } from "./browsers.ts";
+import { buyerToken } from "./buyer-token.ts";
+import { pollRequest, queuePath } from "./page-requests.ts";
+import { startProgram } from "./program.ts";
+import { bazaar, type Server, type System } from "./servers.ts";
+import { TemporaryDirectory } from "./temporary-directory.ts";
+import { shopOrigin } from "./workload.ts";
+import { scripted, type Work } from "./works.ts";
+
+const tokenLifeMs = 3_600_000;
+/** More than a front-end remembers tokens of, so that each poll's token is verified, as in a large crowd. */
+const pollingBuyers = 110_000;
+const checkoutEveryMs = 50;
+
+/** Resolves to the reply's `data`. The connection is kept for later calls unless `isNew`. */
+async function post(
+  { url, ca }: Server,
+  path: string,
+  token: string | undefined,
+  body: object,
+  isNew = false,
+): Promise<Readonly<Record<"id" | "secret" | "ticket", string>>> {
+  const headers = { "content-type": "application/json", ...(token && { authorization: `Bearer ${token}` }) };
+  const options = {
+    method: "POST",
+    headers,
+    ca,
+    servername: "localhost",
+    signal: AbortSignal.timeout(30_000),
+  };
+  const reply = await new Promise<http.IncomingMessage>((resolve, reject) => {
+    (ca === undefined ? http : https)
+      .request(url + path, { ...options, ...(isNew && { agent: false }) }, resolve)
+      .on("error", reject)
+      .end(JSON.stringify(body));
+  });
+  const answer = await text(reply);
+  if (reply.statusCode !== 200) throw new Error(`POST ${path} was answered with ${answer}`);
+  return JSON.parse(answer).data;
+}
+
+/** A new market with a sale for each round. `tls` is a `shop` with a P-256 certificate. */
+export function saleBazaar(name: string, kind: "open" | "shop" | "tls", options: MarketOptions = {}): System {
+  const start = async (): Promise<Server> => {
+    const token = randomUUID();
+    const directory = new TemporaryDirectory("sale");
+    const [cert, key] = [join(directory.path, "cert.pem"), join(directory.path, "key.pem")];
+    const words = kind === "open" ? [] : ["--access", "shop", "--allow-origin", shopOrigin];
+    let started: Server | undefined;
+    const close = async (): Promise<void> => {
+      await started?.close();
+      directory.remove();
+    };
+    try {
+      if (kind === "tls") {
+        const request =
+          "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=localhost";
+        execFileSync("openssl", [...request.split(" "), "-keyout", key, "-out", cert], { stdio: "ignore" });
+        words.push("--tls-cert", cert, "--tls-key", key);
+      }
+      started = await bazaar(name, { ...options, words, environment: { BAZAAR_TOKEN: token } }).start();
+      const server = { ...started, close, ...(kind === "tls" && { ca: readFileSync(cert, "utf8") }) };
+      await post(server, "/stocks", token, { name: "LP", priceMinor: 100, quantity: 300 });
+      await post(server, "/sales", token, { name: "drop", items: ["LP"] });
+      if (kind === "open") return server;
+      const { secret } = await post(server, "/keys", token, { name: "web", scopes: ["checkout"] });
+      return { ...server, secret };
+    } catch (error) {
+      await close();
+      throw error;
+    }
+  };
+  return { name, start };
+}
+
+/** Buyers poll in turn over 64 connections, with tokens if the market needs them. Their tickets are signed here, to save time. */
+export const polls: Work["measure"] = async (server, seconds) => {
+  const { market, secret } = server;
+  const keys = new IdempotencyKeys(present(market && readSecret(market.data), "the market's secret"));
+  const { ticket } = await post(server, queuePath, secret, { customer: "first" });
+  const { sale, arrival } = present(readTicket(keys, ticket), "a valid ticket");
+  const buyers = Array.from({ length: pollingBuyers }, (_, i) => {
+    const customer = `customer-${arrival}-${i}`;
+    const token = secret === undefined ? "-" : buyerToken(secret, customer, Date.now() + tokenLifeMs);
+    return `${token} ${issueTicket(keys, { sale, arrival, customer })}`;
+  });
+  const script = `
+local requests, n = {}, 0
+init = function(args)
+  for token, ticket in string.gmatch("${buyers.join(" ")}", "(%S+) (%S+)") do
+    local body = '{"ticket":"' .. ticket .. '"}'
+    requests[#requests + 1] = string.format(${JSON.stringify(pollRequest(secret && "%s", "%s", "%d"))}, #body, ${secret ? "token, " : ""}body)
+  end
+end
+request = function()
+  n = n + 1
+  return requests[n % #requests + 1]
+end`;
+  return await scripted(script, 64, 1)(server, seconds);
+};
+
+/** A buyer holds a unit over a new connection, and the shop confirms over a kept one. Resolves to the times of both. */
+async function checkOut(server: Server, secret: string): Promise<readonly number[]> {
+  const token = buyerToken(secret, randomUUID(), Date.now() + tokenLifeMs);
+  const beganMs = performance.now();
+  const { id } = await post(server, "/holds", token, { lines: [{ id: 1, quantity: 1 }] }, true);
+  const heldMs = performance.now();
+  await post(server, `/holds/${id}/confirm`, secret, {});
+  return [heldMs - beganMs, performance.now() - heldMs];
+}
+
+/** The crowd of browsers.ts. The operations are its polls, and the latencies are those of checkouts beside it. */
+export const crowd: Work["measure"] = async (server, seconds) => {
+  const secret = present(server.secret, "a key");
+  const options: CrowdOptions = { port: Number(new URL(server.url).port), secret, ca: server.ca, seconds };
+  await checkOut(server, secret);
+  const browsers = startProgram("./browsers.ts", [JSON.stringify(options)]);
+  try {
+    await browsers.reply();
+    const checkouts = Array.from({ length: (1_000 * seconds) / checkoutEveryMs }, (_, i) =>
+      sleep(i * checkoutEveryMs)
+        .then(() => checkOut(server, secret))
+        .catch(() => []),
+    );
+    const { polls: operations, buyers, connections, errors } = (await browsers.reply()) as CrowdResult;
+    const times = (await Promise.all(checkouts)).flat().sort((a, b) => a - b);
+    const at = (share: number): number => times[Math.floor(share * times.length)] ?? Number.NaN;
+    const failed = checkouts.length - times.length / 2;
+    return {
+      operations,
+      seconds,
+      crowd: { buyers, connections },
+      p50Ms: at(0.5),
+      p99Ms: at(0.99),
+      errors: errors + failed,
+    };
+  } finally {
+    await browsers.close();
+  }
+};
