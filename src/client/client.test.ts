@@ -145,7 +145,11 @@ test("some units of an order are taken back, and the order lists them", async (t
 
 test("a customer is forgotten in as many parts as the service needs", async (t) => {
   const { client } = await against(t, {});
-  assert.partialDeepStrictEqual(await client.forgetCustomer("Ann"), { kind: "forgotten", orders: 3 });
+  assert.partialDeepStrictEqual(await client.forgetCustomer("Ann"), {
+    kind: "forgotten",
+    orders: 3,
+    unshipped: [4],
+  });
 });
 
 test("the filters of lists are sent as they are", async (t) => {

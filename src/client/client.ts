@@ -454,6 +454,7 @@ export class BazaarClient {
    */
   async forgetCustomer(customer: string): Promise<T.ForgetResult> {
     let orders = 0;
+    const unshipped: number[] = [];
     for (let after = "0"; ; ) {
       const wish = { customer, after };
       const part = await this.#api.change(
@@ -465,7 +466,15 @@ export class BazaarClient {
       );
       if (part.kind === "refused") return part;
       orders += part.orders;
-      if (part.next === undefined) return { kind: "forgotten", orders, key: part.key, facts: part.facts };
+      unshipped.push(...(part.unshipped ?? []));
+      if (part.next === undefined)
+        return {
+          kind: "forgotten",
+          orders,
+          ...(unshipped.length > 0 && { unshipped }),
+          key: part.key,
+          facts: part.facts,
+        };
       after = part.next;
     }
   }

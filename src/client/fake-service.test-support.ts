@@ -130,7 +130,7 @@ class Api {
     }
     if (first === "customers") {
       const { after } = content as { readonly after: string };
-      const data = after === "0" ? { orders: 2, next: "9" } : { orders: 1 };
+      const data = after === "0" ? { orders: 2, unshipped: [4], next: "9" } : { orders: 1 };
       return { status: 200, position: market.position, body: { data } };
     }
     if (first !== "stocks") return nothingHere;

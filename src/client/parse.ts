@@ -3,6 +3,7 @@
  * ignores unknown fields. Whatever a schema of the API describes is parsed by generated code (scripts/api-parsers.ts).
  */
 import {
+  each,
   entryOf,
   type FieldParser,
   type Fields,
@@ -80,10 +81,15 @@ export const parseImport: Parser<Imported> = generated.parseImported;
 
 export function parseForgotten(value: unknown): {
   readonly orders: number;
+  readonly unshipped?: readonly number[];
   readonly next: string | undefined;
 } {
   const forgotten = fields(value, "the reply");
-  return { orders: integer(forgotten, "orders"), next: optionalText(forgotten, "next") };
+  return {
+    orders: integer(forgotten, "orders"),
+    ...optionalFields(forgotten, { unshipped: each(integer) }),
+    next: optionalText(forgotten, "next"),
+  };
 }
 
 export function parseOrders(value: unknown): Order[] {

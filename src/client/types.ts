@@ -375,7 +375,12 @@ export interface Imported
 export type ImportResult = ((Imported & { readonly kind: "imported" }) | Refused) & Concluded;
 
 /** `orders`: how many orders no longer name the customer. */
-export type ForgetResult = ({ readonly kind: "forgotten"; readonly orders: number } | Refused) & Concluded;
+/** `unshipped` has the numbers of the erased orders that still have units to ship, if there are any. */
+export type ForgetResult = (
+  | { readonly kind: "forgotten"; readonly orders: number; readonly unshipped?: readonly number[] }
+  | Refused
+) &
+  Concluded;
 
 /** `item` shows the state after the change. */
 export type ItemChangeResult = ({ readonly kind: "changed"; readonly item: Item } | Refused) & Concluded;
@@ -422,6 +427,10 @@ export interface ItemFilter {
 export interface OrderFilter {
   /** Only orders of the item with this name. */
   readonly name?: string;
+  /** Like `name`, but also the orders of bundles that took units of the item. Requires the scope `read`. */
+  readonly uses?: string;
+  /** With `uses`: only orders that still have units which were sold while the item did not require shipping. */
+  readonly shippingMissed?: boolean;
   readonly customer?: string;
   readonly reference?: string;
   /** Only orders with a higher number. */
@@ -435,7 +444,7 @@ export interface OrderFilter {
   readonly status?: "filled" | "cancelled";
   /** `unfulfilled`, `partial` or `fulfilled`, or several with commas between them. */
   readonly fulfillment?: string;
-  /** Text that the customer or the reference must contain. A page may be empty and still have a `next`. */
+  /** Text in the customer, a reference, an item's name, metadata or tracking. A page may be empty and still have a `next`. */
   readonly q?: string;
   readonly limit?: number;
 }

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, test } from "node:test";
 import { goods, inSession, named, openShop, order, Shop, underKey } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
+import { holdRules } from "../../features/holds/requests.ts";
 import { logIndex, orderNumber, position, term } from "../../lib/units.ts";
 import { integritySince } from "../../market/versions.ts";
 import { findOrders } from "../store/all-pages.test-support.ts";
@@ -35,6 +36,38 @@ test("an erased customer's texts are nowhere in the files, not even in their unu
     assert.ok(files.some((bytes) => bytes.includes("Bob Example")));
     assert.ok(!files.some((bytes) => bytes.includes("Ann Example")));
   }
+});
+
+test("no text stays in the pages that forgotten holds have freed", async () => {
+  const store = await scratch.open();
+  const shop = new Shop();
+  let index = 0;
+  const write = (commands: readonly Command[]): Promise<void> => {
+    store.append(logIndex(++index), term(1), shop.run(commands).rows);
+    return store.flush();
+  };
+  const items = [{ name: "Lamp", priceMinor: 5, quantity: 400 }];
+  await write([{ kind: "found", rules: integritySince, definition: { ...goods, items } }]);
+  const cart = { shape: "single", lines: [named("Lamp", 1)], ticks: 1, ticksMax: 1, unitsMax: 1 } as const;
+  const customer = "Ann Example";
+  const metadata = [{ key: "address", value: customer.padEnd(150, ".") }];
+  await write(
+    Array.from({ length: 400 }, (_, i) => ({
+      kind: "hold",
+      id: underKey(i + 1),
+      hold: [i, 0, 0, 1],
+      customer,
+      metadata,
+      ...cart,
+    })),
+  );
+  await write(Array(3).fill({ kind: "tick" }));
+  await write(Array(holdRules.of(shop.market).endedHoldTicks + 10).fill({ kind: "tick" }));
+  await write([
+    { kind: "forget-customer", customer, orders: [], changes: shop.journal.map((row) => row.position) },
+  ]);
+  await store.close();
+  assert.ok(!readFileSync(scratch.file).includes(customer));
 });
 
 test("metadata and the texts of events are erased at once, and then from the files", async () => {

@@ -63,8 +63,9 @@ test("a search finds the current metadata and tracking", async (t) => {
   for (const address of ["12 Élm Street", "3 Oak Road"])
     await ok("POST /orders", { name: "Lamp", quantity: 1, metadata: { address } });
   await ok("PATCH /orders/1", { metadata: { address: "4 Ash Lane" } });
-  await ok("POST /orders/0/fulfillments", { tracking: "DHL-0034" });
-  const cases = { "élm s": [0], oak: [], ASH: [1], "dhl-00": [0], address: [] };
+  await ok("POST /orders/0/fulfillments", { tracking: "typo" });
+  await ok("POST /orders/0/fulfillments/tracking", { id: 1, tracking: "DHL-0034" });
+  const cases = { "élm s": [0], oak: [], typo: [], ASH: [1], "dhl-00": [0], address: [] };
   for (const [q, numbers] of Object.entries(cases))
     assert.deepEqual(numbersOf(await ok(`GET /orders?q=${encodeURIComponent(q)}`)), numbers, q);
 });
