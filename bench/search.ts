@@ -24,7 +24,8 @@ const { values } = parseArgs({
 });
 const ordersPerBatch = 500;
 const buyersAtOnce = 50;
-const searches = 4;
+/** Searches and erasures are repeated until either limit. */
+const repetitions = { count: 30, processorMs: 12_000 };
 const lp = { name: "Night Drive LP", quantity: 1 };
 const ticket = { name: "Ticket", quantity: 1 };
 const stock = { priceMinor: 2_500, quantity: 100_000_000 };
@@ -102,13 +103,20 @@ function usedMs(market: Market): number {
 
 type Step = (market: Market, step: number) => Promise<unknown>;
 
-/** Prints the time of one of `count` operations, of which each step does `perStep`. */
-async function compare(name: string, count: number, perStep: number, run: Step): Promise<void> {
-  const steps = Math.ceil(count / perStep);
+/** Prints the time of one of `count` operations, of which each step does `perStep`. It stops early after `maxMs`. */
+async function compare(
+  name: string,
+  count: number,
+  perStep: number,
+  run: Step,
+  maxMs?: number,
+): Promise<void> {
   const times = await Promise.all(
     markets.map(async (market) => {
       const before = usedMs(market);
-      for (let step = 0; step < steps; step++) await run(market, step);
+      let steps = 0;
+      while (steps * perStep < count && (maxMs === undefined || usedMs(market) - before < maxMs))
+        await run(market, steps++);
       await storedEverywhere(market);
       return (usedMs(market) - before) / (steps * perStep);
     }),
@@ -126,7 +134,7 @@ try {
   const harness = values.against && pathToFileURL(resolve(values.against, "lab/harness/market.ts")).href;
   const others = harness ? [((await import(harness)) as { Market: typeof Market }).Market] : [];
   for (const program of [Market, ...others]) {
-    markets.push(await program.start({ standalone: values.standalone, definition }));
+    markets.push(await program.start({ words: values.standalone ? ["--standalone"] : [], definition }));
   }
   printRow("processor time of one", harness ? ["this", "other", "ratio"] : []);
   await compare(
@@ -138,8 +146,8 @@ try {
   await compare("hold, confirmation and tracking", Number(values.checkouts), buyersAtOnce, (market, step) =>
     Promise.all(Array.from({ length: buyersAtOnce }, (_, i) => checkOut(market, step * buyersAtOnce + i))),
   );
-  await compare("search", searches, 1, search);
-  await compare("erasure", searches, 1, erase);
+  await compare("search", repetitions.count, 1, search, repetitions.processorMs);
+  await compare("erasure", repetitions.count, 1, erase, repetitions.processorMs);
   await compare(
     "order without texts, in batches",
     Number(values.orders),

@@ -15,7 +15,8 @@ interface Block {
   readonly first: number;
   readonly next: number;
   readonly items: string;
-  readonly texts: Buffer;
+  /** Null if the searched text is not among them. */
+  readonly texts: string | null;
 }
 
 /** Finds candidates in consecutive blocks, which have the orders from `first` up to just before `next`. */
@@ -36,7 +37,7 @@ function scanTexts(text: string): Scan {
   const part = oneLine(text);
   return (blocks) =>
     blocks.flatMap(({ first, texts }) =>
-      texts.includes(part) ? linesWhere(first, texts.toString(), (line) => line.includes(part)) : [],
+      texts === null ? [] : linesWhere(first, texts, (line) => line.includes(part)),
     );
 }
 
@@ -60,8 +61,11 @@ export function searchFinder(database: Database.Database): SearchFinder {
     )
     .pluck();
   const allOrders = inChunks<undefined>((_, ...range) => selectNumbers.all(...range) as OrderNumber[]);
-  const selectBlocks = database.prepare<[number], Block>(
-    `SELECT * FROM order_texts WHERE first < +? ORDER BY first DESC LIMIT ${blocksPerRead}`,
+  // In long texts GLOB is much faster than `instr`.
+  const selectBlocks = database.prepare<{ pattern: string | null; below: number }, Block>(
+    "SELECT first, next, items, " +
+      "iif($pattern IS NOT NULL AND CAST(texts AS TEXT) GLOB $pattern, CAST(texts AS TEXT), NULL) AS texts " +
+      `FROM order_texts WHERE first < +$below ORDER BY first DESC LIMIT ${blocksPerRead}`,
   );
   const selectEvents = database
     .prepare(
@@ -70,10 +74,16 @@ export function searchFinder(database: Database.Database): SearchFinder {
     .pluck();
   const journalAfter = database.prepare("SELECT 1 FROM journal WHERE position > +? LIMIT 1");
 
-  function* find(scans: readonly Scan[], after: number, before: number): Iterable<OrderNumber> {
+  function* find(
+    scans: readonly Scan[],
+    after: number,
+    before: number,
+    text?: string,
+  ): Iterable<OrderNumber> {
+    const pattern = text === undefined ? null : `*${oneLine(text).replace(/[*?[]/g, "[$&]")}*`;
     yield* allOrders(undefined, Math.max(after, extent().nextOrder - 1), before);
     for (let below = before; below > after + 1; ) {
-      const blocks = selectBlocks.all(below);
+      const blocks = selectBlocks.all({ pattern, below });
       const [next, first] = [blocks[0]?.next, blocks.at(-1)?.first];
       if (next === undefined || first === undefined) return;
       // Every read proposes its oldest order, so that the caller can end a page there if nothing matches.
@@ -91,7 +101,12 @@ export function searchFinder(database: Database.Database): SearchFinder {
       // An event beyond the index may belong to any order.
       if (journalAfter.get(extent().position) !== undefined) return allOrders(undefined, after, before);
       const scanEvents: Scan = (_, first, next) => selectEvents.all(first, next, text) as number[];
-      return find([scanTexts(text), scanEvents, scanItems(items), scanNumber(Number(text))], after, before);
+      return find(
+        [scanTexts(text), scanEvents, scanItems(items), scanNumber(Number(text))],
+        after,
+        before,
+        text,
+      );
     },
   };
 }

@@ -46,7 +46,7 @@ function sell(count: number): number {
     run(
       ...Array.from({ length: 24 }, () => order(id(), "buy", named("Ticket", 1))),
       { kind: "hold", id: id(), shape: "single", lines: [named("Set", 1)], hold, ...limits, ...texts },
-      { kind: "confirm-hold", id: id(), hold, reference: `paid ${customer}` },
+      { kind: "confirm-hold", id: id(), hold, reference: `[paid*] ${customer}` },
     );
     const target = { order: orderNumber(shop.market.nextOrder - 1), by: { note: `ask ${customer}` } };
     run(
@@ -94,7 +94,7 @@ const search = (text: string, ...ids: number[]) => ({
   search: { text: text.toLowerCase(), items: new Set(ids) },
 });
 const filters: readonly Omit<OrderFilter, "limit">[] = [
-  ...["annika", "bob\nİlk", "ΟΔΟΣ 1", "l_1", "set", "300", "2500"].map((text) => search(text)),
+  ...["annika", "bob\nİlk", "ΟΔΟΣ 1", "l_1", "[paid*] b", "set", "300", "2500"].map((text) => search(text)),
   search("a sku", 3),
   { ...search("sokak"), asOf: position(700), after: orderNumber(24), before: orderNumber(599) },
   { ...search("bob"), fulfillment: ["fulfilled"] },

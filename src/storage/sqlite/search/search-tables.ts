@@ -19,7 +19,8 @@ import { customerKey } from "../../../market/values/customer-key.ts";
 import type { Metadata } from "../../../market/values/metadata.ts";
 import { hashOfText } from "../indexes/order-runs.ts";
 
-export const oneLine = (text: string): string => (text.includes("\n") ? text.replaceAll("\n", " ") : text);
+/** Also replaces NUL, at which SQLite stops comparing. */
+export const oneLine = (text: string): string => text.replace(/[\n\0]/g, " ");
 
 function metadataText(metadata: Metadata = []): string {
   let text = "";
