@@ -63,6 +63,8 @@ const replies: Readonly<Record<string, Differences>> = {
     alwaysPresent: ["reference", "customer", "endedAt", "order"],
   },
   Webhook: { omitted: ["addedAt", "failingSince"], alwaysPresent: ["error"], computed: { secret } },
+  PackingOrder: {},
+  ImportedParcels: {},
   Imported: {
     omitted: [
       "dryRun",

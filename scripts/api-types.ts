@@ -39,6 +39,7 @@ const used = [
   ...["Webhook", "Imported", "StockMovement", "Key", "NewKey", "Access", "AccessChange", "Actor", "Caller"],
   ...["Product", "ProductChange", "Location", "NewLocation", "Transfer", "NewTransfer", "HoldRelease"],
   ...["Sale", "NewSale", "Place", "WaitingListEntry", "NewWaitingListEntry", "SalesReport"],
+  ...["PackingOrder", "ImportedParcels"],
   ...["WaitingListRemoval", "RemovedEntries", "OfferState", "SaleChange", "Admission"],
   ...[
     "NewFulfillment",

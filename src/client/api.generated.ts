@@ -688,7 +688,7 @@ export interface components {
         readonly Key: {
             readonly id: number;
             readonly name: string;
-            readonly scopes: readonly ("read" | "checkout" | "stock" | "admin")[];
+            readonly scopes: readonly ("read" | "checkout" | "stock" | "admin" | "fulfill")[];
             /**
              * @description `suspended`: restored from a backup, and not accepted until it is resumed.
              * @enum {string}
@@ -700,7 +700,7 @@ export interface components {
         readonly NewKey: {
             /** @example web */
             readonly name: string;
-            readonly scopes: readonly ("read" | "checkout" | "stock" | "admin")[];
+            readonly scopes: readonly ("read" | "checkout" | "stock" | "admin" | "fulfill")[];
         };
         readonly Access: {
             /** @enum {string} */
@@ -738,7 +738,7 @@ export interface components {
         };
         readonly Caller: {
             readonly key: string;
-            readonly scopes: readonly ("read" | "checkout" | "stock" | "admin")[];
+            readonly scopes: readonly ("read" | "checkout" | "stock" | "admin" | "fulfill")[];
             readonly market: string;
             readonly currency: string;
             readonly decimals: number;
@@ -1050,6 +1050,53 @@ export interface components {
                 readonly name: string;
                 readonly units: number;
                 readonly revenueMinor: number;
+            }[];
+        };
+        readonly PackingOrder: {
+            readonly number: number;
+            /** Format: date-time */
+            readonly at: string;
+            readonly lines: readonly {
+                readonly id: number;
+                readonly name: string;
+                readonly quantity: number;
+                readonly unfulfilled?: number;
+                readonly fulfilled?: number;
+            }[];
+            /** @description What the unshipped units take from the shelves. */
+            readonly parts: readonly {
+                readonly line: number;
+                readonly id: number;
+                readonly name: string;
+                readonly quantity: number;
+                readonly location: string;
+            }[];
+            /** @description The buyer has got the whole payment back. */
+            readonly fullyRefunded: boolean;
+            readonly customer?: string;
+            readonly metadata?: {
+                readonly [key: string]: string;
+            };
+            /**
+             * @description Absent if nothing ships, or if the order is cancelled.
+             * @enum {string}
+             */
+            readonly fulfillment?: "unfulfilled" | "partial" | "fulfilled";
+            readonly fulfillments?: readonly components["schemas"]["Fulfillment"][];
+        };
+        readonly ImportedParcels: {
+            readonly dryRun: boolean;
+            /** @description Parcels that are recorded now. */
+            readonly shipped: number;
+            /** @description Parcels whose order had their tracking text already. */
+            readonly unchanged: number;
+            /** @description Rows without a tracking text. */
+            readonly skipped: number;
+            /** @description Parcels that are not recorded. `line` is that of the file. */
+            readonly problems: readonly {
+                readonly line: number;
+                readonly order: number;
+                readonly problem: string;
             }[];
         };
         /**

@@ -13,7 +13,7 @@
  * has a file of its own.
  */
 import { isBatchWhole } from "./answers.ts";
-import { importItems } from "./import-items.ts";
+import { importItems, importParcels } from "./import-items.ts";
 import { ItemPath } from "./item-path.ts";
 import { followStock } from "./live-stock.ts";
 import type { ClientOptions } from "./options.ts";
@@ -177,7 +177,7 @@ export class BazaarClient {
     return await this.#api.change("POST", `/orders/${number}/return`, wish, key, reply.returnedOrder);
   }
 
-  /** Record that units were shipped, by default all that are left. Requires the scope `checkout`. */
+  /** Record that units were shipped, by default all that are left. Requires the scope `checkout` or `fulfill`; see `PackingOrder`. */
   async fulfillOrder(
     number: number,
     wish: O.FulfillmentWish = {},
@@ -186,7 +186,7 @@ export class BazaarClient {
     return await this.#api.change("POST", `/orders/${number}/fulfillments`, wish, key, reply.fulfilledOrder);
   }
 
-  /** Undo a fulfilment that was recorded by mistake. Requires the scope `checkout`. */
+  /** Undo a fulfilment that was recorded by mistake. Requires the scope `checkout` or `fulfill`. */
   async cancelFulfillment(
     number: number,
     which: O.FulfillmentCancellation,
@@ -201,7 +201,7 @@ export class BazaarClient {
     );
   }
 
-  /** Correct a fulfilment's tracking text, or remove it with `null`. Requires the scope `checkout`. */
+  /** Correct a fulfilment's tracking text, or remove it with `null`. Requires the scope `checkout` or `fulfill`. */
   async changeTracking(
     number: number,
     change: O.TrackingChange,
@@ -209,6 +209,18 @@ export class BazaarClient {
   ): Promise<O.OrderChangeResult> {
     const path = `/orders/${number}/fulfillments/tracking`;
     return await this.#api.change("POST", path, change, key, reply.changedOrder);
+  }
+
+  /** One page of the orders that have units to ship, the oldest first. Requires the scope `read` or `fulfill`. */
+  async ordersToShip(
+    page: { readonly after?: string; readonly limit?: number } = {},
+  ): Promise<O.PackingOrdersPage> {
+    return reply.ordersToShip(await this.#api.readCurrent("/to-ship", { ...page }));
+  }
+
+  /** Record the parcels of a table (docs/shipping.md). It can be repeated. Requires the scope `checkout` or `fulfill`. */
+  async importParcels(file: string | Uint8Array, { dryRun = false } = {}): Promise<O.ParcelImportResult> {
+    return await importParcels(this.#api, file, dryRun);
   }
 
   /** Record a refund without goods. Bazaar moves no money. Requires the scope `checkout`. */

@@ -1,7 +1,10 @@
-/** Uploads a file of items. Unlike other changes, it has a body that is not JSON, and its options in the query. */
+/** Uploads a file of items or parcels. Unlike other changes, it has a body that is not JSON, and its options in the query. */
+
 import { changeResult } from "./answers.ts";
 import type { Fields } from "./fields.ts";
+import type { ParcelImportResult } from "./order-types.ts";
 import { parseImport } from "./parse.ts";
+import { parseImportedParcels } from "./parsers.generated.ts";
 import type { Requester } from "./requester.ts";
 import type { ImportOptions, ImportResult } from "./types.ts";
 
@@ -17,16 +20,33 @@ export async function importItems(
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(others)) if (value !== undefined) query.set(name, String(value));
   for (const [name, heading] of Object.entries(columns)) query.append("column", `${name}=${heading}`);
+  return await upload(api, `/${resource}/import?${query}`, file, parseImport);
+}
+
+export async function importParcels(
+  api: Requester,
+  file: string | Uint8Array,
+  dryRun: boolean,
+): Promise<ParcelImportResult> {
+  return await upload(api, `/to-ship/import?dryRun=${dryRun}`, file, parseImportedParcels);
+}
+
+async function upload<Summary>(
+  api: Requester,
+  path: string,
+  file: string | Uint8Array,
+  parseSummary: (data: unknown) => Summary,
+) {
   const [body, type] =
     typeof file === "string"
       ? [file, "text/csv; charset=utf-8"]
       : [new Uint8Array(file), "application/octet-stream"];
   const what = {
-    ...api.request("POST", `/${resource}/import?${query}`, undefined, { "content-type": type }),
+    ...api.request("POST", path, undefined, { "content-type": type }),
     body,
   };
   const key = api.newKey();
   const reply = await api.sender.send(what, { kind: "change", key }, { delayMs: importMs });
-  const parse = ({ data }: Fields) => ({ kind: "imported", ...parseImport(data) }) as const;
+  const parse = ({ data }: Fields) => ({ kind: "imported", ...parseSummary(data) }) as const;
   return { ...changeResult(reply, key, parse), key, facts: reply.facts };
 }

@@ -1,6 +1,6 @@
 /** The types of what follows a purchase: amounts, metadata, shipping, refunds and exchanges. See also types.ts. */
 import type { components } from "./api.generated.ts";
-import type { Concluded, LineWish, Order, Refused } from "./types.ts";
+import type { Concluded, LineWish, Order, Refused, ReplyFacts } from "./types.ts";
 
 type Api = components["schemas"];
 
@@ -22,6 +22,18 @@ export type Fulfillment = Api["Fulfillment"];
 export type FulfillmentWish = Api["NewFulfillment"];
 
 export type FulfillmentCancellation = Pick<Fulfillment, "id"> & Pick<FulfillmentWish, "note">;
+
+/** An order without amounts. For a key with the scope `fulfill` alone, the `order` of a result has only these fields. */
+export type PackingOrder = Api["PackingOrder"];
+
+export interface PackingOrdersPage {
+  readonly orders: readonly PackingOrder[];
+  readonly next: string | undefined;
+  readonly facts: ReplyFacts;
+}
+
+export type ParcelImportResult = (({ readonly kind: "imported" } & Api["ImportedParcels"]) | Refused) &
+  Concluded;
 
 export type TrackingChange = Api["TrackingChange"];
 

@@ -325,6 +325,71 @@ export function parseWebhook(value: unknown) {
   };
 }
 
+export const optionalOfPackingOrder_lines = {
+  unfulfilled: f.integer,
+  fulfilled: f.integer,
+};
+
+export function parsePackingOrder_lines(value: unknown) {
+  const from = f.fields(value, "PackingOrder.lines");
+  return {
+    id: f.integer(from, "id"),
+    name: f.text(from, "name"),
+    quantity: f.integer(from, "quantity"),
+    ...f.optionalFields(from, optionalOfPackingOrder_lines),
+  };
+}
+
+export function parsePackingOrder_parts(value: unknown) {
+  const from = f.fields(value, "PackingOrder.parts");
+  return {
+    line: f.integer(from, "line"),
+    id: f.integer(from, "id"),
+    name: f.text(from, "name"),
+    quantity: f.integer(from, "quantity"),
+    location: f.text(from, "location"),
+  };
+}
+
+export const optionalOfPackingOrder = {
+  customer: f.text,
+  metadata: f.textMap,
+  fulfillment: f.word<"unfulfilled" | "partial" | "fulfilled">,
+  fulfillments: f.each(f.nested(parseFulfillment)),
+};
+
+export function parsePackingOrder(value: unknown) {
+  const from = f.fields(value, "PackingOrder");
+  return {
+    number: f.integer(from, "number"),
+    at: f.text(from, "at"),
+    lines: f.each(f.nested(parsePackingOrder_lines))(from, "lines"),
+    parts: f.each(f.nested(parsePackingOrder_parts))(from, "parts"),
+    fullyRefunded: f.flag(from, "fullyRefunded"),
+    ...f.optionalFields(from, optionalOfPackingOrder),
+  };
+}
+
+export function parseImportedParcels_problems(value: unknown) {
+  const from = f.fields(value, "ImportedParcels.problems");
+  return {
+    line: f.integer(from, "line"),
+    order: f.integer(from, "order"),
+    problem: f.text(from, "problem"),
+  };
+}
+
+export function parseImportedParcels(value: unknown) {
+  const from = f.fields(value, "ImportedParcels");
+  return {
+    dryRun: f.flag(from, "dryRun"),
+    shipped: f.integer(from, "shipped"),
+    unchanged: f.integer(from, "unchanged"),
+    skipped: f.integer(from, "skipped"),
+    problems: f.each(f.nested(parseImportedParcels_problems))(from, "problems"),
+  };
+}
+
 export function parseImported_addedLocations(value: unknown) {
   const from = f.fields(value, "Imported.addedLocations");
   return {
@@ -942,7 +1007,7 @@ export function parseKey(value: unknown) {
   return {
     id: f.integer(from, "id"),
     name: f.text(from, "name"),
-    scopes: f.each(f.word<"read" | "checkout" | "stock" | "admin">)(from, "scopes"),
+    scopes: f.each(f.word<"read" | "checkout" | "stock" | "admin" | "fulfill">)(from, "scopes"),
     status: f.word<"active" | "revoked" | "suspended">(from, "status"),
     addedAt: f.text(from, "addedAt"),
   };

@@ -1,6 +1,7 @@
 /** How the reply to each of the client's calls becomes its result. A change's parser gets the body of a 200; a read's, any reply. */
+
 import { readData, readOptionalData } from "./answers.ts";
-import { type Fields, fields, text } from "./fields.ts";
+import { type Fields, fields, list, text } from "./fields.ts";
 import {
   parseBatch,
   parseCluster,
@@ -37,10 +38,15 @@ import {
   parseProduct,
   parseTransfer,
 } from "./parse-stock.ts";
+import { parsePackingOrder } from "./parsers.generated.ts";
 import { dataOf, lookup, pageOf, result } from "./results.ts";
 import type { WaitingListEntryResult } from "./sale-types.ts";
 import type { FinalReply } from "./sender.ts";
-import type { ChangesPage, ItemResult } from "./types.ts";
+import type { ChangesPage, ItemResult, Order } from "./types.ts";
+
+/** See `PackingOrder`. */
+const parseShippedOrder = (data: unknown): Order =>
+  "parts" in Object(data) ? (parsePackingOrder(data) as unknown as Order) : parseOrder(data);
 
 export const changedItem = result("changed", "item", parseItem);
 export const placed = result("placed", "order", parseOrder);
@@ -54,9 +60,9 @@ export const addedLocation = result("added", "location", parseLocation);
 export const transferredTransfer = result("transferred", "transfer", parseTransfer);
 export const cancelledOrder = result("cancelled", "order", parseOrder);
 export const returnedOrder = result("returned", "order", parseOrder);
-export const fulfilledOrder = result("fulfilled", "order", parseOrder);
+export const fulfilledOrder = result("fulfilled", "order", parseShippedOrder);
 export const refundedOrder = result("refunded", "order", parseOrder);
-export const changedOrder = result("changed", "order", parseOrder);
+export const changedOrder = result("changed", "order", parseShippedOrder);
 export const changedDefaults = result("changed", "defaults", parseItemDefaults);
 export const releasedHold = result("released", "hold", parseHold);
 export const joinedEntry = result("joined", "entry", parseEntry);
@@ -80,6 +86,9 @@ export const orderHistory = lookup("order-not-found", "changes", parseChanges);
 export const items = pageOf("items", parseItems);
 export const holds = pageOf("holds", parseHolds);
 export const entries = pageOf("entries", parseEntries);
+export const ordersToShip = pageOf("orders", (data) =>
+  list(data, "the list of orders").map(parsePackingOrder),
+);
 export const orders = pageOf("orders", parseOrders);
 
 export const itemDefaults = dataOf(parseItemDefaults);

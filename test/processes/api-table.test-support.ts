@@ -302,6 +302,9 @@ export function apiTable(definition: MarketDefinition, isStandalone = false): re
     ofMissingOrder("POST", "/fulfillments", {}),
     ofMissingOrder("POST", "/fulfillments/cancel", { id: 1 }),
     ofMissingOrder("POST", "/fulfillments/tracking", { id: 1, tracking: null }),
+    rowsOf("GET /to-ship")("no orders", "/to-ship?after=99999", shows([])),
+    rowsOf("GET /to-ship/{number}")("a missing order", "/to-ship/99999", refuses(404, "order-not-found")),
+    rowsOf("POST /to-ship/import")("no table", "/to-ship/import", refuses(422, "file-refused"), { body: {} }),
     ofMissingOrder("POST", "/exchange", {
       return: [{ line: 0, quantity: 1 }],
       lines: [{ id: 1, quantity: 1 }],

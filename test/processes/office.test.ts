@@ -483,6 +483,50 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     },
   );
 
+  await t.test(
+    "turning shipping on names the missed orders, and a packer ships the later ones by table",
+    async () => {
+      await api("POST", "shoes", { name: "LP", priceMinor: 2000, quantity: 9 });
+      await api("POST", "shoes", { name: "Box", priceMinor: 3000, uses: [{ name: "LP", units: 1 }] });
+      const buy = async () =>
+        (await api("POST", "orders", { name: "Box", quantity: 1, metadata: { address: evil } })).number;
+      const missed = await buy();
+      await page.getByRole("searchbox").fill("LP");
+      await page.keyboard.press("Enter");
+      await main.getByRole("link", { name: "LP", exact: true }).first().click();
+      await click("Edit");
+      await dialog.getByLabel("Requires shipping").check();
+      await click("Save", dialog);
+      await main.getByText("Orders placed without shipping").waitFor();
+      await main
+        .getByRole("link", { name: `#${missed}`, exact: true })
+        .first()
+        .click();
+      await main.getByText("from LP: default").waitFor();
+      const [paid, refunded] = [await buy(), await buy()];
+      await api("POST", `orders/${refunded}/refunds`, { refundMinor: 3000 });
+      await click("Sign out", page.getByRole("banner"));
+      await signIn(`${(await api("POST", "keys", { name: "packer", scopes: ["fulfill"] })).secret}`);
+      await row(/Box Fully refunded/).waitFor();
+      await row(/^LP default 1/).waitFor();
+      await Promise.all([page.waitForEvent("download"), click("Export for labels")]);
+      const buffer = Buffer.from(`order,tracking\n${paid},DHL 7\n${refunded},DHL 8\n`);
+      await main
+        .getByLabel("Table of order numbers")
+        .setInputFiles({ name: "labels.csv", mimeType: "text/csv", buffer });
+      await row(/The order is fully refunded/).waitFor();
+      await looksRight("a table of parcels");
+      await click("Import tracking");
+      await told("1 parcel fulfilled");
+      await main.getByLabel("Order number", { exact: true }).fill(`${paid}`);
+      await click("Open");
+      await click("Edit tracking");
+      await dialog.getByLabel("Tracking").fill("DHL 9");
+      await click("Save", dialog);
+      await row(/Box DHL 9/).waitFor();
+    },
+  );
+
   await t.test("a key that may only read is offered no change, and the market refuses each", async () => {
     await click("Sign out", page.getByRole("banner"));
     await signIn(reader);

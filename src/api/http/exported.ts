@@ -27,7 +27,7 @@ export function withExport<Part, const Query extends Entries>(
   list: Route<Part>,
   query: Query,
   table: ExportTable<ValuesOf<Query>>,
-  allow: Allow = operators("read"),
+  allow: Allow | ((options: ValuesOf<Query>) => Allow) = operators("read"),
   refusal?: (options: Parameters<typeof table>[2], rules: RulesNotice | undefined) => Problem | undefined,
 ): Route<Part> {
   const readQuery = queryReader<Entries>({ format, ...query });
@@ -41,9 +41,9 @@ export function withExport<Part, const Query extends Entries>(
       if (!/(?:^|&)format=/.test(text)) return list.serve(exchange, segment, text, context, part);
       const options = readQuery(text);
       if ("status" in options) return reject(exchange, options);
-      const lacking = exchange.caller.lacks(allow);
-      if (lacking !== undefined) return respondProblem(exchange, lacking);
       const values = options.value as Parameters<typeof table>[2];
+      const lacking = exchange.caller.lacks(typeof allow === "function" ? allow(values) : allow);
+      if (lacking !== undefined) return respondProblem(exchange, lacking);
       const refused = refusal?.(values, context.replicas.rules);
       return refused === undefined
         ? context.exports.send(exchange, table, values)

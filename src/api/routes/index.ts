@@ -22,6 +22,7 @@ import { api as orders } from "./orders/api.ts";
 import { api as exchanges } from "./orders/exchanges-api.ts";
 import { api as fulfillments } from "./orders/fulfillments-api.ts";
 import { api as returns } from "./orders/returns-api.ts";
+import { api as packing } from "./packing/api.ts";
 import { api as reports } from "./reports/api.ts";
 import { api as waitingLists } from "./waiting-lists/api.ts";
 import { api as waitingRoom } from "./waiting-room/api.ts";
@@ -35,6 +36,7 @@ export const featureApis: readonly FeatureApi[] = [
   returns,
   amendments,
   fulfillments,
+  packing,
   exchanges,
   holds,
   customers,

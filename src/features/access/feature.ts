@@ -16,7 +16,7 @@ import { type Market, rowsOf } from "../../market/state/market.ts";
 import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { smallWork } from "../../market/values/work.ts";
-import { accessSince, integritySince } from "../../market/versions.ts";
+import { accessSince, correctionsSince, integritySince } from "../../market/versions.ts";
 import { buyersTable, forgetIdleBuyers } from "./buyer-holds.ts";
 import { accessEvents, accessSettings, accessSubcommands } from "./operation.ts";
 import {
@@ -80,6 +80,7 @@ const addKey = command({
   ...common,
   kind: "add-key",
   code: 34,
+  since: ({ scopes }) => (scopes.includes("fulfill") ? correctionsSince : accessSince),
   from: "client",
   body: { name: keyFacts.name, scopes: keyFacts.scopes, nonce: outsideBody(hash) },
   replies: [addedReply],

@@ -23,7 +23,7 @@ export type AccessKind = (typeof accessKinds)[number];
 /** Set in the level of a leadership notice, beside the index of the kind, while sales figures are hidden. */
 export const figuresHiddenBit = 64;
 
-export const scopes = ["read", "checkout", "stock", "admin"] as const;
+export const scopes = ["read", "checkout", "stock", "admin", "fulfill"] as const;
 
 /** Keys that are not revoked. */
 export const keysMax = 200;

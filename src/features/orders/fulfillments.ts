@@ -65,7 +65,7 @@ interface Shipment {
 }
 
 /** The units that the request ships of an order that is not cancelled, or a refusal. It does not look at the shelves. */
-function linesToShip(state: OrderState, request: Shipment) {
+export function linesToShip(state: OrderState, request: Shipment) {
   if (request.once && hasTracking(state, request.tracking)) return { reason: "already-fulfilled" } as const;
   const units = orderUnits(state);
   const rest = (state.order.details?.shipping ?? [])

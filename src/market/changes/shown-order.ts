@@ -62,6 +62,17 @@ function shownRefunds(history: OrderHistory) {
   return { ofReturns, withoutGoods, ofCancellation: ofCancellation?.[0] };
 }
 
+export function shownFulfillments(history: OrderHistory): readonly object[] | undefined {
+  const tracking = currentTracking(history);
+  const undone = new Map(eventsOfKind(history, "fulfillment-cancelled").map(({ id, at }) => [id, iso(at)]));
+  return ifAny(eventsOfKind(history, "order-fulfilled"))?.map((event) => ({
+    at: iso(event.at),
+    ...shownFulfillment(event),
+    tracking: tracking.get(event.id),
+    cancelledAt: undone.get(event.id),
+  }));
+}
+
 /** The further fields of each line. */
 export function shownUnits(history: OrderHistory): readonly object[] {
   const shipping = new Set(history.order.details?.shipping?.map(({ line }) => line));
@@ -79,8 +90,7 @@ export function shownHistory(history: OrderHistory): object {
   const { adjustments, holdReference, exchange } = order.details ?? {};
   const grandTotalMinor = grandTotal(order);
   const { ofReturns, withoutGoods, ofCancellation } = shownRefunds(history);
-  const tracking = currentTracking(history);
-  const undone = new Map(eventsOfKind(history, "fulfillment-cancelled").map(({ id, at }) => [id, iso(at)]));
+
   return {
     cancelledAt,
     returns: ifAny(returns)?.map((row, i) => ({
@@ -104,11 +114,6 @@ export function shownHistory(history: OrderHistory): object {
     holdReference,
     exchange: exchange && { ...exchange, differenceMinor: grandTotalMinor - exchange.creditMinor },
     fulfillment: fulfillmentOf(history),
-    fulfillments: ifAny(eventsOfKind(history, "order-fulfilled"))?.map((event) => ({
-      at: iso(event.at),
-      ...shownFulfillment(event),
-      tracking: tracking.get(event.id),
-      cancelledAt: undone.get(event.id),
-    })),
+    fulfillments: shownFulfillments(history),
   };
 }

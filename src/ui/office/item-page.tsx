@@ -8,7 +8,7 @@ import { changeOf } from "./item-change.ts";
 import { ItemFields } from "./item-form.tsx";
 import { productLink, termPairs, unitsOf } from "./item-list.tsx";
 import { Movements } from "./movements.tsx";
-import { type Api, useOffice, useRead, withQuery } from "./office.ts";
+import { type Api, useList, useOffice, useRead, withQuery } from "./office.ts";
 import { Await, DescriptionList, Heading, itemLink, Link, List } from "./pieces.tsx";
 import { SaleWarnings } from "./sale-warnings.tsx";
 import { NewSale } from "./sales.tsx";
@@ -101,6 +101,36 @@ function StockActions({ item }: { readonly item: Item }): JSX.Element {
   );
 }
 
+const missedShown = 50;
+
+/** Orders from before the item required shipping never appear under "To ship". */
+function MissedOrders({ item }: { readonly item: Item }): JSX.Element | null {
+  const filter = { uses: item.name, shippingMissed: "true" };
+  const { data } = useList<Api["Order"]>(
+    (before) => withQuery("orders", { ...filter, limit: missedShown, before }),
+    missedShown,
+  );
+  if (!data?.rows.length) return null;
+  return (
+    <Section
+      title="Orders placed without shipping"
+      aside={<Link to={withQuery("/orders", filter)}>List all</Link>}
+    >
+      <p>
+        These orders are from before the item required shipping, so "To ship" does not list them. Check that
+        they were sent, and leave their units out of counts.
+      </p>
+      <p class="row">
+        {data.rows.map(({ number }) => (
+          <Link key={number} to={`/orders/${number}`}>
+            #{number}
+          </Link>
+        ))}
+      </p>
+    </Section>
+  );
+}
+
 function Details({ item }: { readonly item: Item }): JSX.Element {
   const { money, may } = useOffice();
   const { name, options = {}, uses } = item;
@@ -156,6 +186,7 @@ function Details({ item }: { readonly item: Item }): JSX.Element {
           ]}
         />
       </div>
+      {item.requiresShipping && may("read") && <MissedOrders item={item} />}
       <Section title="Stock" aside={may("stock") && stocks.length > 0 && <StockActions item={item} />}>
         <List<Stock>
           label="Stock"
@@ -201,7 +232,8 @@ export function ItemPage({ id }: { readonly id: string }): JSX.Element {
       `items/${id}`,
       changeOf({ ...edited, ...variant }, caller.decimals),
     );
-    return `${data.name} is saved.`;
+    const missesOrders = edited.requiresShipping && data.unitsSold;
+    return `${data.name} is saved.${missesOrders ? ' Its earlier orders do not appear under "To ship".' : ""}`;
   };
   return (
     <div class="stack">

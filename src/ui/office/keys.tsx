@@ -14,6 +14,7 @@ const scopes: Readonly<Record<Scope, string>> = {
   read: "see orders, holds and figures",
   checkout: "order, return, cancel and release",
   stock: "change items, import, run sales",
+  fulfill: "pack and ship, without seeing amounts",
   admin: "everything, also keys and webhooks",
 };
 

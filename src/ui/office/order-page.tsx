@@ -53,7 +53,7 @@ function sourcesOf({ from, uses }: Line): string {
     sources?.map(({ location, quantity }) => `${location} (${formatInteger(quantity)})`).join(", ") ??
     "default";
   const used = uses?.map((each) => `${each.name}: ${places(each.from)}`) ?? [];
-  return [...(from !== undefined || uses === undefined ? [places(from)] : []), ...used].join("; ");
+  return [...(from?.length || uses === undefined ? [places(from)] : []), ...used].join("; ");
 }
 
 function orderLinks(numbers: readonly (number | undefined)[] = []): JSX.Element | false {
@@ -170,6 +170,7 @@ const eventNames: Readonly<Record<string, string>> = {
   "units-written-off": "Its units were written off",
   "order-fulfilled": "Fulfilled",
   "fulfillment-cancelled": "Fulfillment cancelled",
+  "tracking-changed": "Tracking changed",
   "order-refunded": "Refund without goods",
   "refund-reversed": "Refund reversed",
   "order-changed": "Notes changed",

@@ -22,7 +22,7 @@ import { Overview } from "./overview.tsx";
 import { Heading } from "./pieces.tsx";
 import { Sales } from "./sales.tsx";
 import { Search, SearchBox } from "./search.tsx";
-import { ToShip } from "./shipping.tsx";
+import { ToShip } from "./to-ship.tsx";
 import { WaitingLists } from "./waiting-lists.tsx";
 import { Webhooks } from "./webhooks.tsx";
 
@@ -40,7 +40,7 @@ const anyScope = ["read", "checkout", "stock"] as const;
 const screens: readonly SellScreen[] = [
   { path: "/", title: "Overview", scopes: ["read"], Page: Overview },
   { path: "/orders", title: "Orders", scopes: ["read", "checkout"], Page: OrderList, DetailPage: OrderPage },
-  { path: "/ship", title: "To ship", scopes: ["read"], Page: ToShip },
+  { path: "/ship", title: "To ship", scopes: ["read", "fulfill"], Page: ToShip },
   { path: "/items", title: "Items", scopes: anyScope, Page: ItemList, DetailPage: ItemPage },
   { path: "/holds", title: "Holds", scopes: ["read", "checkout"], Page: Holds },
   { path: "/sales", title: "Sales", scopes: anyScope, Page: Sales },
@@ -112,7 +112,7 @@ export function Sell(props: {
   );
   return (
     <OfficeContext.Provider value={office}>
-      <SearchBox />
+      {allows(scopes, anyScope) && <SearchBox />}
       {id !== undefined && found?.DetailPage ? (
         <found.DetailPage id={id} key={id} />
       ) : found ? (

@@ -3,7 +3,7 @@ import type { Actor } from "../../../market/changes/actor.ts";
 import type { Audience } from "../../../market/changes/renderer.ts";
 import type { Problem } from "./problem.ts";
 
-export type Scope = "read" | "checkout" | "stock" | "admin";
+export type Scope = "read" | "checkout" | "stock" | "admin" | "fulfill";
 
 /** Who may make a call. `admin` may make all. */
 export interface Allow {
@@ -22,11 +22,14 @@ export const everybody: Allow = { keys: "any", buyers: true, strangers: "private
 /** What a shop shows to its visitors. */
 export const visitors: Allow = { keys: "any", buyers: true, strangers: "shop" };
 /** Those who see hidden items and sales figures. */
-export const staff: Allow = { keys: "any", strangers: "open" };
+export const staff: Allow = { keys: ["read", "checkout", "stock"], strangers: "open" };
 /** Keys with one of these scopes, and strangers while the market is open and has no token. */
 export const operators = (...keys: readonly Scope[]): Allow => ({ keys, strangers: "tokenless" });
 /** The same, and all strangers of an open market. */
 export const openly = (...keys: readonly Scope[]): Allow => ({ keys, strangers: "open" });
+
+const amountReaders = operators("read", "checkout");
+const packers = operators("fulfill");
 
 export interface Caller {
   /** Goes into the caller's commands. Undefined for a stranger. */
@@ -41,12 +44,16 @@ export interface Caller {
   stillLacks?(allow: Allow): Promise<Problem | undefined>;
 }
 
-/** Whether it is a buyer, or a stranger in a market that is not open. */
+/** Whether it is a buyer, a packer, or a stranger in a market that is not open. */
 export const isPublic = (caller: Caller): boolean => caller.lacks(staff) !== undefined;
+
+/** Whether it is a key that may ship, and may not see the amounts of orders. */
+export const isPacker = (caller: Caller): boolean =>
+  caller.lacks(amountReaders) !== undefined && caller.lacks(packers) === undefined;
 
 export function audienceOf(caller: Caller): Audience {
   if (!isPublic(caller)) return "staff";
-  return caller.market?.hidesFigures ? "public-without-figures" : "public";
+  return caller.market?.hidesFigures || isPacker(caller) ? "public-without-figures" : "public";
 }
 
 export const lacksByNow = async (caller: Caller, allow: Allow): Promise<Problem | undefined> =>

@@ -6,11 +6,12 @@
 import type { FeatureQuery, JournalChange } from "../../../app/schema.ts";
 import { readChangeRow } from "../../../app/schema.ts";
 import type { Codec } from "../../../lib/codec.ts";
-import type { Position } from "../../../lib/units.ts";
+import type { OrderNumber, Position } from "../../../lib/units.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import type { ItemRow, OrderRow, OrderState } from "../../../market/tables/rows.ts";
 import { stockSince } from "../../../market/versions.ts";
+import type { Query } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { exportLimits } from "../exchange/limits.ts";
 import { readItemRows, readOrders, readRows } from "../reads/decoding.ts";
@@ -92,13 +93,17 @@ export class TableReads {
 
   /** The rows of a feature's query; none while the market's rules are older than `since`. */
   async rows<Row>(query: FeatureQuery, codec: Codec<Row>, since: number): Promise<readonly Row[]> {
+    if ((this.#services.replicas.rules?.version ?? 1) < since) return [];
+    return readRows((await this.#ask(query)).rows, codec);
+  }
+
+  async #ask(query: Query): Promise<Rows> {
     const { replicas, now } = this.#services;
-    if ((replicas.rules?.version ?? 1) < since) return [];
     const found = await new Promise<ReadResult>((resolve) =>
       replicas.ask(query, freshnessAt(this.#at), "replica", now() + orderTimes.readDeadlineMs, resolve),
     );
     if (found.kind === "failed") throw new TableUnavailable();
-    return readRows(found.rows, codec);
+    return found;
   }
 
   /** Whether the market has others than `default`. */
@@ -115,6 +120,10 @@ export class TableReads {
       for (const item of readItemRows(rows)) items.set(item.id, item);
     }
     return items;
+  }
+
+  async order(number: OrderNumber): Promise<OrderState | undefined> {
+    return readOrders((await this.#ask({ kind: "order", number })).rows)[0];
   }
 
   /** Reads ranges of numbers, which grow where few orders match or a restore has skipped numbers. */

@@ -1,6 +1,7 @@
 /** The steps that all changes share: read the body, submit a command, answer with the result. */
 
 import { type IdentifiedCommand, schema } from "../../../app/schema.ts";
+import type { Renderer } from "../../../market/changes/renderer.ts";
 import {
   type Exchange,
   type HttpExchange,
@@ -48,6 +49,8 @@ export interface Answering {
   readonly replyFields?: object;
   /** Whether a repetition shows the order with its cancellation and returns, and not as it was placed. */
   readonly showsCurrentOrder?: boolean;
+  /** Replaces the renderer that follows from the caller. */
+  readonly renderer?: Renderer;
 }
 
 export function submitChange(
@@ -55,7 +58,7 @@ export function submitChange(
   exchange: Exchange,
   counts: ChangeCounts,
   createCommand: CreateCommand,
-  { delayMs = 0, showsCurrentOrder, replyFields }: Answering = {},
+  { delayMs = 0, showsCurrentOrder, ...shown }: Answering = {},
 ): void {
   const nowMs = context.now();
   const identity = identifyRequest(context, exchange, nowMs, "single");
@@ -65,7 +68,7 @@ export function submitChange(
     context.changeMonitor.answered(settledMs, settledMs - nowMs);
     const answer = (result: ChangeResult): void => {
       countResult(counts, result);
-      answerChange(context, exchange, identity, result, settledMs - nowMs, replyFields);
+      answerChange(context, exchange, identity, result, settledMs - nowMs, shown);
     };
     const conclude = (): void =>
       runStep(exchange, () => determineResult(context, settlement, identity, answer, showsCurrentOrder));
@@ -81,10 +84,10 @@ const withFields = (body: string, fields: object | undefined): string =>
   fields === undefined ? body : JSON.stringify({ data: { ...fields, ...JSON.parse(body).data } });
 
 /** A buyer's lines do not name the hidden items that they use. */
-function viewFor(context: ViewContext, { caller }: Exchange): ViewContext {
-  if (caller.actor?.buyer === undefined) return context;
+function viewFor(context: ViewContext, { caller }: Exchange, chosen: Renderer | undefined): ViewContext {
+  if (chosen === undefined && caller.actor?.buyer === undefined) return context;
   const { views, renderer, hasToken, idempotencyKeys } = context;
-  return { views, renderer: renderer.for("public"), hasToken, idempotencyKeys };
+  return { views, renderer: chosen ?? renderer.for("public"), hasToken, idempotencyKeys };
 }
 
 export function answerChange(
@@ -93,7 +96,7 @@ export function answerChange(
   identity: RequestIdentity,
   result: ChangeResult,
   orderMs: number,
-  replyFields?: object,
+  { replyFields, renderer }: Answering = {},
 ): void {
   const status = result.kind === "problem" ? result.problem.status : 200;
   const headers = changeHeaders(identity, status, result.position, result.replayed);
@@ -105,7 +108,7 @@ export function answerChange(
       respond(
         exchange,
         200,
-        withFields(renderResult(viewFor(context, exchange), result), replyFields),
+        withFields(renderResult(viewFor(context, exchange, renderer), result), replyFields),
         headers,
       ),
     );

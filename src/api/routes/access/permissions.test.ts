@@ -12,12 +12,14 @@ const page = readFileSync(new URL("../../../../docs/access.md", import.meta.url)
 const rows = Array.from(
   page.matchAll(/^\| `([A-Z]+) (\/\S*)` \|(.*)\|$/gm),
   ([, method = "", path = "", cells = ""]) => {
-    const [strangers = "", buyer, read, checkout, stock] = cells.split("|").map((cell) => cell.trim());
+    const [strangers = "", buyer, read, checkout, stock, fulfill] = cells
+      .split("|")
+      .map((cell) => cell.trim());
     return {
       method,
       path,
       strangers,
-      may: { buyer, read, checkout, stock, admin: "yes", local: "yes", token: "yes" },
+      may: { buyer, read, checkout, stock, fulfill, admin: "yes", local: "yes", token: "yes" },
     };
   },
 );
@@ -55,6 +57,7 @@ describe("each caller may do exactly what the table says", { concurrency: true }
         read: bearer((await addKey(world, "read")).secret),
         checkout: bearer(checkout.secret),
         stock: bearer((await addKey(world, "stock")).secret),
+        fulfill: bearer((await addKey(world, "fulfill")).secret),
         admin: bearer((await addKey(world, "admin")).secret),
         local,
         ...(hasToken && { token: bearer("sesame") }),

@@ -268,7 +268,7 @@ function halfOf(keys: Keys, half: number): Keys {
   );
 }
 
-function refusedFile(problems: readonly FileProblem[], problemCount: number): Problem {
+export function refusedFile(problems: readonly FileProblem[], problemCount: number): Problem {
   const [first] = problems;
   const where = first?.line === undefined ? "" : `Line ${first.line}: `;
   const more = problemCount > 1 ? ` There are ${problemCount - 1} more problems.` : "";

@@ -38,7 +38,7 @@ function refused(context: ChangeContext, refusal: Refusal): Problem {
 }
 
 /** The market's reply to a command with an id. A repeated answer counts like the first. */
-async function submitIdentified(
+export async function submitIdentified(
   context: ChangeContext,
   create: (id: RequestId) => Command,
 ): Promise<Reply | undefined> {

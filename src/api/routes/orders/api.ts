@@ -46,13 +46,18 @@ function start(context: RouteContext) {
   };
 }
 
+const listReaders = { ...operators("read", "checkout"), buyers: true } as const;
+
 const list = route("GET /orders", {
   summary:
-    "List orders, newest first. A page may have fewer than `limit`, or none, although there are more: the list ends with the page that has no `next`.",
-  allow: { ...operators("read", "checkout"), buyers: true },
+    "List orders, newest first. A page may have fewer than `limit`, or none, although there are more: the list ends with the page that has no `next`. The scope `fulfill` allows only the export with `shipping=true`.",
+  allow: { ...listReaders, ...operators("read", "checkout", "fulfill") },
   query: orderFilters,
   reply: page(orderReply),
-  handle: (call, { lists }: ReturnType<typeof start>) => lists.list(call),
+  handle(call, { lists }: ReturnType<typeof start>) {
+    const lacking = call.exchange.caller.lacks(listReaders);
+    return lacking === undefined ? lists.list(call) : reject(call.exchange, lacking);
+  },
 });
 
 function showChanged(
@@ -93,7 +98,13 @@ export const api = featureApi({
       changes: { commands: [], counter: orderCounter },
       handle: placeBatch,
     }),
-    withExport(list, exportOptions, exportOrders, operators("read"), exportRefusal),
+    withExport(
+      list,
+      exportOptions,
+      exportOrders,
+      ({ shipping }) => (shipping ? operators("read", "fulfill") : operators("read")),
+      exportRefusal,
+    ),
     route("GET /orders/:number", {
       summary:
         "Look an order up by its number. If the market has a token, customer and reference are shown only with the token or the order's secret.",

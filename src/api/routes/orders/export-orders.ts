@@ -1,12 +1,14 @@
 /** The export of orders. */
 
+import { integritySince } from "../../../market/versions.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
-import { malformed, type Problem } from "../../http/exchange/problem.ts";
+import { malformed, type Problem, unsupported } from "../../http/exchange/problem.ts";
 import type { ExportOptions, ExportTable } from "../../http/exports/export-table.ts";
 import { word } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter, toggle } from "../../http/schemas/url.ts";
 import { exportPayments } from "./export-payments.ts";
+import { exportShipping } from "./export-shipping.ts";
 import { orderConditions, orderSelection, unsupportedConditions } from "./order-conditions.ts";
 import { csvHeader, csvRows } from "./orders-csv.ts";
 
@@ -20,6 +22,10 @@ export const exportOptions = {
     "With `payments=true`: `parts` also splits each refund into goods, discount, shipping, fee and tax. `taxes` gives a row for each tax of each payment and refund.",
     word("parts", "taxes"),
   ),
+  shipping: parameter(
+    "With `format=csv`: a row for each line that is still to ship, with metadata as columns and without amounts. The scope `fulfill` suffices.",
+    toggle,
+  ),
   revenue: parameter(
     "With `format=csv`: add a last column whose sum is the revenue of `GET /reports/sales`.",
     toggle,
@@ -29,21 +35,28 @@ export const exportOptions = {
 type Options = ValuesOf<typeof exportOptions>;
 
 export function exportRefusal(
-  { format, revenue, payments, breakdown, ...conditions }: Options & ExportOptions,
+  { format, revenue, payments, breakdown, shipping, ...conditions }: Options & ExportOptions,
   rules: RulesNotice | undefined,
 ): Problem | undefined {
   if (breakdown && !payments)
     return malformed("breakdown applies to payments and refunds; add payments=true");
+  if (shipping && (format !== "csv" || payments || revenue || conditions.fulfillment))
+    return malformed(
+      "shipping=true is a table of its own; ask for it with format=csv and without payments, revenue or fulfillment",
+    );
   if (payments && (format !== "csv" || revenue))
     return malformed("payments=true is a table of its own; ask for it with format=csv and without revenue");
-  return unsupportedConditions(conditions, rules);
+  return (
+    unsupportedConditions(conditions, rules) ?? (shipping ? unsupported(rules, integritySince) : undefined)
+  );
 }
 
 export async function* exportOrders(
-  ...[reads, renderer, { format, revenue, payments, breakdown, ...conditions }]: Parameters<
+  ...[reads, renderer, { format, revenue, payments, breakdown, shipping, ...conditions }]: Parameters<
     ExportTable<Options>
   >
 ): AsyncGenerator<string, void> {
+  if (shipping) return yield* exportShipping(reads, conditions);
   if (payments) return yield* exportPayments(reads, renderer, conditions, breakdown ?? "payments");
   const hasLocations = format === "csv" && (await reads.hasLocations());
   const allColumns = { hasSkus: true, hasReturns: true, hasLocations, hasRevenue: revenue === true };

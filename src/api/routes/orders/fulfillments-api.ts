@@ -1,8 +1,11 @@
 /** Shipping over HTTP. */
 
+import { packingOrder } from "../../../market/changes/packing-order.ts";
+import type { OrderHistory } from "../../../market/tables/rows.ts";
+import { isPacker, operators } from "../../http/exchange/caller.ts";
 import { describeValue } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { noteField, route, submit } from "../../http/route.ts";
+import { type AnyCall, noteField, route, submit } from "../../http/route.ts";
 import { integerIn, text } from "../../http/schemas/fields.ts";
 import { annotate, describe, object, optional } from "../../http/schemas/reader.ts";
 import { integer, nullable, string } from "../../http/schemas/replies.ts";
@@ -24,33 +27,45 @@ const newFulfillment = object("a fulfillment", {
   ...noteField,
 });
 
+const onParcel = { ...onOrder, allow: operators("checkout", "fulfill") };
+const forPackers = "A key with neither `read` nor `checkout` gets a `PackingOrder`, which has no amounts.";
+
+function answering({ context, exchange }: AnyCall, note: string | undefined) {
+  const order = (history: OrderHistory): string => JSON.stringify(packingOrder(history));
+  return { note, ...(isPacker(exchange.caller) && { renderer: { ...context.renderer, order } }) };
+}
+
 export const api = featureApi({
   routes: [
     route("POST /orders/:number/fulfillments", {
-      ...onOrder,
-      summary: "Ship all or some units of an order. They are no longer committed, and no longer on hand.",
+      ...onParcel,
+      summary: `Ship all or some units of an order. They are no longer committed, and no longer on hand. ${forPackers}`,
       body: annotate(newFulfillment, { title: "NewFulfillment", examples: [{ tracking: "DHL 0034" }] }),
       changes: { commands: ["fulfill"], counter },
       handle(call) {
         const { note, ...shipped } = call.body;
-        submit(call, { kind: "fulfill", order: call.parameter, ...shipped }, { note });
+        submit(call, { kind: "fulfill", order: call.parameter, ...shipped }, answering(call, note));
       },
     }),
     route("POST /orders/:number/fulfillments/cancel", {
-      ...onOrder,
-      summary: "Undo a fulfillment that was recorded by mistake. Its units are committed again.",
+      ...onParcel,
+      summary: `Undo a fulfillment that was recorded by mistake. Its units are committed again. ${forPackers}`,
       body: annotate(object("a cancellation of a fulfillment", { id: integerIn(1), ...noteField }), {
         examples: [{ id: 1 }],
       }),
       changes: { commands: ["cancel-fulfillment"], counter },
       handle(call) {
         const { note, id } = call.body;
-        submit(call, { kind: "cancel-fulfillment", order: call.parameter, fulfillment: id }, { note });
+        submit(
+          call,
+          { kind: "cancel-fulfillment", order: call.parameter, fulfillment: id },
+          answering(call, note),
+        );
       },
     }),
     route("POST /orders/:number/fulfillments/tracking", {
-      ...onOrder,
-      summary: "Correct the tracking text of a fulfillment. `null` removes it.",
+      ...onParcel,
+      summary: `Correct the tracking text of a fulfillment, or remove it with null. ${forPackers}`,
       body: annotate(
         object("a change of tracking", { id: integerIn(1), tracking: nullable(text), ...noteField }),
         {
@@ -62,7 +77,7 @@ export const api = featureApi({
       handle(call) {
         const { note, id, tracking } = call.body;
         const change = { order: call.parameter, fulfillment: id, ...(tracking !== null && { tracking }) };
-        submit(call, { kind: "change-tracking", ...change }, { note });
+        submit(call, { kind: "change-tracking", ...change }, answering(call, note));
       },
     }),
   ],

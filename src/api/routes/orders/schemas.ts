@@ -133,7 +133,7 @@ export const metadataReply = described({ type: "object", additionalProperties: s
 
 export const fulfillment = { id: integer, lines: array(reply(lineUnits)) };
 
-const orderDetails = {
+export const orderDetails = {
   adjustments: array(
     named(
       "Adjustment",

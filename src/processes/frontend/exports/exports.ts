@@ -70,7 +70,7 @@ async function* whileConnected<Part>(
 ): AsyncGenerator<Part, void> {
   for await (const part of parts) {
     if (isDisconnected(exchange)) return;
-    if ((await lacksByNow(exchange.caller, operators("read", "stock"))) !== undefined)
+    if ((await lacksByNow(exchange.caller, operators("read", "stock", "fulfill"))) !== undefined)
       throw new TableUnavailable();
     yield part;
   }

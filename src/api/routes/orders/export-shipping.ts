@@ -1,0 +1,74 @@
+/** The export for labels: a row for each line that is still to ship. With tracking texts filled in, it can be imported. */
+import type { PackingOrder } from "../../../market/changes/packing-order.ts";
+import { currentMetadata } from "../../../market/changes/shown-order.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { shownMetadata } from "../../../market/values/metadata.ts";
+import type { TableReads } from "../../http/exports/table-reads.ts";
+import { csvLine } from "../../spreadsheets/cells/csv-table.ts";
+import { openOrders, Picker } from "./open-orders.ts";
+import type { OrderConditions } from "./order-conditions.ts";
+
+/** Buyers can choose keys. The most frequent ones get columns, and the others share the last column as JSON. */
+const metadataKeysMax = { columns: 100, counted: 100_000 };
+
+const headings = [
+  "order_number",
+  "at",
+  "customer",
+  "line",
+  "item",
+  "sku",
+  "quantity",
+  "location",
+  "parts",
+  "fully_refunded",
+  "tracking",
+];
+
+async function metadataKeys(reads: TableReads, conditions: OrderConditions): Promise<readonly string[]> {
+  const counts = new Map<string, number>();
+  for await (const states of openOrders(reads, conditions))
+    for (const key of states.flatMap((state) => Object.keys(shownMetadata(currentMetadata(state)) ?? {})))
+      if (counts.has(key) || counts.size < metadataKeysMax.counted)
+        counts.set(key, (counts.get(key) ?? 0) + 1);
+  const frequent = [...counts].sort((a, b) => b[1] - a[1]).slice(0, metadataKeysMax.columns);
+  return frequent.map(([key]) => key).sort();
+}
+
+function rowsOf(
+  order: PackingOrder,
+  items: ReadonlyMap<number, ItemRow>,
+  keys: readonly string[],
+): readonly string[] {
+  const metadata = new Map(Object.entries(order.metadata ?? {}));
+  const values = keys.map((key) => metadata.get(key));
+  for (const key of keys) metadata.delete(key);
+  const others = metadata.size === 0 ? "" : JSON.stringify(Object.fromEntries(metadata));
+  return order.lines.flatMap(({ id, name, unfulfilled }, line) => {
+    if (!unfulfilled) return [];
+    const parts = order.parts.filter((part) => part.line === line);
+    const [location, ...further] = new Set(parts.map((part) => part.location));
+    return csvLine([
+      ...[order.number, order.at, order.customer, line, name, items.get(id)?.sku, unfulfilled],
+      further.length === 0 ? location : "",
+      parts.map((part) => `${part.quantity} x ${part.name} (${part.location})`).join(", "),
+      order.fullyRefunded ? "yes" : "",
+      "",
+      ...values,
+      others,
+    ]);
+  });
+}
+
+export async function* exportShipping(
+  reads: TableReads,
+  conditions: OrderConditions,
+): AsyncGenerator<string, void> {
+  const keys = await metadataKeys(reads, conditions);
+  yield csvLine([...headings, ...keys.map((key) => `metadata.${key}`), "other_metadata"]);
+  const picker = new Picker(reads);
+  for await (const states of openOrders(reads, conditions)) {
+    const { orders, items } = await picker.pick(states);
+    yield orders.flatMap((order) => rowsOf(order, items, keys)).join("");
+  }
+}

@@ -1,0 +1,60 @@
+/** Reads the orders that are still to ship, and finds the shelves that have their units. */
+import { type PackingOrder, packingOrder } from "../../../market/changes/packing-order.ts";
+import { onHand, stocksOf } from "../../../market/items/item-stock.ts";
+import type { ItemRow, OrderState } from "../../../market/tables/rows.ts";
+import type { TableReads } from "../../http/exports/table-reads.ts";
+import { type OrderConditions, orderSelection } from "./order-conditions.ts";
+
+type Part = PackingOrder["parts"][number];
+
+export const openOrders = (reads: TableReads, conditions: OrderConditions) =>
+  reads.orders(orderSelection({ ...conditions, fulfillment: ["unfulfilled", "partial"] }));
+
+/** Assigns the parts of one list of orders to shelves. Where parcels have emptied a part's own shelf, it lies on another. */
+export class Picker {
+  readonly #reads: TableReads;
+  /** For the locations with displaced units, by item: how many more units they can give. */
+  readonly #shelves = new Map<
+    number,
+    { readonly location: string; readonly isShort: boolean; left: number }[]
+  >();
+
+  constructor(reads: TableReads) {
+    this.#reads = reads;
+  }
+
+  /** Also returns the items of the orders. */
+  async pick(states: readonly OrderState[]) {
+    const orders = states.map(packingOrder);
+    const ids = orders.flatMap(({ lines, parts }) => [...lines, ...parts].map(({ id }) => id));
+    const items = await this.#reads.itemsWithIds(new Set(ids));
+    for (const item of items.values()) if (item.places && !this.#shelves.has(item.id)) this.#survey(item);
+    for (const order of orders) order.parts = order.parts.flatMap((part) => this.#locate(part));
+    return { orders, items };
+  }
+
+  #survey(item: ItemRow): void {
+    const shelves = stocksOf(item).flatMap((stock) => {
+      const { location, displaced = 0 } = stock;
+      return displaced === 0
+        ? []
+        : { location, isShort: displaced < 0, left: displaced < 0 ? onHand(stock) : displaced };
+    });
+    this.#shelves.set(item.id, shelves);
+  }
+
+  #locate(part: Part): readonly Part[] {
+    const shelves = this.#shelves.get(part.id) ?? [];
+    const own = shelves.find(({ location }) => location === part.location);
+    if (!own?.isShort) return [part];
+    let missing = part.quantity;
+    const found = [own, ...shelves.filter(({ isShort }) => !isShort)].flatMap((shelf) => {
+      const quantity = Math.min(missing, shelf.left);
+      shelf.left -= quantity;
+      missing -= quantity;
+      return quantity === 0 ? [] : { ...part, quantity, location: shelf.location };
+    });
+    // The item may have been read at another moment than the order.
+    return missing === 0 ? found : [part];
+  }
+}

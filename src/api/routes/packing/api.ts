@@ -1,0 +1,175 @@
+/** What packers read and upload. No reply has amounts. */
+
+import type { OrderNumber } from "../../../lib/units.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { correctionsSince, integritySince } from "../../../market/versions.ts";
+import { operators } from "../../http/exchange/caller.ts";
+import {
+  isLastReplySent,
+  respond,
+  respondData,
+  respondProblem,
+  withPosition,
+} from "../../http/exchange/http-exchange.ts";
+import { listLimits } from "../../http/exchange/limits.ts";
+import { type Problem, problem, readTimedOut } from "../../http/exchange/problem.ts";
+import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { ConcurrencyLimiter } from "../../http/reads/concurrency-limiter.ts";
+import { type Call, route } from "../../http/route.ts";
+import type { RouteContext } from "../../http/route-context.ts";
+import { annotate, describe } from "../../http/schemas/reader.ts";
+import {
+  array,
+  boolean,
+  data,
+  integer,
+  named,
+  page,
+  reply,
+  string,
+  timestamp,
+} from "../../http/schemas/replies.ts";
+import { digits, limit, parameter, toggle } from "../../http/schemas/url.ts";
+import { fileRefused } from "../imports/import-items.ts";
+import { openOrders, Picker } from "../orders/open-orders.ts";
+import { orderDetails, orderInPath } from "../orders/schemas.ts";
+import { importParcels } from "./import-parcels.ts";
+import { parcelRowsMax } from "./parcel-file.ts";
+
+const units = { id: integer, name: string, quantity: integer };
+const { metadata, fulfillment, fulfillments } = orderDetails;
+
+const packingReply = named(
+  "PackingOrder",
+  reply(
+    {
+      number: integer,
+      at: timestamp,
+      lines: array(reply(units, { unfulfilled: integer, fulfilled: integer })),
+      parts: describe(
+        "What the unshipped units take from the shelves.",
+        array(reply({ line: integer, ...units, location: string })),
+      ),
+      fullyRefunded: describe("The buyer has got the whole payment back.", boolean),
+    },
+    { customer: string, metadata, fulfillment, fulfillments },
+  ),
+);
+
+const importReply = named(
+  "ImportedParcels",
+  reply({
+    dryRun: boolean,
+    shipped: describe("Parcels that are recorded now.", integer),
+    unchanged: describe("Parcels whose order had their tracking text already.", integer),
+    skipped: describe("Rows without a tracking text.", integer),
+    problems: describe(
+      "Parcels that are not recorded. `line` is that of the file.",
+      array(reply({ line: integer, order: integer, problem: string })),
+    ),
+  }),
+);
+
+const busy = problem(
+  { reason: "import-in-progress", status: 409 },
+  "Another table of parcels is being imported. Nothing happened; try again in a few seconds.",
+);
+const interrupted = problem(
+  "outcome-unknown",
+  "No answer came in time, so only some parcels may be recorded. Import the file again: none is recorded twice.",
+);
+const failed = problem(
+  "internal",
+  "The request failed because of an error in Bazaar, which its log describes. It can be repeated safely.",
+);
+
+/** Answers a request whose handler has thrown. */
+const onFailure =
+  ({ context, exchange }: Call, timedOut: Problem) =>
+  (error: unknown): void => {
+    const isTimeout = error instanceof TableUnavailable;
+    if (!isTimeout)
+      context.emit({ kind: "warning", message: `a packer's request failed: ${(error as Error).stack}` });
+    if (!isLastReplySent(exchange)) respondProblem(exchange, isTimeout ? timedOut : failed);
+  };
+
+async function listOrders({
+  context,
+  exchange,
+  query,
+}: Call<undefined, { readonly limit?: number; readonly after?: number }>): Promise<void> {
+  const { limit: wanted = requestLimits.pageDefault, ...conditions } = query;
+  const reads = await TableReads.open(context);
+  const states: OrderState[] = [];
+  for await (const found of openOrders(reads, conditions)) if (states.push(...found) > wanted) break;
+  const { orders } = await new Picker(reads).pick(states.slice(0, wanted));
+  const next = states.length > wanted ? `${orders.at(-1)?.number}` : undefined;
+  respond(exchange, 200, JSON.stringify({ data: orders, next }), withPosition([], reads.position));
+}
+
+async function showOrder({ context, exchange, parameter: number }: Call<OrderNumber>): Promise<void> {
+  const reads = await TableReads.open(context);
+  const state = await reads.order(number);
+  const headers = withPosition([], reads.position);
+  if (state?.order.details?.shipping === undefined)
+    return respondProblem(
+      exchange,
+      problem("order-not-found", `There is no order ${number} with items that require shipping.`),
+      headers,
+    );
+  const { orders } = await new Picker(reads).pick([state]);
+  return respondData(exchange, JSON.stringify(orders[0]), headers);
+}
+
+function start({ changeMonitor }: RouteContext) {
+  const lists = new ConcurrencyLimiter(listLimits, changeMonitor);
+  return { lists, isImporting: false, tick: (nowMs: number) => lists.tick(nowMs) };
+}
+type Packing = ReturnType<typeof start>;
+
+export const api = featureApi({
+  start,
+  routes: [
+    route("GET /to-ship", {
+      summary: "List the orders that have units to ship, oldest first.",
+      allow: operators("read", "fulfill"),
+      since: integritySince,
+      query: { after: parameter("Only higher numbers; the `next` of the previous page.", digits(0)), limit },
+      reply: page(packingReply),
+      handle: (call, { lists }: Packing) =>
+        lists.run(call.exchange, () => void listOrders(call).catch(onFailure(call, readTimedOut))),
+    }),
+    route("GET /to-ship/:number", {
+      summary: "Look up an order that requires shipping, also after it was shipped.",
+      allow: operators("read", "checkout", "fulfill"),
+      since: integritySince,
+      parameter: orderInPath,
+      query: {},
+      reply: data(packingReply),
+      errors: ["order-not-found"],
+      handle: (call) => void showOrder(call).catch(onFailure(call, readTimedOut)),
+    }),
+    route("POST /to-ship/import", {
+      summary: `Record parcels from a table of up to ${parcelRowsMax} rows, as text or an .xlsx workbook. Its columns are order and tracking, and optionally location, line and quantity. Importing it again changes nothing.`,
+      allow: operators("checkout", "fulfill"),
+      since: correctionsSince,
+      query: {
+        dryRun: parameter("Only check the table against the orders, but not against the shelves.", toggle),
+      },
+      unreadBody: { "text/csv": annotate(string, { examples: ["order,tracking\n0,DHL 0034\n"] }) },
+      reply: data(importReply),
+      errors: [fileRefused, "import-in-progress", "outcome-unknown", "internal"],
+      handle(call, packing: Packing) {
+        if (packing.isImporting) return respondProblem(call.exchange, busy);
+        packing.isImporting = true;
+        return void importParcels(call)
+          .catch(onFailure(call, interrupted))
+          .finally(() => {
+            packing.isImporting = false;
+          });
+      },
+    }),
+  ],
+});

@@ -1,0 +1,143 @@
+/**
+ * `POST /to-ship/import`. A parcel is the rows with the same order and tracking text. Each is a command of its own, which the
+ * market refuses if the order has that text already, so an interrupted import can be repeated.
+ */
+import type { Refusal } from "../../../app/schema.ts";
+import { linesToShip } from "../../../features/orders/fulfillments.ts";
+import { repeatsLine } from "../../../features/orders/returns.ts";
+import { type OrderNumber, position } from "../../../lib/units.ts";
+import { isFullyRefunded, packingOrder } from "../../../market/changes/packing-order.ts";
+import { locationRow } from "../../../market/stock/locations.ts";
+import type { LineQuantities } from "../../../market/tables/order-events.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
+import { foldName } from "../../../market/values/names.ts";
+import { stockSince } from "../../../market/versions.ts";
+import { respondData, respondProblem } from "../../http/exchange/http-exchange.ts";
+import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
+import { actorOf, type Call } from "../../http/route.ts";
+import { explainRefusal } from "../../http/writes/change-result.ts";
+import { receiveFile } from "../imports/file-body.ts";
+import { refusedFile } from "../imports/import-items.ts";
+import { submitIdentified } from "../imports/import-submission.ts";
+import { importLimits } from "../imports/limits.ts";
+import { type ParcelRow, readParcelFile } from "./parcel-file.ts";
+
+type ImportCall = Call<undefined, { readonly dryRun?: boolean }>;
+
+const ordersAtOnce = 32;
+
+/** Returns a sentence if the rows contradict each other. */
+function shipmentOf(state: OrderState, rows: readonly ParcelRow[]) {
+  const { order, tracking = "", location } = rows[0] as ParcelRow;
+  const lines = rows.flatMap(({ units }) => units ?? []);
+  if (repeatsLine(lines) || (lines.length > 0 && lines.length < rows.length))
+    return "The rows with this tracking text overlap. Give each line of the order one row.";
+  const isOneLocation = new Set(rows.map((row) => foldName(row.location ?? ""))).size === 1;
+  const { parts } = packingOrder(state);
+  const isAsBooked = ({ units, location: named }: ParcelRow): boolean =>
+    named === undefined ||
+    parts.every((part) => (units && part.line !== units.line) || foldName(part.location) === foldName(named));
+  if (!isOneLocation && !rows.every(isAsBooked))
+    return "The rows with this tracking text name several locations. Name one, or give each location's units their own tracking text.";
+  return {
+    kind: "fulfill",
+    order,
+    tracking,
+    once: true,
+    ...(lines.length > 0 && { lines }),
+    ...(isOneLocation && location !== undefined && { location }),
+  } as const;
+}
+
+/** The order with these units shipped, for checking its next parcel. */
+function withShipped(state: OrderState, lines: LineQuantities): OrderState {
+  const last = { position: position(Number.MAX_SAFE_INTEGER), at: 0 };
+  const event = {
+    kind: "order-fulfilled",
+    order: state.order.number,
+    id: 0,
+    lines,
+    moved: [],
+    ...last,
+  } as const;
+  return { ...state, events: [...(state.events ?? []), event] };
+}
+
+/** Returns the order's new state, or why the parcel is not shipped. */
+async function shipParcel(
+  { context, exchange, query }: ImportCall,
+  state: OrderState,
+  rows: readonly ParcelRow[],
+): Promise<OrderState | Refusal | string> {
+  if (state.cancellation) return { reason: "already-cancelled", order: state.order.number };
+  const shipment = shipmentOf(state, rows);
+  if (typeof shipment === "string") return shipment;
+  const lines = linesToShip(state, shipment);
+  if ("reason" in lines) return lines;
+  if (isFullyRefunded(state))
+    return "The order is fully refunded. If its parcel leaves all the same, mark it as fulfilled by itself.";
+  if (query.dryRun) return withShipped(state, lines);
+  const by = actorOf(context, exchange);
+  const reply = await submitIdentified(context, (id) => ({ ...shipment, id, ...(by && { by }) }));
+  if (reply === undefined || reply.kind === "too-old") throw new TableUnavailable();
+  return reply.kind === "refused" ? reply.refusal : withShipped(state, lines);
+}
+
+async function shipOrder(
+  call: ImportCall,
+  reads: TableReads,
+  order: OrderNumber,
+  rows: readonly ParcelRow[],
+) {
+  let state = await reads.order(order);
+  const outcomes: ("shipped" | "unchanged" | { line: number; order: number; problem: string })[] = [];
+  for (const parcel of Map.groupBy(rows, ({ tracking }) => tracking).values()) {
+    const result = state
+      ? await shipParcel(call, state, parcel)
+      : ({ reason: "order-not-found", order } as const);
+    const where = { line: (parcel[0] as ParcelRow).fileLine, order };
+    if (typeof result === "string") outcomes.push({ ...where, problem: result });
+    else if (!("reason" in result)) {
+      state = result;
+      outcomes.push("shipped");
+    } else if (result.reason === "already-fulfilled") outcomes.push("unchanged");
+    else outcomes.push({ ...where, problem: explainRefusal(call.context, result).message });
+  }
+  return outcomes;
+}
+
+/** Rejects with `TableUnavailable` if the market stops answering. */
+export async function importParcels(call: ImportCall): Promise<void> {
+  const { context, exchange, query } = call;
+  exchange.request.socket.setTimeout(importLimits.replyMs);
+  const bytes = await receiveFile(exchange);
+  if (bytes === undefined) return;
+  const all = await readParcelFile(bytes);
+  const reads = await TableReads.open(context);
+  const locations = new Set(
+    (await reads.rows({ kind: "locations" }, locationRow, stockSince)).map(({ name }) => foldName(name)),
+  );
+  const wrong = all.flatMap((row) => {
+    if ("problem" in row) return row;
+    const { location, fileLine: line } = row;
+    if (location === undefined || locations.has(foldName(location))) return [];
+    return { line, problem: explainRefusal(context, { reason: "location-not-found", location }).message };
+  });
+  if (wrong.length > 0)
+    return respondProblem(exchange, refusedFile(wrong.slice(0, importLimits.listed), wrong.length));
+  const rows = all.filter((row): row is ParcelRow => "tracking" in row);
+  const orders = [...Map.groupBy(rows, ({ order }) => order)];
+  const outcomes: Awaited<ReturnType<typeof shipOrder>> = [];
+  while (orders.length > 0) {
+    const shipping = orders.splice(0, ordersAtOnce).map((each) => shipOrder(call, reads, ...each));
+    outcomes.push(...(await Promise.all(shipping)).flat());
+  }
+  const summary = {
+    dryRun: query.dryRun ?? false,
+    shipped: outcomes.filter((each) => each === "shipped").length,
+    unchanged: outcomes.filter((each) => each === "unchanged").length,
+    skipped: all.length - rows.length,
+    problems: outcomes.filter((each) => typeof each === "object"),
+  };
+  return respondData(exchange, JSON.stringify(summary), []);
+}

@@ -1,0 +1,120 @@
+/** Reads a table of order numbers and tracking texts, as a label program or a spreadsheet saves it. */
+import { setImmediate } from "node:timers/promises";
+import { type OrderNumber, orderNumber } from "../../../lib/units.ts";
+import { describeValue } from "../../http/exchange/problem.ts";
+import { text } from "../../http/schemas/fields.ts";
+import { object, optional, readValue } from "../../http/schemas/reader.ts";
+import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
+import { restoreFormulas } from "../../spreadsheets/cells/formula-text.ts";
+import { isSpoiledCode } from "../../spreadsheets/cells/spoiled-codes.ts";
+import { readRecords, type TableRecord } from "../../spreadsheets/cells/table-records.ts";
+import { decodeText, detectEncoding } from "../../spreadsheets/cells/text-encoding.ts";
+import { isWorkbook, readWorkbook } from "../../spreadsheets/xlsx/workbook.ts";
+import { lineUnits } from "../orders/return-fields.ts";
+
+export const parcelRowsMax = 10_000;
+/** A title and notes above the table have fewer rows. */
+const headerRowsMax = 20;
+
+export interface ParcelRow {
+  readonly fileLine: number;
+  readonly order: OrderNumber;
+  /** Absent: the row's units have not left yet. */
+  readonly tracking?: string;
+  readonly location?: string;
+  /** Absent: all that the order has left. */
+  readonly units?: { readonly line: number; readonly quantity: number };
+}
+
+/** The headings of each column, in lower case and with letters only. The first that a file has is read. */
+const headings = {
+  order: ["ordernumber", "orderno", "order", "orderid"],
+  tracking: ["trackingnumber", "trackingno", "trackingcode", "trackingid", "tracking"],
+  location: ["location"],
+  line: ["line"],
+  quantity: ["quantity", "qty"],
+};
+type Columns = ReadonlyMap<string, number>;
+
+const rowTexts = object("a row", { tracking: optional(text), location: optional(text) });
+const rowUnits = object("a row", lineUnits);
+
+function columnsOf({ cells }: TableRecord): Columns {
+  const found = cells.map((cell) => cell.toLowerCase().replace(/\P{L}/gu, ""));
+  return new Map(
+    Object.entries(headings).flatMap(([column, names]) => {
+      const name = names.find((each) => found.includes(each));
+      return name === undefined ? [] : [[column, found.indexOf(name)]];
+    }),
+  );
+}
+
+const isHeader = (record: TableRecord): boolean =>
+  ["order", "tracking"].every((column) => columnsOf(record).has(column));
+
+/** Returns a sentence if the row is wrong. */
+function readRow({ line: fileLine, cells, isUnclosed }: TableRecord, columns: Columns): ParcelRow | string {
+  if (isUnclosed) return "A quotation mark has no counterpart. Add or remove one.";
+  const given = [...columns].map(([column, i]) => [column, restoreFormulas(cells[i] ?? "").trim()] as const);
+  const {
+    order = "",
+    line,
+    quantity,
+    ...others
+  } = Object.fromEntries(given.filter(([, cell]) => cell !== ""));
+  if (!/^#?\d{1,15}$/.test(order))
+    return `${describeValue(order)} is not an order number. Write it as 17 or #17.`;
+  if (isSpoiledCode(others.tracking ?? ""))
+    return `A spreadsheet has turned the tracking text into the number ${describeValue(others.tracking)}. Format the column as text, and paste it again.`;
+  const texts = readValue(rowTexts, others);
+  if ("status" in texts) return texts.message;
+  const row = { fileLine, order: orderNumber(Number(order.replace("#", ""))), ...texts.value };
+  if ((line ?? quantity) === undefined || row.tracking === undefined) return row;
+  if (![line, quantity].every((cell) => /^\d+$/.test(cell ?? "")))
+    return "To ship a part of an order, give both line and quantity as integers. To ship all of it, leave both out.";
+  const units = readValue(rowUnits, { line: Number(line), quantity: Number(quantity) });
+  return "status" in units ? units.message : { ...row, units: units.value };
+}
+
+async function readRows(
+  records: Iterable<TableRecord>,
+  header: TableRecord,
+): Promise<readonly (ParcelRow | FileProblem)[]> {
+  const rows: (ParcelRow | FileProblem)[] = [];
+  const columns = columnsOf(header);
+  let count = 0;
+  for (const record of records) {
+    if (++count % 256 === 0) await setImmediate();
+    if (record.line <= header.line) continue;
+    if (!record.isUnclosed && record.cells.every((cell) => cell.trim() === "")) continue;
+    const row = readRow(record, columns);
+    if (rows.push(typeof row === "string" ? { line: record.line, problem: row } : row) > parcelRowsMax)
+      return [
+        {
+          problem: `The table has more than ${parcelRowsMax} rows. Split it, and keep each order's rows together.`,
+        },
+      ];
+  }
+  return rows;
+}
+
+/** Of a workbook, the first sheet with both required columns is read. */
+export async function readParcelFile(file: Uint8Array): Promise<readonly (ParcelRow | FileProblem)[]> {
+  const sheets = isWorkbook(file) ? await readWorkbook(file) : [{ bytes: file }];
+  if ("problem" in sheets) return [sheets];
+  for (const { bytes } of sheets.filter((sheet) => sheet.bytes.length > 0)) {
+    const encoding = await detectEncoding(bytes, undefined, () => setImmediate());
+    if ("problem" in encoding) return [encoding];
+    const [start = ""] = decodeText(bytes, encoding);
+    for (const separator of ",;\t|") {
+      const header = [...readRecords([start], separator)].slice(0, headerRowsMax).find(isHeader);
+      if (header) return await readRows(readRecords(decodeText(bytes, encoding), separator), header);
+    }
+  }
+  return [
+    {
+      problem:
+        'No row has the column names "order" and "tracking". Put them above the order numbers and the tracking texts.',
+    },
+  ];
+}

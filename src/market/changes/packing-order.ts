@@ -1,0 +1,48 @@
+/** An order as packers see it. Its fields are listed one by one, so that no amount can reach them. */
+import { defaultLocation } from "../items/item-stock.ts";
+import type { OrderHistory } from "../tables/rows.ts";
+import { shownMetadata } from "../values/metadata.ts";
+import { grandTotal, refundable } from "./order-amounts.ts";
+import { committedParts, fulfillmentOf, orderUnits } from "./order-units.ts";
+import { currentMetadata, shownFulfillments, shownUnits } from "./shown-order.ts";
+
+/** Whether the buyer has got the whole payment back. A free order has not, and neither has one that paid for an exchange. */
+export const isFullyRefunded = (history: OrderHistory): boolean =>
+  grandTotal(history.order) > 0 &&
+  refundable(history) === 0 &&
+  !history.returns?.some(({ exchangedFor }) => exchangedFor !== undefined);
+
+/** What the unshipped units take from the shelves, at the locations where they are booked. */
+function openParts(history: OrderHistory) {
+  const { order, cancellation } = history;
+  const units = cancellation ? [] : orderUnits(history);
+  return order.lines.flatMap(({ name, uses }, line) =>
+    committedParts(order, line, units[line]?.unfulfilled ?? []).map(
+      ({ id, quantity, location = defaultLocation }) => ({
+        line,
+        id,
+        name: uses?.find((use) => use.id === id)?.name ?? name,
+        quantity,
+        location,
+      }),
+    ),
+  );
+}
+
+export function packingOrder(history: OrderHistory) {
+  const { number, at, customer, lines } = history.order;
+  const units: readonly { readonly unfulfilled?: number }[] = shownUnits(history);
+  return {
+    number,
+    at: new Date(at).toISOString(),
+    customer,
+    metadata: shownMetadata(currentMetadata(history)),
+    lines: lines.map(({ id, name, quantity }, line) => ({ id, name, quantity, ...units[line] })),
+    parts: openParts(history),
+    fullyRefunded: isFullyRefunded(history),
+    fulfillment: fulfillmentOf(history),
+    fulfillments: shownFulfillments(history),
+  };
+}
+
+export type PackingOrder = ReturnType<typeof packingOrder>;

@@ -1,0 +1,185 @@
+/** The packers' screens: the orders that are still to ship with their pick list, and one such order. They show no amounts. */
+import type { ComponentChildren, JSX } from "preact";
+import { useState } from "preact/hooks";
+import { formatInteger, plural } from "../shared/format.ts";
+import { Section } from "../shared/parts.tsx";
+import { when } from "./days.ts";
+import type { Values } from "./form-values.ts";
+import { DialogButton, Filters } from "./forms.tsx";
+import { type Api, useList, useOffice, useRead, withQuery } from "./office.ts";
+import { Await, ExportButton, Heading, Link, List, Pager } from "./pieces.tsx";
+import { Fulfillments, unshipped, useLocationField } from "./shipping.tsx";
+import { TrackingImport } from "./tracking-import.tsx";
+
+type Order = Api["PackingOrder"];
+
+const pageRows = 500;
+
+const refundedMark = <strong class="failure">Fully refunded</strong>;
+
+const recipient = ({ customer = "–", metadata = {} }: Order): ComponentChildren => [
+  customer,
+  ...Object.entries(metadata).map(([key, text]) => <small key={key}>{`${key}: ${text}`}</small>),
+];
+
+const contents = (order: Order): ComponentChildren => [
+  unshipped(order)
+    .map(({ quantity, name }) => `${quantity} × ${name}`)
+    .join(", "),
+  order.fullyRefunded && <small>{refundedMark}</small>,
+];
+
+/** The location at which the pick list has all parts of the order, if there is one. */
+const locationOf = ({ parts }: Order): string | undefined =>
+  parts.every(({ location }) => location === parts[0]?.location) ? parts[0]?.location : undefined;
+
+/** The units to take from the shelves, by location and item. */
+function PickList({ orders }: { readonly orders: readonly Order[] }): JSX.Element {
+  const picks = new Map<string, Order["parts"][number]>();
+  for (const part of orders.flatMap(({ parts }) => parts)) {
+    const key = `${part.id} ${part.location}`;
+    picks.set(key, { ...part, quantity: part.quantity + (picks.get(key)?.quantity ?? 0) });
+  }
+  return (
+    <Section title={`Pick list for ${plural(orders.length, "order")}`}>
+      <List
+        label="Pick list"
+        rows={[...picks.values()].sort(
+          (a, b) => a.location.localeCompare(b.location) || a.name.localeCompare(b.name),
+        )}
+        empty="There is nothing to pick."
+        columns={[
+          ["Item", ({ name }) => name],
+          ["Location", ({ location }) => location],
+          ["Units", ({ quantity }) => formatInteger(quantity), "number"],
+        ]}
+      />
+    </Section>
+  );
+}
+
+function OneOrder({ number }: { readonly number: string }): JSX.Element {
+  const loaded = useRead<Order>(`to-ship/${encodeURIComponent(number)}`);
+  return (
+    <div class="stack">
+      <Heading title={`Parcels of order #${number}`} />
+      <Await loaded={loaded}>
+        {(order) => (
+          <>
+            <div class="card">
+              <List<Order>
+                label="Order"
+                rows={[order]}
+                empty=""
+                columns={[
+                  ["Customer", recipient],
+                  ["To ship", contents],
+                ]}
+              />
+            </div>
+            <Fulfillments order={order} />
+            <PickList orders={[order]} />
+          </>
+        )}
+      </Await>
+    </div>
+  );
+}
+
+function OpenOrders(): JSX.Element {
+  const locationField = useLocationField("As in the pick list");
+  const { query, request, may } = useOffice();
+  // Without a timer, so that no order joins between printing the list and marking it.
+  const list = useList<Order>(
+    (after = query.get("after") ?? "") => withQuery("to-ship", { limit: pageRows, after }),
+    pageRows,
+  );
+  const [numbers, select] = useState<readonly number[]>([]);
+  const rows = list.data?.rows ?? [];
+  const paid = rows.filter(({ fullyRefunded }) => !fullyRefunded);
+  const selected = rows.filter(({ number }) => numbers.includes(number));
+  const picked = selected.length === 0 ? paid : selected;
+  // Another try continues with the order that failed.
+  const left = new Set(selected);
+  const run = async (values: Values): Promise<string> => {
+    for (const order of left) {
+      const lines = unshipped(order).map(({ line, quantity }) => ({ line, quantity }));
+      const location = values.location === "" ? locationOf(order) : values.location;
+      await request("POST", `orders/${order.number}/fulfillments`, { lines, location }).catch(
+        ({ message }: Error) => {
+          throw new Error(`${plural(left.size, "order")} left, beginning with #${order.number}: ${message}`);
+        },
+      );
+      left.delete(order);
+    }
+    select([]);
+    return `${plural(selected.length, "order")} fulfilled.`;
+  };
+  const choice = ({ number }: Order): JSX.Element => (
+    <span class="row">
+      <input
+        type="checkbox"
+        aria-label={`Select order #${number}`}
+        checked={numbers.includes(number)}
+        onChange={({ currentTarget }) =>
+          select(currentTarget.checked ? [...numbers, number] : numbers.filter((each) => each !== number))
+        }
+      />
+      <Link to={may("read") ? `/orders/${number}` : `/ship?order=${number}`}>#{number}</Link>
+    </span>
+  );
+  return (
+    <div class="stack to-ship">
+      <Heading title="To ship">
+        <button
+          type="button"
+          onClick={() => select(selected.length === 0 ? paid.map(({ number }) => number) : [])}
+        >
+          {selected.length === 0 ? "Select all" : "Select none"}
+        </button>
+        <button type="button" onClick={() => print()}>
+          Print pick list
+        </button>
+        <ExportButton label="Export for labels" file="to-ship.csv" path="orders?format=csv&shipping=true" />
+        {may("checkout", "fulfill") && selected.length > 0 && (
+          <DialogButton label="Mark as fulfilled" kind="primary" run={run}>
+            <p>The units of {plural(selected.length, "order")} are no longer on hand then.</p>
+            {locationField}
+          </DialogButton>
+        )}
+      </Heading>
+      <Filters
+        path="/ship"
+        submit="Open"
+        fields={[{ label: "Order number", name: "order", type: "number", min: 0 }]}
+      />
+      {may("checkout", "fulfill") && <TrackingImport />}
+      <Await loaded={list}>
+        {({ next }) => (
+          <div class="card">
+            {next !== undefined && <p class="odd">Newer orders are on the next page.</p>}
+            <List<Order>
+              label="Orders to ship"
+              rows={rows}
+              keyOf={({ number }) => number}
+              empty="There is nothing to ship. Orders appear here if their items require shipping."
+              columns={[
+                ["Order", choice, "plain"],
+                ["Placed", ({ at }) => when(at), "extra"],
+                ["Customer", recipient],
+                ["Items", contents],
+              ]}
+            />
+            <Pager path="/ship" cursor="after" next={next} />
+          </div>
+        )}
+      </Await>
+      {picked.length > 0 && <PickList orders={picked} />}
+    </div>
+  );
+}
+
+export function ToShip(): JSX.Element {
+  const number = useOffice().query.get("order");
+  return number === null ? <OpenOrders /> : <OneOrder number={number} />;
+}

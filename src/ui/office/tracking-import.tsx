@@ -1,0 +1,62 @@
+/** Takes a table of order numbers and tracking texts, and shows what it would ship before it does. */
+import type { JSX, TargetedEvent } from "preact";
+import { useState } from "preact/hooks";
+import { plural } from "../shared/format.ts";
+import { ActionButton } from "../shared/parts.tsx";
+import { type Api, useOffice } from "./office.ts";
+import { List } from "./pieces.tsx";
+
+type Summary = Api["ImportedParcels"];
+
+export function TrackingImport(): JSX.Element {
+  const { request, done } = useOffice();
+  const [latest, setLatest] = useState<Summary & { readonly file: Blob }>();
+  const [failure, setFailure] = useState("");
+  const send = async (file: Blob, dryRun: boolean): Promise<void> => {
+    const { data } = await request<Summary>("POST", `to-ship/import?dryRun=${dryRun}`, file);
+    setLatest({ ...data, file });
+    if (!dryRun) done(`${plural(data.shipped, "parcel")} fulfilled.`);
+  };
+  const onChange = ({ currentTarget: input }: TargetedEvent<HTMLInputElement>): void => {
+    const file = input.files?.[0];
+    // Browsers report no change if the same file is chosen again after an edit.
+    input.value = "";
+    setLatest(undefined);
+    setFailure("");
+    if (file) send(file, true).catch(({ message }: Error) => setFailure(message));
+  };
+  return (
+    <div class="card stack tracking-import">
+      <label>
+        Table of order numbers and tracking
+        <input type="file" accept=".csv,.tsv,.txt,.xlsx" onChange={onChange} />
+      </label>
+      {failure && (
+        <p class="failure" role="alert">
+          {failure}
+        </p>
+      )}
+      {latest && (
+        <p>
+          {plural(latest.shipped, "parcel")} {latest.dryRun ? "to fulfill" : "fulfilled"}, {latest.unchanged}{" "}
+          recorded before, {latest.problems.length} refused, {plural(latest.skipped, "row")} without tracking.
+        </p>
+      )}
+      {latest && latest.problems.length > 0 && (
+        <List
+          label="Refused parcels"
+          rows={latest.problems}
+          empty=""
+          columns={[
+            ["Line", ({ line }) => line, "number"],
+            ["Order", ({ order }) => `#${order}`],
+            ["Problem", ({ problem }) => problem],
+          ]}
+        />
+      )}
+      {latest?.dryRun && latest.shipped > 0 && (
+        <ActionButton label="Import tracking" run={() => send(latest.file, false)} />
+      )}
+    </div>
+  );
+}
