@@ -285,7 +285,13 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
   });
 
   await t.test("postpone a presale, rename and hide its product, and hide sales figures", async () => {
-    await api("POST", "shoes", { name: "Boot 40", product: "Bot", priceMinor: 1, quantity: 1 });
+    await api("POST", "shoes", {
+      name: "Boot 40",
+      product: "Bot",
+      priceMinor: 1,
+      quantity: 1,
+      requiresShipping: true,
+    });
     const year = new Date().getUTCFullYear() + 1;
     await show("Items");
     await follow("Bot");
@@ -306,6 +312,9 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await main.locator(".figures div", { hasText: "Presale admissions" }).getByText("1").waitFor();
     await show("Items");
     await follow("Bot");
+    await click("Add a variant");
+    assert.ok(await dialog.getByLabel("Requires shipping").isChecked(), "a variant ships like the others");
+    await page.keyboard.press("Escape");
     await click("Rename the product");
     await dialog.getByLabel("Name").fill("Boot");
     await click("Rename", dialog);
