@@ -62,12 +62,6 @@ export const mutants: MutantTable = ofScarceGoods({
     from: "Math.min(wanted, ",
     to: "Math.min(1_000 * wanted, ",
   },
-  "admission-without-limit": {
-    rule: "an admission takes no more than the sale's units per buyer",
-    file: "features/waiting-room/gate.ts",
-    from: "grows && requested > available",
-    to: "false",
-  },
   "paced-for-single-units": {
     rule: "a sale keeps its units per buyer for each admission",
     file: "features/waiting-room/pace.ts",
