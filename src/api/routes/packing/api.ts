@@ -17,6 +17,7 @@ import { type Problem, problem, readTimedOut } from "../../http/exchange/problem
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { ConcurrencyLimiter } from "../../http/reads/concurrency-limiter.ts";
+import { uncachedHeaders } from "../../http/reads/read-services.ts";
 import { type Call, route } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { annotate, describe } from "../../http/schemas/reader.ts";
@@ -106,13 +107,18 @@ async function listOrders({
   for await (const found of openOrders(reads, conditions)) if (states.push(...found) > wanted) break;
   const { orders } = await new Picker(reads).pick(states.slice(0, wanted));
   const next = states.length > wanted ? `${orders.at(-1)?.number}` : undefined;
-  respond(exchange, 200, JSON.stringify({ data: orders, next }), withPosition([], reads.position));
+  respond(
+    exchange,
+    200,
+    JSON.stringify({ data: orders, next }),
+    withPosition(uncachedHeaders(context, exchange, false), reads.position),
+  );
 }
 
 async function showOrder({ context, exchange, parameter: number }: Call<OrderNumber>): Promise<void> {
   const reads = await TableReads.open(context);
   const state = await reads.order(number);
-  const headers = withPosition([], reads.position);
+  const headers = withPosition(uncachedHeaders(context, exchange, false), reads.position);
   if (state?.order.details?.shipping === undefined)
     return respondProblem(
       exchange,
