@@ -201,6 +201,8 @@ test("the API's reference lists every operation, and each of its examples succee
       const placed = await send(formOf(page, "POST /orders"));
       const number = present(/"number": (\d+)/.exec(placed)?.[1], "a number");
       await form.getByLabel("number", { exact: true }).fill(number);
+      if (name.endsWith("/refunds/reverse"))
+        dataOf(await call(`${market().url}/orders/${number}/refunds`, { body: { refundMinor: 1 } }));
       if (name.includes("/fulfillments/"))
         dataOf(await call(`${market().url}/orders/${number}/fulfillments`, { body: {} }));
     }
