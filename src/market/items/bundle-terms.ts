@@ -14,7 +14,7 @@ export const coversBundles = ({ terms, links }: ItemWithTerms): boolean =>
   (terms?.coversBundles ?? links?.product?.terms?.coversBundles) === true;
 
 /** The item's terms together with those of its product. */
-export const directTerms = ({ terms = {}, links }: ItemWithTerms): ItemTerms =>
+const directTerms = ({ terms = {}, links }: ItemWithTerms): ItemTerms =>
   links?.product?.terms === undefined ? terms : stricterTerms(terms, links.product.terms);
 
 /** Only dates and limits are inherited, because an item that is sold only in bundles is often retired or hidden. */
