@@ -2,8 +2,8 @@
  * A program that plays a growing crowd of browsers on loopback. Each joins the queue after a preflight, obeys `retryIn`, and
  * keeps its connection until the market closes it. Every TLS handshake is a full one.
  *
- * It first finds how fast buyers can join, and says when that is done. From then on, new buyers join whenever all visits
- * together stay below a share of that rate, and no request waits for another's reply. Its second message is the result.
+ * It first finds how fast buyers can join, and says when that is done. From then on, new buyers join whenever the crowd's new
+ * connections stay below a share of that rate, and no request waits for another's reply. Its second message is the result.
  */
 import { connect, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -52,7 +52,7 @@ const secureContext = ca === undefined ? undefined : createSecureContext({ ca })
 const address = { host: "127.0.0.1", port };
 const counts = { buyers: 0, polls: 0, connections: 0, errors: 0 };
 const dueByTick = new Map<number, Buyer[]>();
-let [nextTick, inFlight, visits] = [0, 0, 0];
+let [nextTick, inFlight] = [0, 0];
 
 function open(buyer: Buyer): Socket {
   counts.connections++;
@@ -106,34 +106,36 @@ function visit(buyer: Buyer): void {
     counts.errors++;
     return;
   }
-  visits++;
   inFlight++;
   send(buyer, buyer.ticket === undefined ? "preflight" : "poll");
 }
 
-/** Resolves to the visits that it made in a millisecond. */
-async function play(durationMs: number, visitsPerMs: number): Promise<number> {
+/** Resolves to the connections that it opened in a millisecond. */
+async function play(durationMs: number, connectionsPerMs: number): Promise<number> {
   const beganMs = performance.now();
-  visits = 0;
+  Object.assign(counts, { polls: 0, connections: 0 });
   for (let nowMs = beganMs; nowMs < beganMs + durationMs; nowMs = performance.now()) {
     for (; nextTick <= nowMs / tickMs; nextTick++) {
       dueByTick.get(nextTick)?.forEach(visit);
       dueByTick.delete(nextTick);
     }
-    while (inFlight < joiningMax && visits < (nowMs - beganMs) * visitsPerMs && counts.buyers < buyersMax) {
+    while (
+      inFlight < joiningMax &&
+      counts.connections < (nowMs - beganMs) * connectionsPerMs &&
+      counts.buyers < buyersMax
+    ) {
       const token = buyerToken(secret, `browser-${counts.buyers++}`, Date.now() + 3_600_000);
       visit({ token, ticket: undefined, socket: undefined, dueMs: nowMs, awaits: undefined });
     }
     await sleep(1);
   }
-  return visits / durationMs;
+  return counts.connections / durationMs;
 }
 
 process.once("disconnect", () => process.exit(0));
 // The first pass compiles the code on both sides.
 await play(calibrationMs, Number.POSITIVE_INFINITY);
 const fullRate = await play(calibrationMs, Number.POSITIVE_INFINITY);
-Object.assign(counts, { polls: 0, connections: 0 });
 process.send?.({ isCalibrated: true });
 await play(1_000 * seconds, loadShare * fullRate);
 process.send?.({ ...counts, buyers: counts.buyers - counts.errors - inFlight } satisfies CrowdResult);

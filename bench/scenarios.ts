@@ -130,7 +130,7 @@ export const groups: readonly Group[] = [
     title: "Polls of a sale's queue",
     systems: [bare, ...polled],
     works: [
-      warmUp(1, pollsOrPosts),
+      warmUp(3, pollsOrPosts),
       { name: "kept-polls", title: "64 connections", times: 2, measure: pollsOrPosts },
     ],
   },
@@ -153,7 +153,7 @@ export const groups: readonly Group[] = [
         name: "browser-polls",
         title: "polls; latencies of checkout",
         systems: [queue.closed.name, queue.tls.name],
-        times: 45,
+        times: 40,
         measure: crowd,
       },
     ],
