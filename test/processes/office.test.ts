@@ -451,6 +451,9 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await looksRight("the review of an exchange");
     await click("Exchange", dialog);
     await told("Nothing is owed");
+    await click("Erase the customer");
+    await dialog.getByText(/Paid and not yet shipped: #\d+\./).waitFor();
+    await page.keyboard.press("Escape");
     const { order: exchanged } = await api("GET", `holds/${offer.id}`);
     assert.partialDeepStrictEqual((await api("GET", `orders/${exchanged}`)).adjustments, [
       { kind: "discount", amountMinor: -501 },
