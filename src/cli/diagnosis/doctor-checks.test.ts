@@ -63,6 +63,13 @@ test("a healthy market passes the topics that apply to it", () => {
   assert.deepEqual(diagnose(healthy), { findings: [], unchecked: [], passed });
 });
 
+test("a warning about a sale is a notice, which leaves the exit code unchanged", () => {
+  const warning = { title: "The sale has hidden items", meaning: "Nobody sees them.", advice: "Show them." };
+  assert.partialDeepStrictEqual(diagnose({ ...healthy, saleWarnings: [warning] }).findings, [
+    { ...warning, topic: "sales", severity: "notice" },
+  ]);
+});
+
 test("missing facts for suggestions leave nothing unchecked, which would change the exit code", () => {
   assert.deepEqual(
     diagnose({ ...healthy, access: "no answer", retiredItems: "no answer" }),

@@ -33,9 +33,7 @@ export interface Facts {
   readonly access: { readonly kind: string; readonly hideSalesFigures?: boolean } | string;
   readonly retiredItems: readonly { readonly name: string; readonly hidden?: boolean }[] | string;
   /** A market whose upgrade to rules 10 is not complete has none. */
-  readonly saleWarnings:
-    | readonly Readonly<Record<"kind" | "title" | "meaning" | "advice", string>>[]
-    | string;
+  readonly saleWarnings: readonly Readonly<Record<"title" | "meaning" | "advice", string>>[] | string;
   readonly webhooks:
     | readonly { readonly id: number; readonly status: string; readonly error?: string }[]
     | string;
@@ -166,10 +164,11 @@ const publicDrafts: Check = ({ access, retiredItems }) => {
   ];
 };
 
+/** These are notices, because the settings may be intended, and scripts rely on the exit code. */
 const saleSettings: Check = ({ saleWarnings }) =>
-  (typeof saleWarnings === "string" ? [] : saleWarnings).map(({ kind, title, meaning, advice }) => ({
+  (typeof saleWarnings === "string" ? [] : saleWarnings).map(({ title, meaning, advice }) => ({
     topic: "sales",
-    severity: kind === "no-units-per-buyer" ? "notice" : "warning",
+    severity: "notice",
     title,
     meaning,
     remedy: { advice },
