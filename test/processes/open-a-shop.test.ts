@@ -37,16 +37,26 @@ test("the guide leads to a closed market with a paid order", async (t) => {
     /^notice +archive: .* shares a disk/m,
   );
 
-  await t.test("a restart makes no second key, and undoes no change of the defaults", async () => {
-    dataOf(await call(`${url}/item-defaults`, { token, method: "PATCH", body: { coversBundles: false } }));
-    dataOf(await call(`${url}/access`, { token, method: "PATCH", body: { hideSalesFigures: false } }));
-    signalGroup(child, "SIGINT");
-    await once(child, "close");
-    assert.notDeepEqual(readdirSync(join(terminal.directory, "my-shop/archive")), []);
-    const again = await terminal.start(`${start} --port 0 --catalogs 0`);
-    assert.match(again.said.stdout, /^key +use yours/m);
-    const defaults = dataOf(await call(`${again.url}/item-defaults`, { token }));
-    assert.deepEqual(defaults, { requiresShipping: true, saleUnitsPerBuyer: 2 });
-    assert.equal(dataOf(await call(`${again.url}/items/Mug`)).volume, 2);
-  });
+  await t.test(
+    "a restart makes no second key, and undoes no change of the defaults or the access",
+    async () => {
+      dataOf(await call(`${url}/item-defaults`, { token, method: "PATCH", body: { coversBundles: false } }));
+      dataOf(
+        await call(`${url}/access`, {
+          token,
+          method: "PATCH",
+          body: { kind: "private", hideSalesFigures: false },
+        }),
+      );
+      signalGroup(child, "SIGINT");
+      await once(child, "close");
+      assert.notDeepEqual(readdirSync(join(terminal.directory, "my-shop/archive")), []);
+      const again = await terminal.start(`${start} --port 0 --catalogs 0`);
+      assert.match(again.said.stdout, /^key +use yours/m);
+      const defaults = dataOf(await call(`${again.url}/item-defaults`, { token }));
+      assert.deepEqual(defaults, { requiresShipping: true, saleUnitsPerBuyer: 2 });
+      const { kind, hideSalesFigures } = dataOf(await call(`${again.url}/access`, { token }));
+      assert.deepEqual([kind, hideSalesFigures], ["private", undefined]);
+    },
+  );
 });

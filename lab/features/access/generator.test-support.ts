@@ -45,6 +45,11 @@ export const generator: CommandGenerator<typeof access> = {
   },
   "start-access": {
     weight: 1,
-    arbitrary: fc.record({ access: kind, run: limit }).map((fields) => ({ kind: "start-access", ...fields })),
+    arbitrary: fc
+      .record(
+        { access: kind, run: limit, isMinimum: fc.constant(true as const) },
+        { requiredKeys: ["access", "run"] },
+      )
+      .map((fields) => ({ kind: "start-access", ...fields })),
   },
 };

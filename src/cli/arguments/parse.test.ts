@@ -47,6 +47,7 @@ test("flags are parsed by their kinds, and missing ones have their defaults", as
     "units-per-hold": undefined,
     "offer-seconds": undefined,
     access: undefined,
+    "min-access": undefined,
     "trust-proxy": [],
     orders: undefined,
     log: { engine: "embedded" },

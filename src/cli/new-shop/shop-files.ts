@@ -21,8 +21,8 @@ const settings = `{
   "data": "${shopPaths.data}",
   // The first start creates the market from this file. Do not edit it afterwards.
   "market": "${shopPaths.market}",
-  // Orders need a key. Every start sets this again, also after a change in the back office.
-  "access": "shop",
+  // Orders need a key. Every start closes an open market again, and leaves a private one private.
+  "min-access": "shop",
   // A continuous backup. Before a real sale, name a directory on another disk, or s3://BUCKET/PATH.
   "archive": "${shopPaths.archive}"
 }

@@ -80,7 +80,9 @@ export function accessText(
 
 /** Throws `CommandFailure` if `--no-token` or `--guard-sells` contradicts the market's token. */
 export function requireTokenFlags(
-  flags: Pick<FlagsOf<"up">, "no-token" | "guard-sells" | "data"> & { readonly access?: string | undefined },
+  flags: Pick<FlagsOf<"up">, "no-token" | "guard-sells" | "data"> & {
+    readonly [Name in "access" | "min-access"]?: string | undefined;
+  },
   hasToken: boolean,
 ): void {
   if (flags["no-token"] && process.env.BAZAAR_TOKEN)
@@ -89,7 +91,9 @@ export function requireTokenFlags(
       "Unset the variable, or leave --no-token out.",
     );
   if (!flags["guard-sells"] || hasToken) return;
-  if ((flags.access ?? readTextFile(join(flags.data, "access"))?.trim() ?? "open") !== "open") return;
+  const stored = readTextFile(join(flags.data, "access"))?.trim();
+  const kinds = flags.access === undefined ? [flags["min-access"], stored] : [flags.access];
+  if (kinds.some((kind = "open") => kind !== "open")) return;
   throw usageFailure(
     "--guard-sells needs a token, and this market has none.",
     "Set BAZAAR_TOKEN to a secret of your choice, add --access shop, or leave --guard-sells out.",

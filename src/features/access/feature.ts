@@ -1,6 +1,6 @@
 /** Access: what strangers may do, the keys of the shop's own programs, and the limits of buyers. api/routes/access/gate.ts enforces them. */
 
-import { boolean, choice, list, optional, type RecordOf, record, varint } from "../../lib/codec.ts";
+import { boolean, choice, constant, list, optional, type RecordOf, record, varint } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
 import {
   type AnyCommand,
@@ -161,24 +161,28 @@ const setAccess = command({
       .join(", ")}`,
 });
 
-/** `up --access`. Every front-end of that run submits it, and one that restarts must not undo a later change. */
+/** `up --access` or `--min-access`. Every front-end of that run submits it, and one that restarts must not undo a later change. */
 const startAccess = command({
   ...common,
   affects: allItemsAffected,
   kind: "start-access",
   code: 37,
+  since: ({ isMinimum }) => (isMinimum ? correctionsSince : accessSince),
   from: "frontend",
   body: { access: choice(accessKinds), run: varint() },
+  later: { code: 231, body: { isMinimum: optional(1, constant(true)) } },
   replies: [],
   refusals: [],
   changes: [accessChanged],
-  decide(transaction, { access: kind, run }) {
+  decide(transaction, { access: requested, run, isMinimum }) {
     const before = accessOf(transaction.market);
     if (before.runs.includes(run)) return;
+    const isStricter = accessKinds.indexOf(before.kind) > accessKinds.indexOf(requested);
+    const kind = isMinimum && isStricter ? before.kind : requested;
     const runs = [...before.runs, run].slice(-runsKept);
     (before.kind === kind ? storeAccess : changeAccess)(transaction, { kind, runs });
   },
-  describe: ({ access }) => `start with access ${access}`,
+  describe: ({ access, isMinimum }) => `start with access ${access}${isMinimum ? " or stricter" : ""}`,
 });
 
 /** Everything that a front-end needs to decide about a request. */

@@ -56,6 +56,10 @@ export const accessSettings = {
     flag: "access",
     ...choice(accessKinds, "what strangers may do; it is stored (default: as stored, at first open)"),
   },
+  minAccess: {
+    flag: "min-access",
+    ...choice(accessKinds, "without --access: set this kind, unless the stored one is stricter"),
+  },
   trustedProxies: {
     flag: "trust-proxy",
     ...proxies,

@@ -5,7 +5,7 @@ import type { AccessKind } from "../../../features/access/tables.ts";
 import { accessKinds } from "../../../features/access/tables.ts";
 import { settingsOf } from "../../../lib/command-line/setting.ts";
 import { systemCode } from "../../../lib/failure.ts";
-import { accessSince } from "../../../market/versions.ts";
+import { accessSince, correctionsSince } from "../../../market/versions.ts";
 import type { Background, FeatureSample } from "../../http/feature-api.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { submitCommand } from "../../http/writes/submit-command.ts";
@@ -22,13 +22,17 @@ export class Gatekeeper implements Background {
   /** In the data directory: the kind that this host last saw. */
   readonly #file: string | undefined;
   readonly #isUnencrypted: boolean;
+  /** Whether the requested kind comes from `--min-access`. */
+  readonly #isMinimum: boolean;
   #isApplying = false;
   #isWriting = false;
   #reported: readonly string[] = [];
 
   constructor(context: RouteContext) {
     const { directory, run, isPublic, tls } = context.config;
-    const { access, trustedProxies } = settingsOf(accessSettings, context.config);
+    const { access: exact, minAccess, trustedProxies } = settingsOf(accessSettings, context.config);
+    const access = exact ?? minAccess;
+    this.#isMinimum = exact === undefined;
     this.#context = context;
     this.#isUnencrypted = isPublic === true && tls === undefined && trustedProxies.length === 0;
     this.copy = new AccessCopy(context);
@@ -45,7 +49,8 @@ export class Gatekeeper implements Background {
   }
 
   get #lacksRules(): boolean {
-    return (this.#context.replicas.rules?.version ?? accessSince) < accessSince;
+    const needed = this.#isMinimum ? correctionsSince : accessSince;
+    return (this.#context.replicas.rules?.version ?? needed) < needed;
   }
 
   tick(nowMs: number): void {
@@ -80,8 +85,9 @@ export class Gatekeeper implements Background {
         "Requests come through a proxy, so all strangers share one limit. Name it with --trust-proxy.",
       kind !== "open" &&
         requested !== undefined &&
+        requested.level > this.copy.level &&
         this.#lacksRules &&
-        `--access ${kind} holds only on this host: processes of an older version still serve the market openly. Upgrade them.`,
+        `--${this.#isMinimum ? "min-" : ""}access ${kind} holds only on this host: processes of an older version still serve the market openly. Upgrade them.`,
       this.copy.hasSuspendedKeys &&
         "Keys are suspended since a restore, so their programs are refused. See `bazaar key list`, and resume or revoke each.",
     ];
@@ -111,7 +117,8 @@ export class Gatekeeper implements Background {
     if (requested === undefined || access === undefined || this.#context.replicas.leader === undefined)
       return;
     this.#isApplying = true;
-    await submitCommand(this.#context, { kind: "start-access", access, run: requested.run });
+    const command = { kind: "start-access", access, run: requested.run } as const;
+    await submitCommand(this.#context, this.#isMinimum ? { ...command, isMinimum: true } : command);
     this.copy.when(
       () => this.copy.requested === undefined,
       () => {
