@@ -93,14 +93,19 @@ export class Shop {
   checkStock(name: GoodName, shown: ShownStock, location?: string): void {
     const { quantity, held = 0, committed = 0, onHand } = shown;
     const count = (state?: Piece["state"]): number => this.shelf.find(name, location, state).length;
+    const what = `the shelf of ${name} at ${location ?? "all locations"}`;
+    const lying = this.shelf.onHand(name, location);
+    // The model keeps pieces booked where they were sold. The API counts them on the shelf that has them.
+    if (location !== undefined && lying !== count())
+      return compare(what, [quantity, quantity + held + committed, onHand], [count("free"), lying, lying]);
     compare(
-      `the shelf of ${name} at ${location ?? "all locations"}`,
+      what,
       { quantity, held, committed, onHand },
       {
         quantity: count("free"),
         held: count("held"),
         committed: count("committed"),
-        onHand: goods[name].isHandedOver ? undefined : this.shelf.onHand(name, location),
+        onHand: goods[name].isHandedOver ? undefined : lying,
       },
     );
     for (const place of shown.locations ?? []) this.checkStock(name, place, place.name);

@@ -197,7 +197,10 @@ function changeSchema(apis: readonly FeatureApi[]): Reader {
         {
           held: describe("The change of the units that holds reserve.", integer),
           committed: describe("The change of the sold units that are not shipped yet.", integer),
-          displaced: describe("The change of the location's `displaced`.", integer),
+          displaced: describe(
+            "A further change of the location's `onHand`: held or committed units that are booked at another location than their shelf.",
+            integer,
+          ),
           location: describe("Absent: `default`.", string),
           aside: describe("The change of the units at a location that does not sell.", integer),
         },

@@ -4,7 +4,7 @@
  */
 import { currencyDecimals } from "../definition/currency.ts";
 import { withInheritedTerms } from "../items/bundle-terms.ts";
-import { onHand, ownQuantity, type Place, stocksOf, unitsSold } from "../items/item-stock.ts";
+import { onHand, ownQuantity, type Place, shelvesOf, unitsSold } from "../items/item-stock.ts";
 import { requiresShipping } from "../items/item-table.ts";
 import type { StoredTerms } from "../items/item-terms.ts";
 import type { OrderLine } from "../tables/order-line.ts";
@@ -84,10 +84,9 @@ function itemDetails(item: ItemRow, audience: Audience): object {
     ...shelf(item),
     locations:
       item.places &&
-      stocksOf(item).map((place) => ({
+      shelvesOf(item).map((place) => ({
         ...{ name: place.location, quantity: place.quantity, held: place.held },
         ...shelf(place),
-        displaced: audience === "public-without-figures" ? undefined : place.displaced,
         ...(place.isAside && { sells: false }),
       })),
   };

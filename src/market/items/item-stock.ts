@@ -135,6 +135,24 @@ export function stocksOf(item: StockedItem): readonly Place[] {
   return [...(isUsed ? [first] : []), ...(item.places ?? [])];
 }
 
+/**
+ * Like `stocksOf`, but held and committed units count at the location on whose shelf they lie, so none is displaced.
+ * A shelf that is short lacks committed units first, and then held ones.
+ */
+export function shelvesOf(item: StockedItem): readonly Place[] {
+  const stocks = stocksOf(item);
+  const heldElsewhere = ({ committed = 0, displaced = 0 }: Place): number =>
+    Math.max(0, -displaced - committed);
+  let unplaced = stocks.reduce((sum, stock) => sum + heldElsewhere(stock), 0);
+  return stocks.map((stock) => {
+    const { displaced = 0, committed = 0, ...place } = stock;
+    const arrived = Math.min(unplaced, Math.max(0, displaced));
+    const moreHeld = arrived - heldElsewhere(stock);
+    unplaced -= arrived;
+    return { ...place, held: place.held + moreHeld, committed: committed + displaced - moreHeld };
+  });
+}
+
 /** The locations that have units which are booked elsewhere. */
 export const surplusLocations = (item: StockedItem): readonly string[] =>
   stocksOf(item).flatMap(({ location, displaced = 0 }) => (displaced > 0 ? location : []));

@@ -24,8 +24,8 @@ function ownStocks({ locations, uses, ownQuantity, quantity, held, committed = 0
   return locations ?? (own === undefined ? [] : [{ name: "default", quantity: own, held, committed }]);
 }
 
-const onHandOf = ({ quantity = 0, held = 0, committed = 0, displaced = 0 }: Partial<Stock> = {}): number =>
-  quantity + held + committed + displaced;
+const onHandOf = ({ quantity = 0, held = 0, committed = 0 }: Partial<Stock> = {}): number =>
+  quantity + held + committed;
 
 function StockActions({ item }: { readonly item: Item }): JSX.Element {
   const { request } = useOffice();
@@ -203,11 +203,6 @@ function Details({ item }: { readonly item: Item }): JSX.Element {
             item.committed !== undefined && [
               "Committed",
               ({ committed = 0 }) => formatInteger(committed),
-              "number",
-            ],
-            stocks.some(({ displaced }) => displaced) && [
-              "For orders of other locations",
-              ({ displaced = 0 }) => formatInteger(displaced),
               "number",
             ],
             item.committed !== undefined && ["On hand", (stock) => formatInteger(onHandOf(stock)), "number"],

@@ -174,7 +174,7 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & Noted> {
     ),
     expected: optional(
       describe(
-        "Of a stocktake: what the market had at the location when you began: `quantity` + `held` + `committed` + `displaced`, with `ownQuantity` if it has `uses`. If that has changed since, the count is refused.",
+        "Of a stocktake: what the market had at the location when you began: `quantity` + `held` + `committed`, with `ownQuantity` if it has `uses`. If that has changed since, the count is refused.",
         integerIn(0),
       ),
     ),

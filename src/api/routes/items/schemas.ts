@@ -38,14 +38,7 @@ const shownStock = named(
   "LocationStock",
   reply(
     { name: string, quantity: integer, held: integer },
-    {
-      sells: describe("Only if it is false.", boolean),
-      ...shelf,
-      displaced: describe(
-        "Held or committed units that lie here but are booked elsewhere; negative for the opposite. `onHand` includes it.",
-        integer,
-      ),
-    },
+    { sells: describe("Only if it is false.", boolean), ...shelf },
   ),
 );
 

@@ -20,10 +20,11 @@ test("a parcel leaves from any location that has its units", async (t) => {
   /** Checks the units for sale and on hand at each location, and that true counts change neither. */
   const expect = async (forSale: readonly number[], shelves: readonly number[]): Promise<void> => {
     for (const [i, onHand] of shelves.entries()) {
+      const { quantity: free, held, committed } = (await ok(`GET /stocks/${name}`)).locations[i];
       const { locations } = await ok(`PATCH /stocks/${name}`, {
         location: places[i],
         onHand,
-        expected: onHand,
+        expected: free + held + committed,
       });
       assert.partialDeepStrictEqual(
         locations,
@@ -99,6 +100,10 @@ test("a parcel leaves from any location that has its units", async (t) => {
     const order = await buy();
     const hold = await ok("POST /holds", linesOf({ [name]: 1 }));
     await ok(`${order}/fulfillments`, { location: "south" });
+    assert.partialDeepStrictEqual((await ok(`GET /stocks/${name}`)).locations, [
+      { held: 1, committed: 0 },
+      { held: 0, committed: 0 },
+    ]);
     const entry = await ok("POST /waiting-list", { name, quantity: 1, customer: "ann" });
     await ok(`DELETE /holds/${hold.id}`);
     assert.equal((await ok(`GET /waiting-list/${entry.id}`)).hold.lines[0].from[0].location, "north");
