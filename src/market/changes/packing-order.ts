@@ -2,15 +2,19 @@
 import { defaultLocation } from "../items/item-stock.ts";
 import type { OrderHistory } from "../tables/rows.ts";
 import { shownMetadata } from "../values/metadata.ts";
+import { lineShares } from "./line-shares.ts";
 import { grandTotal, refundable } from "./order-amounts.ts";
 import { committedParts, fulfillmentOf, orderUnits } from "./order-units.ts";
 import { currentMetadata, shownFulfillments, shownUnits } from "./shown-order.ts";
 
-/** Whether the buyer has got the whole payment back. A free order has not, and neither has one that paid for an exchange. */
-export const isFullyRefunded = (history: OrderHistory): boolean =>
-  grandTotal(history.order) > 0 &&
-  refundable(history) === 0 &&
-  !history.returns?.some(({ exchangedFor }) => exchangedFor !== undefined);
+/** Whether the buyer has got the whole payment back. A free order has not, and a gift still ships after an exchange of the rest. */
+export function isFullyRefunded(history: OrderHistory): boolean {
+  const { order, returns = [] } = history;
+  if (grandTotal(order) === 0 || refundable(history) > 0) return false;
+  if (returns.every(({ exchangedFor }) => exchangedFor === undefined)) return true;
+  const shares = lineShares(order);
+  return openParts(history).some(({ line }) => shares[line] !== 0);
+}
 
 /** What the unshipped units take from the shelves, at the locations where they are booked. */
 function openParts(history: OrderHistory) {

@@ -43,9 +43,15 @@ test("a packer", async (t) => {
       await ship(),
       await ship(),
       await client.changeTracking(0, { id: 1, tracking: "DHL 1" }),
+      await client.fulfillOrder(1),
+      await client.cancelFulfillment(1, { id: 1 }),
       await read("/to-ship"),
       await read("/to-ship/0"),
     ];
+    assert.partialDeepStrictEqual(seen, [
+      { kind: "fulfilled", order: { number: 1, fulfillment: "fulfilled" } },
+      { kind: "changed", order: { number: 1, fulfillment: "unfulfilled" } },
+    ]);
     assert.doesNotMatch(JSON.stringify(seen), /Minor|price|"total"/);
     assert.doesNotMatch(
       JSON.stringify([await read("/stocks/LP"), await read("/stocks")]),
@@ -131,4 +137,20 @@ test("a packer", async (t) => {
     await client.importParcels("order,tracking,location\n4,C,South");
     assert.match(await exported(), /^5,.*Mug \(default\)/m);
   });
+
+  await t.test(
+    "is told if the rest of an exchanged order was refunded, but still ships its gift",
+    async () => {
+      await add("Sticker", { quantity: 5, priceMinor: 0, requiresShipping: true });
+      const [refunded, gift] = [await buy({ LP: 2 }), await buy({ LP: 1, Sticker: 1 })];
+      for (const { number } of [refunded, gift])
+        await ok(`POST /orders/${number}/exchange`, {
+          return: [{ line: 0, quantity: 1 }],
+          ...linesOf({ LP: 1 }),
+        });
+      await ok(`POST /orders/${refunded.number}/refunds`, { refundMinor: 100 });
+      assert.equal((await ok(`GET /to-ship/${refunded.number}`)).fullyRefunded, true);
+      assert.equal((await ok(`GET /to-ship/${gift.number}`)).fullyRefunded, false);
+    },
+  );
 });
