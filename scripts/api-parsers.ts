@@ -87,6 +87,7 @@ const replies: Readonly<Record<string, Differences>> = {
   SalesReport: { hasSums: true },
   Place: {},
   Admission: {},
+  SaleWarning: {},
   ItemDefaults: {},
   ReleasedHolds: {},
   RemovedEntries: {},

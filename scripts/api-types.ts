@@ -40,7 +40,7 @@ const used = [
   ...["Product", "ProductChange", "Location", "NewLocation", "Transfer", "NewTransfer", "HoldRelease"],
   ...["Sale", "NewSale", "Place", "WaitingListEntry", "NewWaitingListEntry", "SalesReport"],
   ...["PackingOrder", "ImportedParcels"],
-  ...["WaitingListRemoval", "RemovedEntries", "OfferState", "SaleChange", "Admission"],
+  ...["WaitingListRemoval", "RemovedEntries", "OfferState", "SaleChange", "SaleWarning", "Admission"],
   ...[
     "NewFulfillment",
     "TrackingChange",

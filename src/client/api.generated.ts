@@ -162,7 +162,7 @@ export interface components {
             readonly name?: string;
             /** @description Of a stocktake: the units that were counted, with held and committed ones. Leave out sold units that are not committed. */
             readonly onHand?: number;
-            /** @description Of a stocktake: what the market had at the location when you began: `quantity` + `held` + `committed` + `displaced`, with `ownQuantity` if it has `uses`. If that has changed since, the count is refused. */
+            /** @description Of a stocktake: what the market had at the location when you began: `quantity` + `held` + `committed`, with `ownQuantity` if it has `uses`. If that has changed since, the count is refused. */
             readonly expected?: number;
             /** @description Of `delta` or of a stocktake. By default `default`. */
             readonly location?: string;
@@ -678,7 +678,7 @@ export interface components {
             readonly held?: number;
             /** @description The change of the sold units that are not shipped yet. */
             readonly committed?: number;
-            /** @description The change of the location's `displaced`. */
+            /** @description A further change of the location's `onHand`: held or committed units that are booked at another location than their shelf. */
             readonly displaced?: number;
             /** @description Absent: `default`. */
             readonly location?: string;
@@ -1127,6 +1127,15 @@ export interface components {
              */
             readonly opensAt: string;
         };
+        readonly SaleWarning: {
+            /** @enum {string} */
+            readonly kind: "hidden-item" | "bundle-too-large" | "no-units-per-buyer" | "separate-stocks" | "bypassed-terms";
+            /** @description The sale, or for `bypassed-terms` the used item. */
+            readonly name: string;
+            readonly title: string;
+            readonly meaning: string;
+            readonly advice: string;
+        };
         readonly Admission: {
             /** @description Send it with the customer's order or hold. */
             readonly ticket: string;
@@ -1302,8 +1311,6 @@ export interface components {
             readonly committed?: number;
             /** @description Units on the shelf: available, held and committed ones. Absent like `committed`. */
             readonly onHand?: number;
-            /** @description Held or committed units that lie here but are booked elsewhere; negative for the opposite. `onHand` includes it. */
-            readonly displaced?: number;
         };
         readonly OrderLine: {
             readonly id: number;

@@ -370,6 +370,11 @@ export class BazaarClient {
     return reply.sales(await this.#api.get("/-/sales"));
   }
 
+  /** What may go wrong in the running sales and with bundles. `item` is an item's id. Requires the scope `read` or `stock`. */
+  async saleWarnings(filter: { readonly item?: number } = {}): Promise<S.SaleWarning[]> {
+    return reply.saleWarnings(await this.#api.readCurrent("/-/sale-warnings", { ...filter }));
+  }
+
   async sale(name: string): Promise<S.SaleResult> {
     return reply.sale(await this.#api.get(salePath(name)));
   }

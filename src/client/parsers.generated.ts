@@ -32,7 +32,6 @@ export const optionalOfLocationStock = {
   sells: f.flag,
   committed: f.integer,
   onHand: f.integer,
-  displaced: f.integer,
 };
 
 export function parseLocationStock(value: unknown) {
@@ -608,6 +607,17 @@ export function parseAdmission(value: unknown) {
   return {
     ticket: f.text(from, "ticket"),
     expiresIn: f.integer(from, "expiresIn"),
+  };
+}
+
+export function parseSaleWarning(value: unknown) {
+  const from = f.fields(value, "SaleWarning");
+  return {
+    kind: f.word<"hidden-item" | "bundle-too-large" | "no-units-per-buyer" | "separate-stocks" | "bypassed-terms">(from, "kind"),
+    name: f.text(from, "name"),
+    title: f.text(from, "title"),
+    meaning: f.text(from, "meaning"),
+    advice: f.text(from, "advice"),
   };
 }
 

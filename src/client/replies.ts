@@ -38,7 +38,7 @@ import {
   parseProduct,
   parseTransfer,
 } from "./parse-stock.ts";
-import { parsePackingOrder } from "./parsers.generated.ts";
+import { parsePackingOrder, parseSaleWarning } from "./parsers.generated.ts";
 import { dataOf, lookup, pageOf, result } from "./results.ts";
 import type { WaitingListEntryResult } from "./sale-types.ts";
 import type { FinalReply } from "./sender.ts";
@@ -95,6 +95,7 @@ export const itemDefaults = dataOf(parseItemDefaults);
 export const locations = dataOf(parseLocations);
 export const offerState = dataOf(parseOfferState);
 export const sales = dataOf(parseSales);
+export const saleWarnings = dataOf((data) => list(data, "the list of warnings").map(parseSaleWarning));
 export const salesReport = dataOf(parseSalesReport);
 export const webhooks = dataOf(parseWebhooks);
 export const keys = dataOf(parseKeys);

@@ -16,6 +16,8 @@ export type SaleState = Sale & Required<Pick<Api["Sale"], "available" | "held" |
 /** `sale` shows the state after the change. */
 export type SaleChangeResult = ({ readonly kind: "changed"; readonly sale: Sale } | Refused) & Concluded;
 
+export type SaleWarning = Api["SaleWarning"];
+
 export type SaleChange = Api["SaleChange"];
 
 /** A ticket that is admitted without waiting. */

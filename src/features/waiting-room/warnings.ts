@@ -15,7 +15,13 @@ export const bundleWarningsMax = 20;
 const usualUnits = 2;
 
 export const warningRow = record("a warning", {
-  kind: choice(["hidden-item", "bundle-too-large", "no-units-per-buyer", "bypassed-terms"]),
+  kind: choice([
+    "hidden-item",
+    "bundle-too-large",
+    "no-units-per-buyer",
+    "bypassed-terms",
+    "separate-stocks",
+  ]),
   /** The sale, or for `bypassed-terms` the used item. */
   name: itemName,
   /** The first item that shows the problem. */
@@ -35,6 +41,12 @@ function* saleWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
   const items = ticketedItems(market, sale).filter((item) => canStillBeSold(market, item));
   const hidden = items.find(isHidden);
   if (hidden !== undefined) yield { kind: "hidden-item", name, item: hidden.name };
+  const stocked = items.filter(({ quantity, links }) => quantity > 0 && links?.uses === undefined);
+  // After the first admission it is too late to split the sale.
+  if (limit !== undefined && sale.admitted === 0 && stocked.length > 1) {
+    const scarcest = stocked.reduce((least, item) => (item.quantity < least.quantity ? item : least));
+    yield { kind: "separate-stocks", name, item: scarcest.name };
+  }
   const misfit = items.find((item) => {
     const units = unitsOfSale(market, sale, [lineOf(item)]);
     const { maxPerOrder, maxPerCustomer } = effectiveTerms(market.items, item);

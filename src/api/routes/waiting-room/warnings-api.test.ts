@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { BazaarClient } from "../../../client/client.ts";
 import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
 const kindsOf = (warnings: readonly { readonly kind: string }[]) => warnings.map(({ kind }) => kind);
@@ -32,4 +33,17 @@ test("a sale is reported if its items are hidden, it has no limit, or a bundle e
   await add("Pair", { uses: [{ name: "LP", units: 2 }] });
   await ok("POST /sales", { name: "drop", items: ["LP"], unitsPerBuyer: 1 });
   assert.deepEqual(kindsOf(await ok("GET /sale-warnings")), ["bundle-too-large"]);
+});
+
+test("the client is told of a sale whose scarcest item can go to a later buyer", async (t) => {
+  const { ok, add, world } = await shopFor(t);
+  const client = new BazaarClient({ url: world.url });
+  t.after(() => client.close());
+  for (const [name, quantity] of Object.entries({ S: 0, M: 90, L: 4 }))
+    await add(name, { quantity, product: "Shirt" });
+  await ok("POST /sales", { name: "drop", products: ["Shirt"], unitsPerBuyer: 2 });
+  const warnings = await client.saleWarnings();
+  assert.deepEqual(kindsOf(warnings), ["separate-stocks"]);
+  assert.match(warnings[0]?.meaning ?? "", /the last "L"/);
+  assert.deepEqual(await client.saleWarnings({ item: 1 }), []);
 });

@@ -31,6 +31,12 @@ const texts: Readonly<
     meaning: `A buyer of ${quote(item)} can take several units, so the first in line may get nothing.`,
     advice: recreate(unitsPerBuyer),
   }),
+  "separate-stocks": ({ name, item }) => ({
+    title: `The sale ${quote(name)} keeps units for each admitted buyer, but not of each item`,
+    meaning: `Of the buyers who are admitted together, a later one can take the last ${quote(item)}.`,
+    advice:
+      "If buyers want only that item, give it a sale of its own. Leave plentiful items out of the sale.",
+  }),
   "bypassed-terms": ({ name, item }) => ({
     title: `Bundles bypass the limits or sale dates of ${quote(name)}`,
     meaning: `One of them is ${quote(item)}.`,
