@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Buyer, type Stage } from "./buyer.ts";
+import type { Role } from "./roles.ts";
+import { Tally } from "./tally.ts";
+
+test("buyers want from one unit up to the greatest wish, and take fewer if no more are left", async () => {
+  let available = 5;
+  const requested: number[] = [];
+  const call = async ({ path, body: { quantity } }: { path: string; body: { quantity: number } }) => {
+    if (path !== "holds") return { data: { status: "admitted", ticket: "ticket", available } };
+    requested.push(quantity);
+    if (quantity > available) return { error: { reason: "insufficient-stock", available } };
+    available -= quantity;
+    return { data: {} };
+  };
+  const stage = {
+    api: { call, sleep: async () => {} },
+    shop: { checkOut: async () => "bought" },
+    tally: new Tally(),
+    items: ["LP"],
+    opensMs: 0,
+    leadMs: 0,
+    wantsMax: 3,
+  } as unknown as Stage;
+  for (const number of [0, 1, 2]) await new Buyer(stage, { number, arrives: 0, taste: 0 } as Role).visit();
+  assert.deepEqual([requested, available], [[1, 2, 3, 2], 0]);
+});
