@@ -1337,6 +1337,7 @@ export const refusalDetails = {
   "too-many-changes": { parsers: {}, required: [] },
   "not-at-location": { parsers: {name: f.text, location: f.text, requested: f.number, available: f.number}, required: ["name","location","requested","available"] },
   "already-fulfilled": { parsers: {}, required: [] },
+  "tracking-erased": { parsers: {}, required: [] },
   "nothing-to-fulfill": { parsers: {}, required: [] },
   "fulfillment-too-large": { parsers: {line: f.number, requested: f.number, available: f.number}, required: ["line","requested","available"] },
   "fulfillment-not-found": { parsers: {}, required: [] },

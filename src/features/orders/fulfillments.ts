@@ -73,6 +73,8 @@ export function linesToShip(state: OrderState, request: Shipment) {
     .filter(({ quantity }) => quantity > 0);
   const { lines = rest } = request;
   if (lines.length === 0) return { reason: "nothing-to-fulfill" } as const;
+  if (request.once && standingFulfillments(state).some(({ texts }) => texts && texts.tracking === undefined))
+    return { reason: "tracking-erased" } as const;
   for (const { line, quantity: requested } of lines) {
     const available = rest.find((each) => each.line === line)?.quantity ?? 0;
     if (requested > available)
@@ -105,6 +107,7 @@ const fulfill = command({
     refusal("nothing-to-fulfill", 210, {}),
     refusal("fulfillment-too-large", 211, { line: lineIndex, ...ofUnits }),
     refusal("already-fulfilled", 247, {}),
+    refusal("tracking-erased", 248, {}),
     unknownLocation,
     notAtLocation,
     tooManyEvents,

@@ -95,6 +95,12 @@ export const api = featureApi({
       meaning: "In a table of parcels: the order has a fulfillment with this tracking text already.",
       message: "The order has a fulfillment with this tracking text already.",
     },
+    "tracking-erased": {
+      status: 409,
+      meaning: "In a table of parcels: the order's earlier tracking texts were erased with its customer.",
+      message:
+        "The order's tracking texts were erased with its customer, so this parcel may be recorded already. If it is not, mark it as fulfilled by itself.",
+    },
     "nothing-to-fulfill": {
       status: 409,
       meaning: "The order has no units to ship.",

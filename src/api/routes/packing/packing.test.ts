@@ -153,4 +153,15 @@ test("a packer", async (t) => {
       assert.equal((await ok(`GET /to-ship/${gift.number}`)).fullyRefunded, false);
     },
   );
+
+  await t.test("ships no parcel twice after its tracking was erased", async () => {
+    const { number } = await buy({ LP: 2 }, { customer: "eve" });
+    const file = `order,line,quantity,tracking\n${number},0,1,DHL 77\n`;
+    assert.partialDeepStrictEqual(await client.importParcels(file), { shipped: 1 });
+    await ok("POST /customers/forget", { customer: "eve" });
+    assert.partialDeepStrictEqual(await client.importParcels(file), {
+      shipped: 0,
+      problems: [{ order: number }],
+    });
+  });
 });
