@@ -47,6 +47,21 @@ test("a manual order takes two included rates, each on its own discounted items"
   ]);
 });
 
+test("an item gets two taxes only if that is clearly meant", () => {
+  const amounts = (values: Values) =>
+    adjustmentsOf([shirt, book], { "tax-0": "19%", "tax-1": "7%", ...values }, 2).map(
+      ({ amountMinor }) => amountMinor,
+    );
+  const included = { "included-0": "on", "included-1": "on" };
+  const bothOnBook = { "taxed-0": "Book", "taxed-1": "Book" };
+  assert.throws(() => amounts({ "taxed-1": "Book" }), /“Book” would be taxed twice/);
+  assert.throws(() => amounts(included), /“Shirt M” would include two rates/);
+  assert.throws(() => amounts({ ...included, ...bothOnBook }), /“Book” would include two rates/);
+  assert.deepEqual(amounts({}), [2_261, 203, 833, 75]);
+  assert.deepEqual(amounts(bothOnBook), [203, 75]);
+  assert.deepEqual(amounts({ ...included, ...bothOnBook, "tax-0": "0.50", "tax-1": "0.40" }), [50, 40]);
+});
+
 test("an exchange keeps the rate of VAT, and a discount that never grows", () => {
   const paid = [code(-1_190), vat(19, 1_710, 0)];
   const swap = (priceMinor: number, values?: Values) =>

@@ -77,20 +77,50 @@ function basesNamed(bases: readonly TaxBase[], names: readonly string[]): readon
   return names.length === 0 ? bases : [...new Set(found)];
 }
 
-function typedTaxes(bases: readonly TaxBase[], values: Values, decimals: number): readonly Adjustment[] {
-  const taxes: Adjustment[] = [];
+interface TaxRow {
+  /** An amount or a rate. */
+  readonly text: string;
+  readonly label: string | undefined;
+  readonly included: boolean;
+  readonly names: readonly string[];
+}
+
+function taxRows(values: Values): readonly TaxRow[] {
+  const rows: TaxRow[] = [];
   for (let row = 0; values[`tax-${row}`] !== undefined; row++) {
     const [text, label, included, names] = ["tax", "label", "included", "taxed"].map(
       (field) => values[`${field}-${row}`],
     );
     if (!text && (label || names)) throw new Error("Give each tax an amount, or a rate such as 19%.");
-    if (!text) continue;
-    const tax = { label, included: Boolean(included) };
-    taxes.push(
-      ...taxOn(basesNamed(bases, linesOf(names)), tax, amountOrRate("tax", text, decimals, tax.included)),
-    );
+    if (text) rows.push({ text, label, included: Boolean(included), names: linesOf(names) });
   }
-  return taxes;
+  return rows;
+}
+
+/** A reduced rate of VAT replaces the standard rate, but a city's tax adds to the state's. Throws if the rows could mean either. */
+function refuseUnclearOverlap(bases: readonly TaxBase[], rows: readonly TaxRow[]): void {
+  const general = rows.find(({ names }) => names.length === 0);
+  const [named] = rows.flatMap(({ names }) => names);
+  if (general && named)
+    throw new Error(
+      `“${named}” would be taxed twice. Under “only for”, list what “${general.label || general.text}” applies to, with “shipping” if that is taxed.`,
+    );
+  const rated = rows.flatMap(({ text, included, names }) =>
+    included && text.endsWith("%") ? basesNamed(bases, names) : [],
+  );
+  const repeated = rated.find((base, i) => rated.indexOf(base) < i);
+  if (repeated)
+    throw new Error(
+      `The price of “${repeated.name}” would include two rates. List each rate's own items under “only for”, or enter these taxes as amounts.`,
+    );
+}
+
+function typedTaxes(bases: readonly TaxBase[], values: Values, decimals: number): readonly Adjustment[] {
+  const rows = taxRows(values);
+  refuseUnclearOverlap(bases, rows);
+  return rows.flatMap((row) =>
+    taxOn(basesNamed(bases, row.names), row, amountOrRate("tax", row.text, decimals, row.included)),
+  );
 }
 
 /** A typed discount adds to the carried ones, and typed taxes replace them. Throws a message for people. */
