@@ -1092,6 +1092,8 @@ export interface components {
             readonly unchanged: number;
             /** @description Rows without a tracking text. */
             readonly skipped: number;
+            /** @description Orders that have a parcel of this file, and still have units to ship. */
+            readonly partial: readonly number[];
             /** @description Parcels that are not recorded. `line` is that of the file. */
             readonly problems: readonly {
                 readonly line: number;

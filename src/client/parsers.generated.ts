@@ -385,6 +385,7 @@ export function parseImportedParcels(value: unknown) {
     shipped: f.integer(from, "shipped"),
     unchanged: f.integer(from, "unchanged"),
     skipped: f.integer(from, "skipped"),
+    partial: f.each(f.integer)(from, "partial"),
     problems: f.each(f.nested(parseImportedParcels_problems))(from, "problems"),
   };
 }

@@ -28,7 +28,7 @@ export function TrackingImport(): JSX.Element {
   return (
     <div class="card stack tracking-import">
       <label>
-        Table of order numbers and tracking
+        Import tracking from a table of order numbers
         <input type="file" accept=".csv,.tsv,.txt,.xlsx" onChange={onChange} />
       </label>
       {failure && (
@@ -40,6 +40,14 @@ export function TrackingImport(): JSX.Element {
         <p>
           {plural(latest.shipped, "parcel")} {latest.dryRun ? "to fulfill" : "fulfilled"}, {latest.unchanged}{" "}
           recorded before, {latest.problems.length} refused, {plural(latest.skipped, "row")} without tracking.
+        </p>
+      )}
+      {latest && latest.partial.length > 0 && (
+        <p class="failure" role="alert">
+          This file leaves units to ship in {plural(latest.partial.length, "order")}:{" "}
+          {latest.partial.map((number) => `#${number}`).join(", ")}. If they are in the same parcel, put its
+          tracking text in every row of the order. If that parcel is recorded already, select the order below,
+          and mark it as fulfilled.
         </p>
       )}
       {latest && latest.problems.length > 0 && (

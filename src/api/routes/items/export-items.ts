@@ -7,7 +7,7 @@ import type { ItemRow } from "../../../market/tables/rows.ts";
 import { decimal } from "../../../market/values/money.ts";
 import { integritySince, stockSince } from "../../../market/versions.ts";
 import type { ExportTable } from "../../http/exports/export-table.ts";
-import { type Cell, csvLine } from "../../spreadsheets/cells/csv-table.ts";
+import { byteOrderMark, type Cell, csvLine } from "../../spreadsheets/cells/csv-table.ts";
 import { describeExported } from "../../spreadsheets/columns/exported-item.ts";
 import { type ItemColumn, itemColumns } from "../../spreadsheets/columns/item-columns.ts";
 import { linkCell, linkColumns } from "../../spreadsheets/columns/link-columns.ts";
@@ -23,9 +23,6 @@ function quantityCell(item: ItemRow, location: string): Cell {
   if (location === defaultLocation) return item.links?.hasNoStock ? undefined : stockAt(item).quantity;
   return item.places?.find((place) => place.location === location)?.quantity;
 }
-
-/** A byte order mark, by which spreadsheets recognise UTF-8: this table is made to be edited in one. */
-const byteOrderMark = "\ufeff";
 
 export async function* exportItems(
   ...[reads, renderer, { format, decimal: mark }, market]: Parameters<

@@ -4,7 +4,7 @@ import { currentMetadata } from "../../../market/changes/shown-order.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { shownMetadata } from "../../../market/values/metadata.ts";
 import type { TableReads } from "../../http/exports/table-reads.ts";
-import { csvLine } from "../../spreadsheets/cells/csv-table.ts";
+import { byteOrderMark, csvLine } from "../../spreadsheets/cells/csv-table.ts";
 import { openOrders, Picker } from "./open-orders.ts";
 import type { OrderConditions } from "./order-conditions.ts";
 
@@ -65,7 +65,7 @@ export async function* exportShipping(
   conditions: OrderConditions,
 ): AsyncGenerator<string, void> {
   const keys = await metadataKeys(reads, conditions);
-  yield csvLine([...headings, ...keys.map((key) => `metadata.${key}`), "other_metadata"]);
+  yield byteOrderMark + csvLine([...headings, ...keys.map((key) => `metadata.${key}`), "other_metadata"]);
   const picker = new Picker(reads);
   for await (const states of openOrders(reads, conditions)) {
     const { orders, items } = await picker.pick(states);

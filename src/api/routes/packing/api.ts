@@ -66,6 +66,10 @@ const importReply = named(
     shipped: describe("Parcels that are recorded now.", integer),
     unchanged: describe("Parcels whose order had their tracking text already.", integer),
     skipped: describe("Rows without a tracking text.", integer),
+    partial: describe(
+      "Orders that have a parcel of this file, and still have units to ship.",
+      array(integer),
+    ),
     problems: describe(
       "Parcels that are not recorded. `line` is that of the file.",
       array(reply({ line: integer, order: integer, problem: string })),

@@ -6,6 +6,7 @@ import type { Refusal } from "../../../app/schema.ts";
 import { linesToShip } from "../../../features/orders/fulfillments.ts";
 import { repeatsLine } from "../../../features/orders/returns.ts";
 import { type OrderNumber, position } from "../../../lib/units.ts";
+import { fulfillmentOf } from "../../../market/changes/order-units.ts";
 import { isFullyRefunded, packingOrder } from "../../../market/changes/packing-order.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import type { LineQuantities } from "../../../market/tables/order-events.ts";
@@ -103,7 +104,8 @@ async function shipOrder(
     } else if (result.reason === "already-fulfilled") outcomes.push("unchanged");
     else outcomes.push({ ...where, problem: explainRefusal(call.context, result).message });
   }
-  return outcomes;
+  const hasParcel = outcomes.some((each) => typeof each === "string");
+  return { order, outcomes, isPartial: hasParcel && state && fulfillmentOf(state) === "partial" };
 }
 
 /** Rejects with `TableUnavailable` if the market stops answering. */
@@ -127,16 +129,18 @@ export async function importParcels(call: ImportCall): Promise<void> {
     return respondProblem(exchange, refusedFile(wrong.slice(0, importLimits.listed), wrong.length));
   const rows = all.filter((row): row is ParcelRow => "tracking" in row);
   const orders = [...Map.groupBy(rows, ({ order }) => order)];
-  const outcomes: Awaited<ReturnType<typeof shipOrder>> = [];
+  const results: Awaited<ReturnType<typeof shipOrder>>[] = [];
   while (orders.length > 0) {
     const shipping = orders.splice(0, ordersAtOnce).map((each) => shipOrder(call, reads, ...each));
-    outcomes.push(...(await Promise.all(shipping)).flat());
+    results.push(...(await Promise.all(shipping)));
   }
+  const outcomes = results.flatMap((each) => each.outcomes);
   const summary = {
     dryRun: query.dryRun ?? false,
     shipped: outcomes.filter((each) => each === "shipped").length,
     unchanged: outcomes.filter((each) => each === "unchanged").length,
     skipped: all.length - rows.length,
+    partial: results.filter(({ isPartial }) => isPartial).map(({ order }) => order),
     problems: outcomes.filter((each) => typeof each === "object"),
   };
   return respondData(exchange, JSON.stringify(summary), []);

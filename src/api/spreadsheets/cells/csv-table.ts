@@ -6,6 +6,9 @@ export type Cell = string | number | undefined;
 /** Texts that need quotes. Some programs trim spaces at the ends of unquoted cells. */
 const special = /[",;\t\r\n]|^ | $/;
 
+/** Spreadsheets recognise UTF-8 by this mark, so it begins every table that is made to be edited in one. */
+export const byteOrderMark = "\ufeff";
+
 /** A row of cells, as RFC 4180 defines it. Where decimals have a comma, spreadsheets expect a semicolon between cells. */
 export function csvLine(cells: readonly Cell[], separator: "," | ";" = ","): string {
   const texts = cells.map((cell) => {
