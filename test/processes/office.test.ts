@@ -514,7 +514,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
         .getByRole("link", { name: `#${missed}`, exact: true })
         .first()
         .click();
-      await main.getByText("from LP: default").waitFor();
+      await main.getByText("1 × LP", { exact: true }).waitFor();
       const [paid, refunded] = [await buy(), await buy()];
       await api("POST", `orders/${refunded}/refunds`, { refundMinor: 3000 });
       await click("Sign out", page.getByRole("banner"));
@@ -524,7 +524,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
       await Promise.all([page.waitForEvent("download"), click("Export for labels")]);
       const buffer = Buffer.from(`order,tracking\n${paid},DHL 7\n${refunded},DHL 8\n`);
       await main
-        .getByLabel("Table of order numbers")
+        .getByLabel("Import tracking")
         .setInputFiles({ name: "labels.csv", mimeType: "text/csv", buffer });
       await row(/The order is fully refunded/).waitFor();
       await looksRight("a table of parcels");

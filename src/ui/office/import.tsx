@@ -97,7 +97,10 @@ function Preview({ plan, carryOut }: { readonly plan: Plan; carryOut(): Promise<
         </p>
       )}
       {keptStocks > 0 && (
-        <p>The quantities of {plural(keptStocks, "row")} are ignored, because their items exist.</p>
+        <p>
+          The quantities of {plural(keptStocks, "row")} are ignored, because their items exist. To import a
+          count, change “Stock of existing items” above.
+        </p>
       )}
       <Remarks plan={plan} />
       <List<Row>

@@ -66,7 +66,15 @@ export function ItemFields({ item }: { readonly item: Partial<Api["Item"]> }): J
     <>
       <Field label="Name" name="name" value={item.name} required />
       <Field label="Price" name="price" value={price} required />
-      {item.id === undefined && <Field label="Units in stock" name="quantity" type="number" min={0} />}
+      {item.id === undefined && (
+        <Field
+          label="Units in stock"
+          name="quantity"
+          type="number"
+          min={0}
+          hint="Leave it empty for a bundle"
+        />
+      )}
       <Field label="Title" name="title" value={item.title} required={item.title !== undefined} />
       <Field label="SKU or barcode" name="sku" value={item.sku} required={item.sku !== undefined} />
       <Field label="Topic" name="topic" value={item.topic} required={item.topic !== undefined} />

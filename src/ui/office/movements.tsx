@@ -54,7 +54,7 @@ export function Movements({ item: { id, name, committed } }: { readonly item: Ap
     latestChanges(request, name, (await request("GET", `items/${id}`)).position),
   );
   const aside = (
-    <ExportButton label="Export those of all items" file="movements.csv" path="changes?format=csv" />
+    <ExportButton label="Export all stock movements" file="movements.csv" path="changes?format=csv" />
   );
   return (
     <Section title="Latest movements" aside={aside}>

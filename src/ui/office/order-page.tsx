@@ -48,12 +48,16 @@ function refundMinor(order: Order, { kind, returned, refund }: FeedChange): numb
   );
 }
 
-function sourcesOf({ from, uses }: Line): string {
+/** What a line takes from the stock, such as “from north (1)”, or for a bundle “2 × Tea; 1 × Cup from south (1)”. */
+function sourcesOf({ from, uses = [], quantity: ordered }: Line): string {
   const places = (sources: Line["from"]): string =>
-    sources?.map(({ location, quantity }) => `${location} (${formatInteger(quantity)})`).join(", ") ??
-    "default";
-  const used = uses?.map((each) => `${each.name}: ${places(each.from)}`) ?? [];
-  return [...(from?.length || uses === undefined ? [places(from)] : []), ...used].join("; ");
+    sources?.length
+      ? `from ${sources.map(({ location, quantity }) => `${location} (${formatInteger(quantity)})`).join(", ")}`
+      : "";
+  const used = uses.map((each) =>
+    `${formatInteger(each.units * ordered)} × ${each.name} ${places(each.from)}`.trim(),
+  );
+  return [places(from), ...used].filter(Boolean).join("; ");
 }
 
 function orderLinks(numbers: readonly (number | undefined)[] = []): JSX.Element | false {
@@ -103,9 +107,15 @@ function Payment({ order }: { readonly order: Order }): JSX.Element {
   const rows: (readonly [string, number])[] = [
     ["Subtotal", totalMinor],
     ...adjustments.map(
-      ({ kind, label, included, of, amountMinor }) =>
+      ({ kind, label, included, line, of, amountMinor }) =>
         [
-          [adjustmentNames[kind], label, of && "on shipping", included && "included"]
+          [
+            adjustmentNames[kind],
+            label,
+            of && "on shipping",
+            line !== undefined && `on ${order.lines[line]?.name}`,
+            included && "included",
+          ]
             .filter(Boolean)
             .join(", "),
           amountMinor,
@@ -171,7 +181,7 @@ const eventNames: Readonly<Record<string, string>> = {
   "order-fulfilled": "Fulfilled",
   "fulfillment-cancelled": "Fulfillment cancelled",
   "tracking-changed": "Tracking changed",
-  "order-refunded": "Refund without goods",
+  "order-refunded": "Refund without a return",
   "refund-reversed": "Refund reversed",
   "order-changed": "Notes changed",
 };
@@ -241,7 +251,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                     (line) => (
                       <>
                         {itemLink(line)}
-                        {(line.from ?? line.uses) && <small>from {sourcesOf(line)}</small>}
+                        {(line.from ?? line.uses) && <small>{sourcesOf(line)}</small>}
                       </>
                     ),
                   ],

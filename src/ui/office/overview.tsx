@@ -210,6 +210,10 @@ export function Overview(): JSX.Element {
                     money(data.total[field as keyof typeof cashNames] ?? 0),
                   ])}
                 />
+                <p class="muted">
+                  Discounts, shipping, fees and taxes are shown before refunds, and an exchange counts them
+                  again. For your tax return, use the net amounts below.
+                </p>
               </Section>
             )}
             {data.total.taxes && <Taxes taxes={data.total.taxes} from={from} to={to} />}

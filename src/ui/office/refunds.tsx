@@ -45,7 +45,7 @@ export function Refund({ order }: OfOrder): JSX.Element {
     return `The refund is recorded. ${values.reference ? "Do not pay it again." : toRefund(money(refundMinor))}`;
   };
   return (
-    <DialogButton label="Refund" title="Refund without goods" run={run}>
+    <DialogButton label="Refund" title="Refund without a return" run={run}>
       <Field
         label="Refund amount"
         name="refund"
@@ -78,7 +78,7 @@ function refundRows(order: Order): readonly RefundRow[] {
   const { returns = [], refunds = [], cancelledAt: at, refundId, refundMinor } = order;
   return [
     ...returns.map((each) => ({ ...each, cause: each.exchangedFor === undefined ? "Return" : "Exchange" })),
-    ...refunds.map((each) => ({ ...each, cause: each.reference ?? "Without goods" })),
+    ...refunds.map((each) => ({ ...each, cause: each.reference ?? "Without a return" })),
     {
       cause: "Cancellation",
       at,
