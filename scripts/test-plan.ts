@@ -60,7 +60,8 @@ export const groups: readonly Group[] = [
   group("archives", /^test\/archive\//, 900_000),
   group("containers", /^test\/containers\//, 900_000),
   // readers.test.ts erases a customer too, and unit tests show that lists give way to orders.
-  group("variants", /^test\/processes\/(forget-customer|orders-first)\./, 600_000),
+  // office.test.ts uses the screens of the record label's story.
+  group("variants", /^test\/processes\/(forget-customer|orders-first|record-label)\./, 600_000),
   group("toolchains", /^test\/toolchains\//, 900_000),
   group("faults", faultTests, 600_000),
   group("processes", /./, 600_000),

@@ -1,0 +1,256 @@
+/**
+ * A record label's drop, from `init` to last month's tax, in a real browser. Only the storefront's requests use the API.
+ * The market begins on the 15th of last month. Prices include VAT: 7 % on the book, and 19 % on everything else.
+ */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { call, dataOf } from "../../lab/harness/http.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import { cannotSetClock, WallClock } from "../../lab/torture/wall-clock.ts";
+import { launchChromium, withoutChromium } from "./browser.test-support.ts";
+import { signalGroup, Terminal } from "./terminal.test-support.ts";
+
+type Fields = Readonly<Record<string, string>>;
+
+const secretIn = (text: string): string => /bzk_[\w-]+/.exec(text)?.[0] ?? assert.fail(text);
+const vat = (rate: number, amountMinor: number, line?: number) => ({
+  ...{ kind: "tax", label: `VAT ${rate}%`, included: true, amountMinor },
+  ...(line === undefined ? { of: "shipping" } : { line }),
+});
+
+test("a record label's drop", { skip: withoutChromium || cannotSetClock }, async (t) => {
+  const terminal = new Terminal("project", "label/data");
+  t.after(() => terminal.close());
+  const browser = await launchChromium();
+  t.after(() => browser.close());
+  const page = await browser.newPage({ timezoneId: "Europe/Berlin", locale: "en-GB" });
+  const clock = new WallClock(join(terminal.directory, "clock"));
+  const today = new Date();
+  const printed = await terminal.run(
+    "npm run bazaar -- init label --name Label --currency EUR --shipping yes",
+  );
+  const start = async (monthsAgo: number) => {
+    const time = Date.UTC(today.getUTCFullYear(), today.getUTCMonth() - monthsAgo, 15, 12);
+    clock.set(Math.round((time - Date.now()) / 1_000));
+    await page.clock.setSystemTime(time);
+    const variables = Object.entries(clock.environment).map(([name, value]) => `${name}='${value}'`);
+    return await terminal.start(`${variables.join(" ")} ${printed.trim().split("\n").at(-1)} --port 0`);
+  };
+  const market = await start(1);
+  const keys = { owner: secretIn(market.said.stdout), checkout: "", fulfill: "" };
+
+  const dialog = page.getByRole("dialog");
+  const click = (name: string, within = page.locator("body")) =>
+    within.getByRole("button", { name, exact: true }).click();
+  const row = (name: string | RegExp) => page.getByRole("row", { name }).waitFor();
+  const sees = (text: string | RegExp) => page.getByText(text).waitFor();
+  const show = async (screen: string, link?: string): Promise<void> => {
+    await page.getByRole("navigation").getByRole("link", { name: screen, exact: true }).click();
+    await page.getByRole("heading", { name: screen, level: 1 }).waitFor();
+    if (link) await page.getByRole("link", { name: link, exact: true }).first().click();
+  };
+  /** Presses a button, and fills in the fields that appear. */
+  const enter = async (button: string, fields: Fields = {}): Promise<void> => {
+    await click(button);
+    for (const [label, text] of Object.entries(fields))
+      await dialog.getByLabel(label, { exact: true }).fill(text);
+  };
+  const save = async (button: string): Promise<void> => {
+    await click(button, dialog);
+    await dialog.waitFor({ state: "hidden" });
+  };
+  const signIn = async (secret: string): Promise<void> => {
+    await page.getByLabel("Your key").fill(secret);
+    await click("Sign in");
+  };
+  const download = async (button: string): Promise<string> => {
+    const [file] = await Promise.all([page.waitForEvent("download"), click(button)]);
+    return readFileSync(await file.path(), "utf8");
+  };
+  await page.goto(`${market.url}/office`);
+  await signIn(keys.owner);
+
+  await t.test("the owner adds goods and keys, and opens a sale", async () => {
+    const stock = { "Units in stock": "8" };
+    const items: readonly Fields[] = [
+      { Name: "LP", Price: "29.90", ...stock, "Most units for one customer": "2" },
+      { Name: "Book", Price: "14.90", ...stock },
+      ...["M", "L"].flatMap((size): Fields[] => [
+        {
+          Name: `Shirt ${size}`,
+          Price: "24.90",
+          ...stock,
+          "Variant of the product": "Shirt",
+          Options: `size: ${size}`,
+        },
+        { Name: `Bundle ${size}`, Price: "59", "Uses other items": `LP\nBook\nShirt ${size}` },
+      ]),
+    ];
+    for (const item of items) {
+      await show("Items");
+      await enter("Add an item", item);
+      await save("Add it");
+    }
+    await show("Keys");
+    for (const scope of ["checkout", "fulfill"] as const) {
+      await enter("Add a key", { Name: scope });
+      await dialog.getByLabel(`${scope}:`).check();
+      await save("Add it");
+      keys[scope] = secretIn(
+        await page.getByRole("region", { name: "New secret" }).filter({ hasText: scope }).ariaSnapshot(),
+      );
+    }
+    await show("Items", "LP");
+    await enter("Open a sale", { "Name of the sale": "drop" });
+    await save("Create the sale");
+  });
+
+  await t.test("buyers pass the queue, and a bundle counts towards the limit", async () => {
+    const post = async (path: string, body: object) =>
+      dataOf(await call(market.url + path, { token: keys.checkout, method: "POST", body }));
+    const buy = async (
+      customer: string,
+      names: readonly string[],
+      taxes: readonly object[],
+    ): Promise<void> => {
+      let ticket: unknown;
+      await eventually("an admission", async () => {
+        const place = await post("/sales/drop/queue", { customer, ticket });
+        ticket = place.ticket;
+        return place.status === "admitted" || undefined;
+      });
+      const { id } = await post("/holds", {
+        customer,
+        ticket,
+        lines: names.map((name) => ({ name, quantity: 1 })),
+      });
+      await post(`/holds/${id}/confirm`, {
+        adjustments: [{ kind: "shipping", amountMinor: 490 }, vat(19, 78), ...taxes],
+        metadata: { address: "Mühlweg 1" },
+      });
+    };
+    await buy("ann", ["LP", "Bundle M"], [vat(19, 477, 0), vat(19, 741, 1), vat(7, 82, 1)]);
+    await buy("ben", ["LP"], [vat(19, 477, 0)]);
+    await show("Orders");
+    await enter("Create order", { Items: "Bundle L", Customer: "ann" });
+    await click("Review");
+    await click("Create order", dialog);
+    await sees('can have 0 more of "LP"');
+    await click("Close");
+  });
+
+  await t.test("a manual order has two rates, and taxes nothing twice", async () => {
+    await enter("Create order", {
+      Items: "2 x Book\nShirt M",
+      "Discount amount": "10%",
+      "Tax amount": "19%",
+      "Tax name": "VAT 19%",
+    });
+    await enter("Add another tax", {
+      "Tax 2 amount": "7%",
+      "Tax 2 name": "VAT 7%",
+      "Tax 2 only for": "Book",
+    });
+    for (const box of await dialog.getByLabel("is included").all()) await box.check();
+    await click("Review");
+    await sees("“Book” would be taxed twice");
+    await dialog.getByLabel("Tax only for").fill("Shirt M");
+    await click("Review");
+    await save("Create order");
+    await row("VAT 19%, on Shirt M, included €3.58");
+    await row("VAT 7%, on Book, included €1.75");
+  });
+
+  await t.test(
+    "a packer exports labels, is warned of rows without tracking, and ships two orders",
+    async () => {
+      await click("Sign out");
+      await signIn(keys.fulfill);
+      await show("To ship");
+      const labels = await download("Export for labels");
+      assert.match(labels, /^\ufefforder_number.*Mühlweg 1/s);
+      const track = (rows: RegExp) => {
+        const buffer = Buffer.from(labels.replace(rows, "$&DHL $1"));
+        return page
+          .getByLabel("Import tracking")
+          .setInputFiles({ name: "labels.csv", mimeType: "text/csv", buffer });
+      };
+      await track(/^(0),.*\),,/m);
+      await sees("leaves units to ship in 1 order: #0.");
+      await track(/^([02]),.*\)"?,,/gm);
+      await sees("2 parcels to fulfill");
+      assert.doesNotMatch(await page.getByRole("main").ariaSnapshot(), /leaves units|€/);
+      await click("Import tracking");
+      await sees("Pick list for 1 order");
+      await click("Sign out");
+      await signIn(keys.owner);
+    },
+  );
+
+  await t.test("another size costs nothing, with a discount or in a bundle at the limit", async () => {
+    for (const [order, goods] of Object.entries({ "#2": "Shirt", "#0": "Bundle" })) {
+      await show("Orders", order);
+      await enter("Exchange", { [`${goods} M`]: "1", "New items": `${goods} L` });
+      await click("Review");
+      await row("The customer pays €0.00");
+      await save("Exchange");
+    }
+    await sees("1 × LP; 1 × Book; 1 × Shirt L");
+  });
+
+  await t.test("a mistyped refund is reversed, and a book comes back", async () => {
+    const refund = async (amount: string): Promise<void> => {
+      await enter("Refund", { "Refund amount": amount });
+      await dialog.getByLabel("Applies to").selectOption({ label: "LP" });
+      await save("Refund");
+    };
+    await show("Orders", "#0");
+    await refund("25");
+    await click("Reverse");
+    await save("Reverse");
+    await row(/€25\.00 reversed/);
+    await refund("2.50");
+    await row("VAT 19%, included €0.40");
+    await show("Orders", "#2");
+    await enter("Return units", { Book: "1" });
+    await save("Return them");
+    await sees("Refund €13.41");
+  });
+
+  await t.test("a true count leaves five of eight records for sale", async () => {
+    await show("Items", "LP");
+    // Two records were shipped, and one of them came back in its bundle.
+    await enter("Count", { "Units counted": "7" });
+    await save("Save");
+    await sees("LP has 5 available units now");
+  });
+
+  await t.test("last month's tax is exact, and this month's cancellation does not change it", async () => {
+    signalGroup(market.child, "SIGINT");
+    await once(market.child, "close");
+    await click("Sign out");
+    await page.goto(`${(await start(0)).url}/office`);
+    await signIn(keys.owner);
+    await show("Orders", "#1");
+    await click("Cancel the order");
+    await save("Cancel the order");
+    await show("Overview");
+    await row("VAT 19%, included €0.00 €5.55 -€5.55");
+    await show("Overview", "Last month");
+    // The net amounts are 12.96 + 5.55 + 3.58 - 0.40, and 0.82 + 1.75 - 0.88. Exchanges refund what they collect.
+    await row("VAT 19%, included €33.08 €11.39 €21.69");
+    await row("VAT 7%, included €3.39 €1.70 €1.69");
+    const [headings = [], ...rows] = (await download("Export taxes"))
+      .trim()
+      .split("\r\n")
+      .map((line) => line.split(","));
+    const netMinor = (label: string): number =>
+      rows
+        .filter((cells) => cells.includes(label))
+        .reduce((sum, cells) => sum + Math.round(100 * Number(cells[headings.indexOf("net")])), 0);
+    assert.deepEqual([netMinor("VAT 19%"), netMinor("VAT 7%")], [2_169, 169]);
+  });
+});
