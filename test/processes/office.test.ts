@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { eventually } from "../../lab/harness/wait.ts";
 import { root } from "../../scripts/check.ts";
 import { makeCertificate, skipWithoutOpenssl } from "../../src/lib/certificate.test-support.ts";
 import { assertAccessible, launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
@@ -291,7 +292,9 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
       priceMinor: 1,
       quantity: 1,
       requiresShipping: true,
+      maxPerOrder: 3,
     });
+    await api("POST", "shoes", { name: "Gift set", priceMinor: 1, uses: [{ name: "Boot 40" }] });
     const year = new Date().getUTCFullYear() + 1;
     await show("Items");
     await follow("Bot");
@@ -299,7 +302,13 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await dialog.getByLabel("Name of the sale").fill("boots");
     await dialog.getByLabel("Opens at").fill(`${year}-01-05T12:00`);
     await dialog.getByLabel("Presale").check();
+    await eventually(
+      "the proposed limit",
+      async () => (await dialog.getByLabel("Units per buyer").inputValue()) === "3",
+    );
     await click("Create the sale", dialog);
+    await main.getByText('Bundles bypass the limits or sale dates of "Boot 40"').waitFor();
+    assert.equal((await api("GET", "sales/boots")).unitsPerBuyer, 3);
     await click("Move the opening");
     assert.match(await dialog.getByLabel("Opens at").inputValue(), /-01-05T12:00/);
     await dialog.getByLabel("Opens at").fill(`${year - 2}-01-06T12:00`);
@@ -325,6 +334,8 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await dialog.getByLabel("Hidden").check();
     await click("Save", dialog);
     await row(/^Boot 40 hidden/).waitFor();
+    await show("Sales");
+    await main.getByText('The sale "boots" has hidden items').waitFor();
     await show("Keys");
     await click("Change");
     await dialog.getByLabel("Hide sales figures").check();
