@@ -64,7 +64,7 @@ export interface ItemFile {
   ignoredColumns(): readonly string[];
   /** The quantities may mean no and yes. */
   readonly mayBeYesNo: boolean;
-  /** Warnings about what was not read, although it may be meant. */
+  /** Warnings about what was not read, although it may be meant. They are known when the rows have been read. */
   readonly doubts: readonly string[];
   /** Filled while the rows are read. */
   readonly notes: FileNotes;
@@ -110,12 +110,12 @@ export async function openItemFile(
       const own = cellsOf(cells, header).cells;
       for (const reader of readers) reader.survey(cells, own);
     });
-  const yesNoColumns = new YesNoColumns(headings, restrictions);
+  const yesNoColumns = new YesNoColumns(headings, restrictions, header.shop !== undefined);
   const plainRows = new PlainRows(header);
   if (header.shop === undefined) await survey(plainRows, yesNoColumns);
   const shop = header.shop ?? plainRows.asShop();
   const shopRows = shop && new ShopRows(header, shop, namedColumns);
-  if (shopRows !== undefined) await survey(shopRows);
+  if (shopRows !== undefined) await survey(shopRows, ...(header.shop ? [yesNoColumns] : []));
   if (shopRows !== undefined)
     await visitRecords(records(), pause, ({ cells }) =>
       shopRows.addSource(cells, cellsOf(cells, header).cells),
@@ -150,7 +150,9 @@ export async function openItemFile(
     addsLocations: isLocationMeant || mayBeShelves,
     ignoredColumns: () => headings.filter((_, i) => isIgnored(i)),
     mayBeYesNo: header.mayBeYesNo && header.shop === undefined,
-    doubts: [...unread, ...header.doubts, ...yesNoColumns.warnings(isIgnored)],
+    get doubts() {
+      return [...unread, ...header.doubts, ...yesNoColumns.warnings(isIgnored)];
+    },
     notes,
     hasMereIds: !namedColumns.has("sku") && /product ?id/.test(foldHeading(columns.get("sku") ?? "")),
     mayHaveTotals:

@@ -11,30 +11,44 @@ const otherWords =
 /** These letters mean yes beside `N` or `F`, but alone they may be sizes. */
 const initials = /^[ost]$/i;
 
+/** Shops' files have many such columns of their own. Those with these words do not take an item off sale. */
+const shopSettings =
+  /featured|review|at?tribut|tax|gift|image|position|sort|weight|grams|backorder|config|decimal|increments|google|ship|on sale|condition|alert|modifier|markdown/i;
+
 export class YesNoColumns {
   readonly #headings: readonly string[];
-  /** The places of the columns that have had nothing but yes and no, and whether each has had a value. */
-  readonly #candidates = new Map<number, boolean>();
+  readonly #isShopFile: boolean;
+  /** The places of the columns that have had nothing but yes and no, and up to two of their values. */
+  readonly #candidates = new Map<number, Set<string>>();
 
   /** Columns that are known as restrictions have warnings of their own. */
-  constructor(headings: readonly string[], restrictions: readonly Restriction[]) {
+  constructor(headings: readonly string[], restrictions: readonly Restriction[], isShopFile: boolean) {
     this.#headings = headings;
-    for (const [place, heading] of headings.entries())
-      if (!shelfHeadings.some((one) => one === heading)) this.#candidates.set(place, false);
+    this.#isShopFile = isShopFile;
+    for (const [place, heading] of headings.entries()) {
+      const isKnown = isShopFile ? shopSettings.test(heading) : shelfHeadings.some((one) => one === heading);
+      if (!isKnown) this.#candidates.set(place, new Set());
+    }
     for (const { place } of restrictions) this.#candidates.delete(place);
   }
 
   survey(record: readonly string[]): void {
     for (const [place, cell] of record.entries()) {
-      if (cell === "" || !this.#candidates.has(place)) continue;
-      if (initials.test(cell)) continue;
-      if (yes.test(cell) || no.test(cell) || otherWords.test(cell)) this.#candidates.set(place, true);
-      else this.#candidates.delete(place);
+      const values = this.#candidates.get(place);
+      if (cell === "" || values === undefined || initials.test(cell)) continue;
+      if (!(yes.test(cell) || no.test(cell) || otherWords.test(cell))) this.#candidates.delete(place);
+      else if (values.size < 2) values.add(cell);
     }
   }
 
+  #saysYesOrNo(place: number): boolean {
+    const [first, second] = this.#candidates.get(place) ?? [];
+    // Shops fill the numbers that nobody has entered with 0 or 1.
+    return first !== undefined && !(this.#isShopFile && second === undefined && /^\d/.test(first));
+  }
+
   warnings(isIgnored: (place: number) => boolean): readonly string[] {
-    const unread = this.#headings.filter((_, place) => this.#candidates.get(place) && isIgnored(place));
+    const unread = this.#headings.filter((_, place) => this.#saysYesOrNo(place) && isIgnored(place));
     if (unread.length === 0) return [];
     return [
       `These columns say yes or no, and were not read: ${listHeadings(unread)}. If one says which items are for sale, name it "active", and write yes or no in it.`,
