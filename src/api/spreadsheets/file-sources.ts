@@ -1,6 +1,7 @@
 /** The sources of all rows of a shop's file. What a row means may depend on rows that come after it. */
 import type { ItemSource } from "../../features/imports/sources.ts";
 import { formatHash, hash128 } from "../../lib/hash128.ts";
+import { integerId } from "./cells/spoiled-codes.ts";
 import { nameKey } from "./columns/exported-item.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
 import type { RowSource } from "./columns/item-row.ts";
@@ -11,6 +12,8 @@ export const digest = (texts: readonly string[]): string =>
   texts.length === 0 ? "" : formatHash(hash128(Buffer.from(JSON.stringify(texts.map(nameKey)))));
 
 export const sourceKey = ({ handle, variant }: ItemSource): string => handle + variant;
+
+type Identity = Omit<RowSource, "plain" | "coded">;
 
 export class FileSources {
   readonly #keys = new Set<string>();
@@ -25,10 +28,19 @@ export class FileSources {
   }
 
   /** `undefined` if only its sku or name identifies the item. */
-  of(
-    { id, variant }: ShopItem,
-    { name = "", sku }: ColumnCells,
-  ): Omit<RowSource, "plain" | "coded"> | undefined {
+  of(item: ShopItem, cells: ColumnCells): Identity | undefined {
+    const written = this.#asWritten(item, cells);
+    const { variant } = item;
+    const [id, productId] = [integerId(item.id), integerId(variant?.productId ?? "")];
+    if (written === undefined || (id === item.id && productId === (variant?.productId ?? ""))) return written;
+    const source =
+      this.#asWritten({ id, ...(variant && { variant: { ...variant, productId } }) }, cells) ?? written;
+    // Version 0.4 stored an id such as `10.0` as it was written, and read its variants as items by themselves.
+    const detached = this.#asWritten({ id: item.id }, cells) ?? written;
+    return { ...source, former: [...source.former, written.stored, detached.stored] };
+  }
+
+  #asWritten({ id, variant }: ShopItem, { name = "", sku }: ColumnCells): Identity | undefined {
     const system = this.#system;
     const [key, title] = variant ? [variant.productId, variant.product] : [id.replace(/\n.*/s, ""), name];
     const isToken = this.#hasTokens && /\D/.test(id);
@@ -44,10 +56,11 @@ export class FileSources {
       variant: digest(hasOwnId ? [id] : values.filter((value) => !/^default title$/i.test(value))),
     };
     const handle = !hasOwnId && { handle: key };
-    if (id === "" || !(isNumber || this.#hasTokens)) return { stored, ...handle };
+    if (id === "" || !(isNumber || this.#hasTokens)) return { stored, former: [], ...handle };
     const own = { variant: digest([id]), isUnique: isToken };
-    if (!isToken) return { stored: { ...stored, variant: own.variant }, former: stored, id: own, ...handle };
-    return { stored, former: { system, handle: digest([system, id]), variant: "" }, id: own, ...handle };
+    if (!isToken)
+      return { stored: { ...stored, variant: own.variant }, former: [stored], id: own, ...handle };
+    return { stored, former: [{ system, handle: digest([system, id]), variant: "" }], id: own, ...handle };
   }
 
   add(item: ShopItem, cells: ColumnCells): void {
@@ -55,7 +68,7 @@ export class FileSources {
     if (source === undefined) return;
     const [key, { sku }] = [sourceKey(source.stored), cells];
     this.#keys.add(key);
-    if (source.former !== undefined) this.#keys.add(sourceKey(source.former));
+    for (const former of source.former) this.#keys.add(sourceKey(former));
     if (sku) this.#skus.set(sku, this.#skus.has(sku) && this.#skus.get(sku) !== key ? null : key);
   }
 

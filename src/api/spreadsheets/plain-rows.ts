@@ -6,6 +6,7 @@
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { Note } from "./cells/file-notes.ts";
 import { oneLine, shortened, textOfHtml, withoutInvisibles } from "./cells/fitted-text.ts";
+import { integerId } from "./cells/spoiled-codes.ts";
 import { nameKey } from "./columns/exported-item.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
 import { fitted, optionsLabel, type RowCells, textCharactersMax } from "./columns/item-row.ts";
@@ -49,12 +50,12 @@ export class PlainRows {
     const row = this.#row(record);
     const label = optionsLabel(optionsOf(row, tableLayout));
     const parent = row(...tableLayout.parent);
-    if (parent !== "") this.#parents.add(parent);
+    if (parent !== "") this.#parents.add(integerId(parent));
     if (name === "") {
       this.#hasVariants ||= parent !== "" || (label !== "" && this.#names.size > 0);
       return;
     }
-    if (price === "") for (const key of [name, sku, row("ID")]) this.#priceless.add(key);
+    if (price === "") for (const key of [name, sku, row("ID")]) this.#priceless.add(integerId(key));
     const key = keyOf(name);
     const first = this.#names.get(key) ?? { sku, label, hasSeveralSkus: false };
     this.#names.set(key, first);

@@ -234,6 +234,13 @@ export class ItemImports {
     row: Codec<Row>,
     at: Position,
   ): Promise<readonly Row[] | undefined> {
+    const inHalves = async (): Promise<readonly Row[] | undefined> => {
+      const first = await this.#find(kind, halfOf(keys, 0), row, at);
+      const second = first && (await this.#find(kind, halfOf(keys, 1), row, at));
+      return first && second && [...first, ...second];
+    };
+    const keyCount = Object.values(keys).flat().length;
+    if (keyCount > importLimits.keysPerQuery) return await inHalves();
     const { replicas, now } = this.#context;
     const deadlineMs = now() + orderTimes.readDeadlineMs;
     const found = await new Promise<ReadResult>((resolve) => {
@@ -247,12 +254,8 @@ export class ItemImports {
     });
     if (found.kind !== "rows") return undefined;
     if (!found.more) return tryReadRows(found.rows, row);
-    if (Object.values(keys).flat().length <= 1) return undefined;
     // Items at many locations are large, and one reply has no room for all of them.
-    const [first, second] = await Promise.all(
-      [0, 1].map((half) => this.#find(kind, halfOf(keys, half), row, at)),
-    );
-    return first && second && [...first, ...second];
+    return keyCount > 1 ? await inHalves() : undefined;
   }
 }
 

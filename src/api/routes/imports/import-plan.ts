@@ -16,6 +16,7 @@ import type { FileStock, ItemFileRow, TableVariant } from "../../spreadsheets/co
 import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
 import { endOfTurn } from "../../spreadsheets/data-records.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
+import { CorrectedTitles } from "./corrected-titles.ts";
 import { ImportLinks } from "./import-links.ts";
 import { ImportLocations } from "./import-locations.ts";
 import {
@@ -48,6 +49,13 @@ interface PlannedRow {
 }
 
 type PlanOptions = Pick<ComparisonOptions, "setStock" | "market" | "maxStock" | "decimals">;
+
+/** Each comparison reads all variants of its products. After a large product, the next one takes as many rows. */
+function rowsPerComparison({ byProduct }: Candidates): number {
+  let rows: number = importLimits.rowsPerComparison;
+  for (const [product, variants] of byProduct) if (product !== "") rows = Math.max(rows, variants.length);
+  return rows;
+}
 
 export class ImportPlan {
   added = 0;
@@ -82,6 +90,8 @@ export class ImportPlan {
   readonly #waiting: PlannedRow[] = [];
   readonly #matcher: SourceMatcher;
   readonly #tableMatcher = new TableMatcher();
+  readonly #titles = new CorrectedTitles();
+  #rowsPerComparison: number = importLimits.rowsPerComparison;
   #findSources: FindSources | undefined;
   #findRelatives: FindRelatives | undefined;
   /** The line of each item that the file is about. */
@@ -124,7 +134,7 @@ export class ImportPlan {
       if ("problem" in row) this.#report(row);
       else if ("isSkipped" in row) this.skipped++;
       else rows.push(row);
-      if (rows.length < importLimits.rowsPerComparison) continue;
+      if (rows.length < this.#rowsPerComparison) continue;
       if (!(await this.#compareRows(rows, find))) return false;
       rows = [];
       if (this.added <= this.#itemsMax) continue;
@@ -142,11 +152,25 @@ export class ImportPlan {
       if (planned !== undefined) this.#waiting.push(planned);
     }
     for (const [id, question] of this.#splitItems) if (!this.#lines.has(id)) this.#report(question);
+    if (this.problemCount === 0 && !(await this.#checkTitles(find))) return false;
     for (const planned of this.#waiting) {
       if (++read % importLimits.rowsPerComparison === 0) await setImmediate();
       this.#writeChange(planned);
     }
     if (this.#writer.length > 0) this.parts.push(this.#writer.finish());
+    return true;
+  }
+
+  async #checkTitles(find: FindItems): Promise<boolean> {
+    const isInFile = (id: number): boolean => this.#lines.has(id as ItemId);
+    // Under older rules an id does not find its item, so there is nothing to ask for.
+    const doubts = await this.#titles.check(isInFile, find, this.#findRelatives && this.#findSources);
+    if (doubts === undefined) return false;
+    for (const doubt of doubts) if ("problem" in doubt) this.#report(doubt);
+    const warnings = doubts.filter((doubt) => "warning" in doubt);
+    this.warningCount += warnings.length;
+    // A reply lists only the first warnings, and these matter most.
+    this.warnings.unshift(...warnings.slice(0, importLimits.listed));
     return true;
   }
 
@@ -160,9 +184,11 @@ export class ImportPlan {
     if (rows.length === 0) return true;
     const found = await lookUpCandidates(rows, find, this.#findSources, this.#findRelatives);
     if (found === undefined) return false;
+    this.#rowsPerComparison = rowsPerComparison(found);
     const changes: PlannedRow[] = [];
     for (const [i, row] of rows.entries()) {
-      if (row.variant !== undefined && i % importLimits.variantsPerTurn === 0) await setImmediate();
+      const perTurn = row.variant ? importLimits.variantsPerTurn : importLimits.rowsPerComparison;
+      if ((i + 1) % perTurn === 0) await setImmediate();
       const planned = this.#compareRow(row, found);
       if (planned !== undefined) changes.push(planned);
     }
@@ -272,6 +298,11 @@ export class ImportPlan {
     this[compared.kind]++;
     if (compared.kind === "added") {
       if (quantitiesOf(row).length === 0 && !compared.item.hasNoStock) this.addedWithoutQuantity++;
+      this.#titles.add({
+        ...row,
+        name: compared.item.name,
+        ...(compared.links.product && { product: compared.links.product.name }),
+      });
     } else {
       this.#warn(line, compared.warning);
       if (compared.keptStock) this.keptStocks++;

@@ -3,10 +3,14 @@ export const importLimits = {
   fileBytes: 64 * 1024 * 1024,
   /** A file that is too large is read to its end up to this size, so that the client receives the refusal. */
   drainBytes: 256 * 1024 * 1024,
-  /** Rows that are compared with the market's items at once. */
+  /** Rows that are compared with the market's items at once, unless a product has more variants. */
   rowsPerComparison: 250,
-  /** Rows of a table with options that are matched without a pause. Each is compared with all variants of its product. */
+  /** Rows of a table with options that are matched without a pause. Each may be compared with all variants of its product. */
   variantsPerTurn: 25,
+  /** Ids, names and other keys in one query. */
+  keysPerQuery: 2_000,
+  /** New titles, and items that the file omits, among which corrected spellings are searched. */
+  titlesCompared: 20_000,
   /** Encoded rows of a part, which the market checks and carries out without a pause. */
   partBytes: 32 * 1024,
   /** Commands that carry out parts of an accepted import, sent at once. */

@@ -67,6 +67,17 @@ const cases: Readonly<Record<string, readonly [files: readonly string[], outcome
     "Mug (A) 1 1; Mug (B) 2 7; Mug 3 3",
   ],
   "a corrected title": [[woo("11,simple,,Kettel,9,5"), woo("11,simple,,Kettle,9,4")], "Kettel 9 4"],
+  "ids that a spreadsheet gave decimals": [
+    [
+      woo("10.0,variable,,Tea,,9", "11.0,variation,,Tea,5,,id:10,Size,S", "12.0,simple,,Pot,7,1"),
+      woo("10,variable,,Tea,,8", "11,variation,,Tea,5,,id:10,Size,S", "12,simple,,Pot,7,2"),
+    ],
+    "Tea 0 8; Tea - S 5 8; Pot 7 2",
+  ],
+  "a parent's id that a spreadsheet gave decimals": [
+    ["ID,name,Parent ID,size,price,quantity\n10,Tea,,,,\n11,,10.0,S,5,2"],
+    "Tea - S 5 2",
+  ],
   "an id with another title": [
     [woo("11,simple,,Kettle,9,5"), woo("11,simple,,Rug,9,4")],
     /has the id of "Kettle"/,

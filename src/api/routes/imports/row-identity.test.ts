@@ -5,7 +5,15 @@ import fc from "fast-check";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { type World, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { shopNames } from "../../spreadsheets/shops/shop-header.ts";
-import { allItems, imported, refusal, setStock } from "./import.test-support.ts";
+import {
+  allItems,
+  exportOf,
+  type Item,
+  imported,
+  refusal,
+  setStock,
+  warningsOf,
+} from "./import.test-support.ts";
 import { type FileFormat, fileFormats, type Variant, writeFile } from "./shop-files.test-support.ts";
 
 const sizes = ["S", "M", "L", "XL"] as const;
@@ -48,7 +56,7 @@ async function runHistory(
   for (const [i, { edit, product, ranks }] of steps.entries()) {
     const edited = shop.filter((variant) => variant.product === first + 10 * (product % given.length));
     const last = edited.at(-1) as Variant;
-    if (edit === "title" && (last.sku || !format.hasNoIds))
+    if (edit === "title")
       for (const variant of edited) variant.title = variant.title.replace("Kettel", "Kettle");
     const isAdded = edit === "variant" && !format.catalog && last.size !== "" && last.size !== "XL";
     if (isAdded) shop.push(variantOf(last.product, "XL", last.title, last.sku !== ""));
@@ -58,6 +66,16 @@ async function runHistory(
       .filter((row) => rankOf(row) !== null)
       .sort((a, b) => Number(rankOf(a)) - Number(rankOf(b)));
     if (rows.length === 0) rows = [last];
+    if (edit === "title" && format.hasNoIds && !last.sku) {
+      // Nothing identifies the item, so the import can only warn. The shop then takes its correction back.
+      const warnings = await warningsOf(world, writeFile(format, rows), "?dryRun=true");
+      for (const variant of edited) variant.title = variant.title.replace("Kettle", "Kettel");
+      assert.equal(
+        warnings.includes(`added beside "${last.title}`),
+        rows.some((row) => edited.includes(row)),
+        warnings,
+      );
+    }
     const before = await items();
     const send = (): Promise<string> => {
       for (const row of rows) row.units = 2 + i;
@@ -121,4 +139,35 @@ test("after some of its rows, a corrected title or an added variant, no item exi
       );
       await fc.assert(property, { examples, numRuns: byDepth(1, 3, 40), endOnFailure: true });
     });
+});
+
+test("the same holds for the market's own export, in which a corrected name renames its item", async (t) => {
+  const world = await worldFor(t);
+  let runs = 0;
+  const edits = fc.array(fc.constantFrom("omit", "keep", "title", "variant"), { minLength: 3, maxLength: 3 });
+  const property = fc.asyncProperty(edits, fc.boolean(), async (chosen, hasSkus) => {
+    const title = `Kettel ${runs++}`;
+    const added = chosen.map((_, i) => `${title},size=S${i},${hasSkus ? `${runs}-S${i}` : ""},9,1`);
+    await imported(world, ["product,options,sku,price,quantity", ...added].join("\n"));
+    const expected = [...(await allItems(world))];
+    const [headings, ...lines] = (await exportOf(world)).trim().split("\r\n");
+    const rows = chosen.flatMap((edit, i) => {
+      const at = lines.length - chosen.length + i;
+      const [line = "", item = assert.fail()] = [lines[at], expected[at]];
+      if (edit === "omit") return [];
+      if (edit === "keep") return line;
+      const change = (text: string): string =>
+        edit === "title" ? text.replace("Kettel", "Kettle") : text.replaceAll(`S${i}`, `L${i}`);
+      if (edit === "title") expected[at] = { ...item, name: change(item.name) };
+      else expected.push({ ...(JSON.parse(change(JSON.stringify(item))) as Item), id: expected.length + 1 });
+      // A copied row loses its cell `as exported`.
+      return edit === "title" ? change(line) : change(line).replace(/[^,]*$/, "");
+    });
+    await imported(world, [headings, lines[0], ...rows].join("\n"));
+    assert.deepEqual(await allItems(world), expected);
+  });
+  await fc.assert(property, {
+    examples: [[["title", "omit", "variant"], false]],
+    numRuns: byDepth(1, 4, 40),
+  });
 });

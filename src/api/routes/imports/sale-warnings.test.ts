@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { call, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { allItems, exportOf, imported, warningsOf } from "./import.test-support.ts";
 
 test("an import warns of a new item that is free, and of one that it revives or reveals", async (t) => {
@@ -27,6 +27,9 @@ test("an unread column of yes and no is warned of, whatever its heading", async 
   ] as const)
     assert.match(await warnings(heading, on, off), new RegExp(`were not read: "${heading}"`));
   assert.equal(await warnings("Weight", "1", "2"), "");
+  const shop =
+    "ID,Type,Name,Regular price,Stock,Published,Is featured?,Width,Actief\n1,simple,A,5,1,1,1,0,1\n2,simple,B,5,0,0,0,0,0";
+  assert.match(await warningsOf(world, shop, "?dryRun=true"), /were not read: "Actief"\./);
 });
 
 test("a sku that a spreadsheet read as a power of ten is kept, with a warning", async (t) => {
@@ -63,6 +66,25 @@ test("a shop's file says which items require shipping", async (t) => {
     );
   }
   assert.equal((await imported(await worldFor(t, { rules: 8 }), shipping[0])).added, 2);
+});
+
+test("a virtual variation that shares a stock is not shipped, although new items are by default", async (t) => {
+  const world = await worldFor(t);
+  const body = '{"requiresShipping":true}';
+  const headers = { "content-type": "application/json" };
+  assert.equal((await call(`${world.url}/item-defaults`, { method: "PATCH", headers, body })).status, 200);
+  await imported(
+    world,
+    'ID,Type,Name,Regular price,Stock,Parent\n1,variable,Gig,,9,\n2,"variation, virtual",Mobile,5,,id:1\n3,variation,Paper,6,,id:1',
+  );
+  for (const [name, fulfillment] of [
+    ["Mobile", undefined],
+    ["Paper", "unfulfilled"],
+  ])
+    assert.equal(
+      (await world.post("/orders", { lines: [{ name, quantity: 1 }] })).body.data.fulfillment,
+      fulfillment,
+    );
 });
 
 test("turning shipping on points to the earlier orders, also those of bundles", async (t) => {

@@ -4,6 +4,7 @@ import type { ItemRow } from "../../../market/tables/rows.ts";
 import { exponentCodes } from "../../spreadsheets/cells/spoiled-codes.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
+import { sourceKey } from "../../spreadsheets/file-sources.ts";
 import { FoundItems } from "./item-comparison.ts";
 
 /** Resolves with `undefined` if nobody answered in time. */
@@ -27,6 +28,8 @@ export type FindRelatives = (keys: {
 export interface Candidates {
   readonly items: FoundItems;
   readonly sources: ReadonlyMap<number, ItemSource | undefined>;
+  /** The keys are in the form of `sourceKey`. */
+  readonly bySource: ReadonlyMap<string, ItemRow>;
   readonly byHandle: ReadonlyMap<string | undefined, readonly ItemRow[]>;
   readonly byVariant: ReadonlyMap<string | undefined, readonly ItemRow[]>;
   /** Some variants of each product, by the `nameKey` of its name. */
@@ -51,7 +54,7 @@ export async function lookUpCandidates(
   const identities = rows.flatMap(({ source, variant }) => source ?? variant ?? []);
   const handles = distinct([
     ...identities.map(({ stored }) => stored.handle),
-    ...rows.map(({ source }) => source?.former?.handle),
+    ...rows.flatMap(({ source }) => source?.former.map(({ handle }) => handle)),
     ...relatives.map(({ source }) => source?.handle),
   ]);
   const names = [
@@ -62,7 +65,7 @@ export async function lookUpCandidates(
   const related = await ask({ ids: [], handles, products: distinct(names.map((one) => one?.product)) });
   if (related === undefined) return undefined;
   const sources = new Map([...relatives, ...related].map(({ item, source }) => [item, source]));
-  const items = await find({
+  const matching = await find({
     ids: distinct([...rows.map(({ exported }) => exported?.id), ...sources.keys()]),
     names: distinct([
       ...names.map((one) => one?.name),
@@ -70,12 +73,20 @@ export async function lookUpCandidates(
     ]),
     skus: distinct(rows.flatMap(({ sku, formerSku }) => [sku, formerSku, ...exponentCodes(sku ?? "")])),
   });
-  if (items === undefined) return undefined;
+  if (matching === undefined) return undefined;
+  // A query that was split may find an item in each half.
+  const items = [...new Map(matching.map((item) => [item.id, item])).values()];
   const ids = items.map(({ id }) => id).filter((id) => !sources.has(id));
   const others = ids.length === 0 ? [] : await ask({ ids, handles: [], products: [] });
   if (others === undefined) return undefined;
   for (const { item, source } of others) sources.set(item, source);
+  const bySource = new Map<string, ItemRow>();
+  for (const item of items) {
+    const source = sources.get(item.id);
+    if (source !== undefined) bySource.set(sourceKey(source), item);
+  }
   return {
+    bySource,
     items: new FoundItems(items),
     sources,
     byHandle: Map.groupBy(items, ({ id }) => sources.get(id)?.handle),

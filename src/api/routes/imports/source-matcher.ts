@@ -38,12 +38,8 @@ function sourceOf(item: ItemRow, { stored }: RowSource, { sources }: Candidates)
   return source?.system === stored.system ? source : undefined;
 }
 
-function withSource(source: ItemSource | undefined, found: Candidates): ItemRow | undefined {
-  return (
-    source &&
-    found.byHandle.get(source.handle)?.find(({ id }) => found.sources.get(id)?.variant === source.variant)
-  );
-}
+const withSource = (source: ItemSource, found: Candidates): ItemRow | undefined =>
+  found.bySource.get(sourceKey(source));
 
 /** The items that were imported with the same handle as this one, including itself. */
 function siblingsOf(item: ItemRow, source: RowSource, found: Candidates): readonly ItemRow[] {
@@ -90,7 +86,8 @@ export class SourceMatcher {
     this.#lines.set(key, first);
     const siblings = found.byHandle.get(source.stored.handle) ?? [];
     const known = withSource(source.stored, found);
-    const identified = known ?? withSource(source.former, found) ?? this.#byId(row, source, found);
+    const [former] = source.former.flatMap((one) => withSource(one, found) ?? []);
+    const identified = known ?? former ?? this.#byId(row, source, found);
     let item =
       identified ?? this.#bySku(row, source, found) ?? this.#unclaimed(source.coded.name, source, found);
     if (item === undefined && this.#mayDefer && this.#defer(row, source, found)) return undefined;
@@ -107,7 +104,8 @@ export class SourceMatcher {
     const retitled = item && item === identified && !known ? siblingsOf(item, source, found) : [];
     const product =
       row.product &&
-      this.#product(row.line, source, item ? [item, ...siblings, ...retitled] : siblings, found);
+      (this.#products.get(source.stored.handle) ??
+        this.#product(row.line, source, item ? [item, ...siblings, ...retitled] : siblings, found));
     const name = item?.name ?? (row.name && this.#newName(row, source, product, found));
     if (row.isPool && name) this.#pools.set(source.stored.handle, name);
     if (item !== undefined) this.#matchedIds.add(item.id);
@@ -243,8 +241,6 @@ export class SourceMatcher {
 
   /** Two handles never share a product, because they would share its limits and its sale. */
   #product(line: number, source: RowSource, variants: readonly ItemRow[], found: Candidates): string {
-    const decided = this.#products.get(source.stored.handle);
-    if (decided !== undefined) return decided;
     const [plain = "", coded = ""] = [source.plain.product, source.coded.product];
     const current = variants.map(productOf).find((name) => name !== undefined);
     const isOfOther =

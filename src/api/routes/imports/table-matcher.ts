@@ -13,6 +13,7 @@ import type { ItemFileRow, TableVariant } from "../../spreadsheets/columns/item-
 import { sourceKey } from "../../spreadsheets/file-sources.ts";
 import { withCode } from "../../spreadsheets/item-names.ts";
 import { optionDigests, storedOptions, tableSystem } from "../../spreadsheets/table-variant.ts";
+import { ItemFamily, type Relatives } from "./item-family.ts";
 import { hasOtherSku, isSame, productOf } from "./item-likeness.ts";
 import { quoted } from "./quoted.ts";
 import type { Candidates } from "./source-lookup.ts";
@@ -28,21 +29,6 @@ export interface TableMatch {
   readonly note?: string | undefined;
 }
 
-/** `fewer`: the row has only some of the item's options. `unclear`: the options differ, but do not contradict each other. */
-type Relation = "same" | "other" | "fewer" | "unclear";
-
-function relation(row: readonly Pair[], item: readonly Pair[]): Relation {
-  const named = row.map(({ name }) => item.find((option) => option.name === name)?.value);
-  if (row.some(({ value }, i) => (named[i] ?? value) !== value)) return "other";
-  if (row.length < item.length && !named.includes(undefined)) return "fewer";
-  // An option may have another heading than before, such as `Colour` for `Color`.
-  const isEqual = row.every(({ value }, i) => (named[i] ?? item[i]?.value) === value);
-  return isEqual && row.length === item.length ? "same" : "unclear";
-}
-
-/** The items that came from rows with the same name, by how their options relate to the row's. */
-type Relatives = Readonly<Partial<Record<Relation, readonly ItemRow[]>>>;
-
 interface Search {
   readonly row: ItemFileRow;
   readonly variant: TableVariant;
@@ -50,6 +36,8 @@ interface Search {
   /** The row's name and product as a variant, and the variants that this product has in the market. */
   readonly names: TableVariant["plain"];
   readonly variants: readonly ItemRow[];
+  /** These variants, and the items without a product that came from rows of the same name. */
+  readonly family: ReadonlySet<ItemRow>;
   readonly relatives: Relatives;
 }
 
@@ -60,6 +48,7 @@ export class TableMatcher {
   readonly #matchedIds = new Set<number>();
   readonly #addedSources = new Set<string>();
   readonly #options = new WeakMap<ItemRow, readonly Pair[]>();
+  readonly #families = new WeakMap<Candidates, Map<string, ItemFamily>>();
 
   /** Returns a question as sentences, and `undefined` if the row is a product and not an item. */
   match(row: ItemFileRow, variant: TableVariant, found: Candidates): TableMatch | string | undefined {
@@ -73,7 +62,7 @@ export class TableMatcher {
     if (row.isPool && variants.length > 0 && !isRetired(item))
       return `The row may be about ${quoted(item.name)}, or be the stock that its variants share. Give the variants quantities, or delete their rows.`;
     this.#matchedIds.add(item.id);
-    const isRelative = Object.values(relatives).some((items) => items.includes(item));
+    const isRelative = search.family.has(item);
     const isKnown =
       isRelative || [variant.name, names.name, row.coded?.name].some((name) => isSame(name, item.name));
     const product = row.product && ((isRelative && productOf(item)) || productFor(search));
@@ -101,11 +90,13 @@ export class TableMatcher {
     const names = variantsOf(coded).length > 0 ? coded : plain;
     const variants = variantsOf(names);
     const singles = (names === plain && found.byHandle.get(stored.handle)) || [];
-    const own = storedOptions(stored);
-    const relatives = Object.groupBy(new Set([...variants, ...singles]), (item) =>
-      relation(own, this.#optionsOf(item, found)),
-    );
-    return { row, variant, found, names, variants, relatives };
+    const families = this.#families.get(found) ?? new Map<string, ItemFamily>();
+    const key = `${stored.handle} ${names.product}`;
+    const family =
+      families.get(key) ?? new ItemFamily([...variants, ...singles], (item) => this.#optionsOf(item, found));
+    this.#families.set(found, families.set(key, family));
+    const relatives = family.relatives(storedOptions(stored));
+    return { row, variant, found, names, variants, family: family.items, relatives };
   }
 
   #optionsOf(item: ItemRow, { sources }: Candidates): readonly Pair[] {
@@ -135,15 +126,13 @@ export class TableMatcher {
   }
 
   #added(search: Search): TableMatch | string {
-    const { row, variant, found, names, variants, relatives } = search;
+    const { row, variant, found, names, variants, family, relatives } = search;
     const { options, beside } = variant;
-    const { same = [], other = [], fewer = [], unclear = [] } = relatives;
+    const { same = [], fewer = [], unclear = [] } = relatives;
     const base = found.items.named(variant.name);
     const rivals = [...same, ...fewer, ...unclear].filter((item) => !hasOtherSku(item, row));
-    const hasSiblings = other.length + fewer.length + unclear.length > 0;
-    const joins = options.length > 0 && !row.product && hasSiblings && same.length === 0;
-    const isBaseRelative = Object.values(relatives).some((items) => items.some((item) => item === base));
-    if (base && !isBaseRelative && (row.product || joins || base.sku === undefined)) rivals.push(base);
+    const joins = options.length > 0 && !row.product && family.size > 0 && same.length === 0;
+    if (base && !family.has(base) && (row.product || joins || base.sku === undefined)) rivals.push(base);
     if (joins) {
       const note = "The market has this name with other options, so the row is added as another variant.";
       return { row: { ...row, ...names, options }, rivals, note };
@@ -178,11 +167,10 @@ const productFor = ({ row, variant, names }: Search): string | undefined =>
   names === variant.coded ? names.product : row.product;
 
 /** Finds an item whose options the market does not know, or whose product has another name by now. */
-function byName({ row, variant, found, names, relatives }: Search): ItemRow | undefined {
+function byName({ row, variant, found, names, family }: Search): ItemRow | undefined {
   if (!isSame(row.name, variant.name))
     return found.items.named(names === variant.coded ? names.name : (row.name ?? ""));
-  const known = Object.values(relatives).flat();
   const item =
-    found.items.named(names.name) ?? (known.length === 0 ? found.items.named(variant.name) : undefined);
-  return item && !known.includes(item) ? item : undefined;
+    found.items.named(names.name) ?? (family.size === 0 ? found.items.named(variant.name) : undefined);
+  return item && !family.has(item) ? item : undefined;
 }

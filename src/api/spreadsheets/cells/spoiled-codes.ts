@@ -56,3 +56,6 @@ export function isDateFrom(text: string, before: string): boolean {
   if (!possibleDate.test(before) || format(text) === format(before)) return false;
   return (dateWithMonth.test(text) && /\d/.test(text)) || dateOfNumbers.test(text);
 }
+
+/** Removes the decimals that a spreadsheet gave to a numeric id, as in `10.0` or `id:10,00`. Further lines are kept. */
+export const integerId = (id: string): string => id.replace(/^((?:id:)?\d+)[.,]00?(?=\n|$)/, "$1");

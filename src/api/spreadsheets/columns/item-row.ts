@@ -26,8 +26,8 @@ export interface CodedNames {
 /** What a row is in its shop. Unlike the row's name, this does not depend on other rows. */
 export interface RowSource {
   readonly stored: ItemSource;
-  /** The source that the same item has if it was imported in another form, or by version 0.4. */
-  readonly former?: ItemSource;
+  /** The sources that the same item may have if it was imported in another form, or by version 0.4. */
+  readonly former: readonly ItemSource[];
   /** The `variant` of the item's source under any title. Other shops use the same id unless it is unique. */
   readonly id?: { readonly variant: string; readonly isUnique: boolean };
   /** Absent if the item has an id of its own, instead of a handle and options. */

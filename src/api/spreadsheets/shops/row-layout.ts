@@ -5,6 +5,7 @@ import type { Note } from "../cells/file-notes.ts";
 import { oneLine } from "../cells/fitted-text.ts";
 import { decimalMarkIn, readNumber, undecorated } from "../cells/numbers.ts";
 import type { Pair } from "../cells/pair-list.ts";
+import { integerId } from "../cells/spoiled-codes.ts";
 import { no } from "../cells/yes-no.ts";
 import { nameKey } from "../columns/exported-item.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
@@ -126,7 +127,7 @@ export class LayoutReader implements ShopReader {
     const known = this.#products.get(key);
     if (isChild || known !== undefined) this.#repeated.add(key);
     if (isChild || !cells.name || (known !== undefined && (isVariant || !known.isVariant))) return;
-    const keys = [key, ...(parent ? [cells.sku ?? "", row("ID")].map(keyOf) : [])].filter(
+    const keys = [key, ...(parent ? [cells.sku ?? "", row("ID")].map(integerId).map(keyOf) : [])].filter(
       (one) => one !== "",
     );
     const optionNames = options.map(([name]) => name && row(name));
@@ -272,7 +273,7 @@ export class LayoutReader implements ShopReader {
     pass: "survey" | "item",
   ): { readonly key: string; readonly isChild: boolean; readonly isVariant: boolean } {
     const layout = this.#layout;
-    const parent = row(...(layout.parent ?? [])).replace(/^0$/, "");
+    const parent = integerId(row(...(layout.parent ?? []))).replace(/^0$/, "");
     const isChild = parent !== "" || holds(row, layout.isChild);
     const key = keyOf(isChild ? parent : row(...(layout.handle ?? [])) || name || "") || this.#above[pass];
     this.#above[pass] = key;

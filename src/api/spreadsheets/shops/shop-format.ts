@@ -101,7 +101,8 @@ export const retiredBy =
 /** For the column `requiresShipping`, from one with the types of a shop's goods. An unknown type sets nothing. */
 export function shippingOfType(given: string): string {
   const cell = given.normalize("NFKC");
-  if (no.test(cell) || /\b(?:virtual|digital|service)\b|^d(?:ownloadable)?$/i.test(cell)) return "no";
+  if (no.test(cell) || /\b(?:virtual|digital|service|gift_card)\b|^d(?:ownloadable)?$/i.test(cell))
+    return "no";
   return yes.test(cell) || /\b(?:simple|variation|physical)\b|^p$/i.test(cell) ? "yes" : "";
 }
 

@@ -2,6 +2,7 @@
  * WooCommerce's export of products. A `variation` names its `variable` product by sku or as `id:12`. If the product
  * counts the stock for its variations, it becomes a retired item that they use.
  */
+import { integerId } from "../cells/spoiled-codes.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
 import {
   noteOtherPrice,
@@ -23,30 +24,39 @@ const is = (type: string, row: ShopRow): boolean =>
     .split(",")
     .some((one) => one.trim() === type);
 const idOf = (row: ShopRow): string => (row("ID") === "" ? row("SKU") : `id:${row("ID")}`);
+/** What variations may call the product in this row. */
+const keysOf = (row: ShopRow): readonly string[] => [idOf(row), row("SKU")].filter(Boolean).map(integerId);
+const parentOf = (row: ShopRow): string => integerId(row("Parent"));
 const inheritsStock = ({ quantity = "" }: ColumnCells): boolean => /^(?:parent)?$/i.test(quantity);
 
 function open(): ShopReader {
   const parents = new Map<string, { readonly id: string; readonly cells: ColumnCells }>();
   /** Products, as variations without a stock of their own name them. */
   const shared = new Set<string>();
+  /** Those of which such a variation is virtual. It would be shipped if the shared stock required shipping. */
+  const virtual = new Set<string>();
   return {
     survey(row, cells) {
-      if (is("variation", row) && inheritsStock(cells)) shared.add(row("Parent"));
+      if (is("variation", row) && inheritsStock(cells)) {
+        shared.add(parentOf(row));
+        if (cells.requiresShipping === "no") virtual.add(parentOf(row));
+      }
       if (!is("variable", row)) return;
-      for (const key of [idOf(row), row("SKU")]) if (key !== "") parents.set(key, { id: idOf(row), cells });
+      for (const key of keysOf(row)) parents.set(key, { id: idOf(row), cells });
     },
     item(row, cells, note) {
       const id = idOf(row);
       if (is("grouped", row)) return "it only groups other items";
       if (is("variable", row)) {
-        if (!cells.quantity || !(shared.has(id) || shared.has(row("SKU"))))
+        if (!cells.quantity || !keysOf(row).some((key) => shared.has(key)))
           return "it is a product, whose variants are the items";
         note("The product's stock becomes a retired item, which its variants use.");
-        return { id, hint: row("ID"), cells: { price: "0", retired: "yes" }, isPool: true };
+        const shipping = keysOf(row).some((key) => virtual.has(key)) && { requiresShipping: "no" };
+        return { id, hint: row("ID"), cells: { price: "0", retired: "yes", ...shipping }, isPool: true };
       }
       if (cells.price !== row("Sale price")) noteOtherPrice(row, note, "Sale price");
       if (!is("variation", row)) return { id, hint: row("ID") };
-      const parent = parents.get(row("Parent"));
+      const parent = parents.get(parentOf(row));
       const quantity = inheritsStock(cells) ? "" : (cells.quantity ?? "");
       if (parent === undefined) {
         note("The variant's product is not in the file, so it is read as an item by itself.");

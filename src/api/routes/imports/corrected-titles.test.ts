@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { imported, refusal, warningsOf } from "./import.test-support.ts";
+import { spellingIndex } from "./spelling-index.ts";
+
+test("a title is found by another spelling, but not by another number, size or word", () => {
+  const others = [..."bcdfghjklm"].flatMap((letter) => [
+    `${letter.repeat(5)} kettle`,
+    `Steel ${letter.repeat(5)}`,
+  ]);
+  const find = spellingIndex([
+    ...others,
+    "Steel kettle",
+    "Café mug",
+    "T-shirt XXL",
+    "Seat A12",
+    "Cap",
+    "Чайник",
+  ]);
+  for (const title of ["Steel kettel", "Tseel kettle", "steel ketle", "Steelkettle"])
+    assert.equal(find(title), "Steel kettle", title);
+  assert.deepEqual(["Cafe mgu", "Tshirt XXL", "Чайнек"].map(find), ["Café mug", "T-shirt XXL", "Чайник"]);
+  for (const title of ["STEEL KETTLE", "Steel bottle", "T-shirt XXXL", "Seat A21", "Seat B12", "Cup"])
+    assert.equal(find(title), undefined, title);
+});
+
+test("a new row without a sku is warned of if the file omits an item that is spelt almost the same", async (t) => {
+  const world = await worldFor(t);
+  const headings = "name,color,sku,price,quantity,retired\n";
+  const others = Array.from({ length: 260 }, (_, i) => `Pin ${i},,,1,1\n`).join("");
+  await imported(world, `${headings}${others}Kettel,,,9,5\nPolo,gren,,9,1\nPolo,red,,9,1\nLantren,,,9,1,yes`);
+  const warnings = (rows: string) => warningsOf(world, headings + rows, "?dryRun=true");
+  assert.match(await warnings("Kettle,,,8,5"), /^"Kettle" is added beside "Kettel"/);
+  assert.match(await warnings("Polo,green,,9,1"), /"Polo - green" is added beside "Polo - gren"/);
+  for (const rows of ["Kettle,,,9,5\nKettel,,,9,5", "Kettle,,K,9,5", "Lantern,,,9,1", "Polo,blue,,9,1"])
+    assert.doesNotMatch(await warnings(rows), /added beside/, rows);
+});
+
+test("a shop's row asks before it repeats an item whose id the market has not stored", async (t) => {
+  const world = await worldFor(t);
+  await imported(world, "name,size,price\nKettel,S,2\nKettel,L,3");
+  const file = "Token,Item Name,Variation Name,Price\nA,Kettle,S,2\nB,Kettle,L,3";
+  assert.match(await refusal(world, file), /may be "Kettel - S".* once with the former title/);
+  for (const text of [file.replaceAll("Kettle", "Kettel"), file])
+    assert.equal((await imported(world, text)).added, 0);
+});

@@ -1,0 +1,49 @@
+/** The items that came from a table's rows of one name, indexed by their options. A product may have thousands. */
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import type { Pair } from "../../spreadsheets/cells/pair-list.ts";
+
+/** `fewer`: the row has only some of the item's options. `unclear`: the options differ, but do not contradict each other. */
+type Relation = "same" | "other" | "fewer" | "unclear";
+
+/** The items whose options do not contradict a row's. */
+export type Relatives = Readonly<Partial<Record<Exclude<Relation, "other">, readonly ItemRow[]>>>;
+
+const optionValue = (options: readonly Pair[], name: string): string | undefined =>
+  options.find((option) => option.name === name)?.value;
+
+function relation(row: readonly Pair[], item: readonly Pair[]): Relation {
+  const named = row.map(({ name }) => optionValue(item, name));
+  if (row.some(({ value }, i) => (named[i] ?? value) !== value)) return "other";
+  if (row.length < item.length && !named.includes(undefined)) return "fewer";
+  // An option may have another heading than before, such as `Colour` for `Color`.
+  const isEqual = row.every(({ value }, i) => (named[i] ?? item[i]?.value) === value);
+  return isEqual && row.length === item.length ? "same" : "unclear";
+}
+
+export class ItemFamily {
+  readonly items: ReadonlySet<ItemRow>;
+  readonly #optionsOf: (item: ItemRow) => readonly Pair[];
+  /** The items by the name of an option, and then by its value. */
+  readonly #indexes = new Map<string, ReadonlyMap<string | undefined, readonly ItemRow[]>>();
+
+  constructor(items: readonly ItemRow[], optionsOf: (item: ItemRow) => readonly Pair[]) {
+    this.items = new Set(items);
+    this.#optionsOf = optionsOf;
+  }
+
+  relatives(options: readonly Pair[]): Relatives {
+    const count = ([equal, lacking]: Agreeing): number => equal.length + lacking.length;
+    const [fewest] = options.map((option) => this.#agreeing(option)).sort((a, b) => count(a) - count(b));
+    return Object.groupBy(fewest?.flat() ?? this.items, (item) => relation(options, this.#optionsOf(item)));
+  }
+
+  #agreeing({ name, value }: Pair): Agreeing {
+    const index =
+      this.#indexes.get(name) ?? Map.groupBy(this.items, (item) => optionValue(this.#optionsOf(item), name));
+    this.#indexes.set(name, index);
+    return [index.get(value) ?? [], index.get(undefined) ?? []];
+  }
+}
+
+/** The items that have an option's value, and those that lack the option. */
+type Agreeing = readonly [equal: readonly ItemRow[], lacking: readonly ItemRow[]];

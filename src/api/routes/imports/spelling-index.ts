@@ -1,0 +1,73 @@
+/**
+ * Finds titles that differ from a given one only in spelling. It uses the sorted neighbourhood method: titles are sorted by
+ * their beginnings and by their endings, and only the nearest ones in each order are compared.
+ */
+import { firstWhere } from "../../../lib/binary-search.ts";
+import { isSame } from "./item-likeness.ts";
+
+/** The titles that are compared on each side, in each order. */
+const neighbours = 4;
+
+/** Numbers, sizes and words of up to three letters often tell items apart by one character. */
+const isCode = (word: string): boolean => word.length < 4 || /^\d|^x+[sl]$/.test(word);
+
+/** Splits a title into words and numbers, without case, accents and punctuation. */
+const wordsOf = (title: string): readonly string[] =>
+  title
+    .normalize("NFKD")
+    .replace(/[\u0300-\u036f]/g, "")
+    .toLowerCase()
+    .match(/\d+|[\p{L}\p{M}\p{So}]+/gu) ?? [];
+
+/** Whether one letter was added, removed or replaced, or two adjacent letters were swapped. */
+function isTypo(a: string, b: string): boolean {
+  let at = 0;
+  while (at < a.length && a[at] === b[at]) at++;
+  const endsAlike = (i: number, k: number): boolean => a.slice(at + i) === b.slice(at + k);
+  if (a[at] === b[at + 1] && a[at + 1] === b[at] && endsAlike(2, 2)) return true;
+  return !(isCode(a) && isCode(b)) && (endsAlike(1, 1) || endsAlike(1, 0) || endsAlike(0, 1));
+}
+
+interface Spelling {
+  readonly title: string;
+  readonly words: readonly string[];
+  readonly numbers: string;
+  readonly forward: string;
+  readonly backward: string;
+}
+
+function spellingOf(title: string): Spelling {
+  const words = wordsOf(title);
+  const numbers = `${words.filter((word) => /^\d/.test(word)).join()} `;
+  const letters = words.join("");
+  return {
+    title,
+    words,
+    numbers,
+    forward: numbers + letters,
+    backward: numbers + [...letters].reverse().join(""),
+  };
+}
+
+function isRespelling(a: Spelling, b: Spelling): boolean {
+  if (a.forward === b.forward) return !isSame(a.title, b.title);
+  if (a.numbers !== b.numbers || a.words.length !== b.words.length) return false;
+  return a.words.every((word, i) => word === b.words[i] || isTypo(word, b.words[i] ?? ""));
+}
+
+/** The titles must be distinct. The returned function never finds the title that it is given. */
+export function spellingIndex(titles: Iterable<string>): (title: string) => string | undefined {
+  const spellings = Array.from(titles, spellingOf);
+  const orders = (["forward", "backward"] as const).map(
+    (key) => [key, spellings.toSorted((a, b) => (a[key] < b[key] ? -1 : 1))] as const,
+  );
+  return (title) => {
+    const wanted = spellingOf(title);
+    return orders
+      .flatMap(([key, sorted]) => {
+        const at = firstWhere(0, sorted.length, (i) => (sorted[i]?.[key] ?? "") >= wanted[key]);
+        return sorted.slice(Math.max(0, at - neighbours), at + neighbours);
+      })
+      .find((spelling) => isRespelling(wanted, spelling))?.title;
+  };
+}
