@@ -25,16 +25,32 @@ test("a title is found by another spelling, but not by another number, size or w
     assert.equal(find(title), undefined, title);
 });
 
-test("a new row without a sku is warned of if the file omits an item that is spelt almost the same", async (t) => {
+test("a new row is warned of if the file omits an item that is spelt almost the same", async (t) => {
   const world = await worldFor(t);
   const headings = "name,color,sku,price,quantity,retired\n";
   const others = Array.from({ length: 260 }, (_, i) => `Pin ${i},,,1,1\n`).join("");
-  await imported(world, `${headings}${others}Kettel,,,9,5\nPolo,gren,,9,1\nPolo,red,,9,1\nLantren,,,9,1,yes`);
+  await imported(
+    world,
+    `${headings}${others}Kettel,,,9,5\nPolo,gren,,9,1\nPolo,red,,9,1\nLantren,,,9,1,yes\nTaepot,,A,9,1`,
+  );
   const warnings = (rows: string) => warningsOf(world, headings + rows, "?dryRun=true");
-  assert.match(await warnings("Kettle,,,8,5"), /^"Kettle" is added beside "Kettel"/);
+  for (const sku of ["", "K"])
+    assert.match(await warnings(`Kettle,,${sku},8,5`), /^"Kettle" is added beside "Kettel"/);
   assert.match(await warnings("Polo,green,,9,1"), /"Polo - green" is added beside "Polo - gren"/);
-  for (const rows of ["Kettle,,,9,5\nKettel,,,9,5", "Kettle,,K,9,5", "Lantern,,,9,1", "Polo,blue,,9,1"])
+  for (const rows of ["Kettle,,,9,5\nKettel,,,9,5", "Teapot,,B,9,5", "Lantern,,,9,1", "Polo,blue,,9,1"])
     assert.doesNotMatch(await warnings(rows), /added beside/, rows);
+});
+
+test("a variant is recognised with its options in another form, without them, and in a respelt product", async (t) => {
+  const world = await worldFor(t);
+  await imported(world, "product,options,sku,price\nShoe,size=42; color=red,A,9");
+  for (const file of [
+    "product,options,price\nShoe,color=red; size=42,9",
+    "name,size,color,price\nShoe,42.0,red,9",
+    "name,price\nShoe,9",
+    "product,options,sku,price\nShoes,size=43; color=red,B,9",
+  ])
+    assert.match(await warningsOf(world, file, "?dryRun=true"), /added beside "Shoe - 42 \/ red"/, file);
 });
 
 test("a shop's row asks before it repeats an item whose id the market has not stored", async (t) => {

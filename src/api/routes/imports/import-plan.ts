@@ -298,11 +298,8 @@ export class ImportPlan {
     this[compared.kind]++;
     if (compared.kind === "added") {
       if (quantitiesOf(row).length === 0 && !compared.item.hasNoStock) this.addedWithoutQuantity++;
-      this.#titles.add({
-        ...row,
-        name: compared.item.name,
-        ...(compared.links.product && { product: compared.links.product.name }),
-      });
+      const { name: product, options = [] } = compared.links.product ?? {};
+      this.#titles.add({ ...row, name: compared.item.name, ...(product && { product, options }) });
     } else {
       this.#warn(line, compared.warning);
       if (compared.keptStock) this.keptStocks++;

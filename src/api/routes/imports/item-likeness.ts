@@ -10,15 +10,3 @@ export const isSame = (a: string | undefined, b: string | undefined): boolean =>
 
 export const hasOtherSku = (item: ItemRow, { sku }: ItemFileRow): boolean =>
   sku !== undefined && item.sku !== undefined && sku !== item.sku;
-
-function bigrams(text: string): ReadonlySet<string> {
-  const padded = ` ${text.toLowerCase()} `;
-  return new Set(Array.from({ length: padded.length - 1 }, (_, i) => padded.slice(i, i + 2)));
-}
-
-/** Whether one title may be a correction of the other: the Dice coefficient of their bigrams is at least one half. */
-export function isSimilar(a: string, b: string): boolean {
-  const [first, second] = [bigrams(a), bigrams(b)];
-  const shared = [...first].filter((bigram) => second.has(bigram)).length;
-  return (2 * shared) / (first.size + second.size) >= 0.5;
-}

@@ -82,6 +82,14 @@ const cases: Readonly<Record<string, readonly [files: readonly string[], outcome
     [woo("11,simple,,Kettle,9,5"), woo("11,simple,,Rug,9,4")],
     /has the id of "Kettle"/,
   ],
+  "an id and a price with another word in the title": [
+    [woo("11,simple,,Red T-Shirt,9,5"), woo("11,simple,,Blue T-Shirt,9,4")],
+    /has the id of "Red T-Shirt"/,
+  ],
+  "a variation without its product": [
+    [woo("1,variable,,Tea,,9", "2,variation,,Tea,5,,id:1,Size,S"), woo("2,variation,,Tea,6,,id:1,Size,S")],
+    "Tea 0 9; Tea - S 6 9",
+  ],
   "an id of another shop": [
     [woo("11,simple,K,Kettle,9,5"), woo("11,simple,R,Rug,9,4")],
     "Kettle 9 5; Rug 9 4",

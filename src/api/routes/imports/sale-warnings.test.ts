@@ -77,14 +77,10 @@ test("a virtual variation that shares a stock is not shipped, although new items
     world,
     'ID,Type,Name,Regular price,Stock,Parent\n1,variable,Gig,,9,\n2,"variation, virtual",Mobile,5,,id:1\n3,variation,Paper,6,,id:1',
   );
-  for (const [name, fulfillment] of [
-    ["Mobile", undefined],
-    ["Paper", "unfulfilled"],
-  ])
-    assert.equal(
-      (await world.post("/orders", { lines: [{ name, quantity: 1 }] })).body.data.fulfillment,
-      fulfillment,
-    );
+  const order = async (name: string) =>
+    JSON.stringify((await world.post("/orders", { lines: [{ name, quantity: 1 }] })).body.data);
+  assert.doesNotMatch(await order("Mobile"), /unfulfilled/);
+  assert.match(await order("Paper"), /unfulfilled/);
 });
 
 test("turning shipping on points to the earlier orders, also those of bundles", async (t) => {
@@ -92,5 +88,6 @@ test("turning shipping on points to the earlier orders, also those of bundles", 
   await imported(world, "name,price,quantity,uses\nLP,5,9,\nCD,5,9,\nBox,9,,LP=1");
   await world.post("/orders", { lines: [{ name: "Box", quantity: 1 }] });
   const warnings = await warningsOf(world, "name,requires shipping\nLP,yes\nCD,yes");
-  assert.match(warnings, /^"LP" now requires shipping.* GET \/orders\?uses=\d+&shippingMissed=true\.$/);
+  const [, path = ""] = /^"LP" now requires shipping.* GET (\S+)\.$/.exec(warnings) ?? assert.fail(warnings);
+  assert.match(JSON.stringify((await world.get(path)).body.data), /"Box"/);
 });

@@ -28,5 +28,5 @@ export function missedOrdersWarning(change: ItemDifference): string | undefined 
   // Units that were sold in bundles are missing from the item's volume.
   const wasSold = item.volume > 0 || item.supplied > onHand(item);
   if (!wasSold || requiresShipping(item)) return undefined;
-  return `${quoted(item.name)} now requires shipping, but its earlier orders are not listed as orders to ship. Find them with GET /orders?uses=${item.id}&shippingMissed=true.`;
+  return `${quoted(item.name)} now requires shipping, but its earlier orders are not listed as orders to ship. Find them with GET /orders?uses=${encodeURIComponent(item.name)}&shippingMissed=true.`;
 }

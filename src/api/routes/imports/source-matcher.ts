@@ -13,9 +13,10 @@ import { sourceKey } from "../../spreadsheets/file-sources.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import { tableSystem } from "../../spreadsheets/table-variant.ts";
 import { formerSkuQuestion } from "./item-comparison.ts";
-import { hasOtherSku, isSame, isSimilar, productOf } from "./item-likeness.ts";
+import { hasOtherSku, isSame, productOf } from "./item-likeness.ts";
 import { quoted } from "./quoted.ts";
 import type { Candidates } from "./source-lookup.ts";
+import { isSimilar } from "./spelling-index.ts";
 
 export interface Match {
   /** With its final name, sku and product. */
@@ -46,12 +47,14 @@ function siblingsOf(item: ItemRow, source: RowSource, found: Candidates): readon
   return found.byHandle.get(sourceOf(item, source, found)?.handle ?? "") ?? [];
 }
 
-/** Whether the row has the item's title, or else its price and a similar title. */
-function isCorrection({ priceMinor }: ItemFileRow, { plain }: RowSource, item: ItemRow): boolean {
-  const product = productOf(item);
-  const [before, now] = product && plain.product ? [product, plain.product] : [item.name, plain.name];
-  if (isSame(before, now) || isSame(item.name, plain.name)) return true;
-  return (priceMinor ?? item.priceMinor) === item.priceMinor && isSimilar(before, now);
+/** Whether the row has the item's title, or else its price and another spelling of the title. */
+function isCorrection({ priceMinor }: ItemFileRow, { plain, coded }: RowSource, item: ItemRow): boolean {
+  const isSamePrice = (priceMinor ?? item.priceMinor) === item.priceMinor;
+  const agree = (before: string | undefined, now: string): boolean =>
+    before !== undefined && (isSame(before, now) || (isSamePrice && isSimilar(before, now)));
+  return [plain, coded].some(
+    ({ name, product = name }) => agree(item.name, name) || agree(productOf(item), product),
+  );
 }
 
 export class SourceMatcher {

@@ -55,6 +55,9 @@ function isRespelling(a: Spelling, b: Spelling): boolean {
   return a.words.every((word, i) => word === b.words[i] || isTypo(word, b.words[i] ?? ""));
 }
 
+/** Whether one title may be a correction of the other's spelling. */
+export const isSimilar = (a: string, b: string): boolean => isRespelling(spellingOf(a), spellingOf(b));
+
 /** The titles must be distinct. The returned function never finds the title that it is given. */
 export function spellingIndex(titles: Iterable<string>): (title: string) => string | undefined {
   const spellings = Array.from(titles, spellingOf);

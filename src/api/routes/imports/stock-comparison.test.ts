@@ -40,6 +40,13 @@ for (const [heading, path] of [
     assert.equal(await count(counted(6)), 6);
   });
 
+test("a count that is written into a whole export does not offer the committed units again", async (t) => {
+  const { world } = await shelf(t);
+  const counted = (await exportOf(world)).replace(/^(Mug,.*?),7,/m, "$1,10,");
+  assert.match(await refusal(world, counted, setStock), /3 units are sold.* without --set-stock/);
+  assert.match(await warningsOf(world, counted), /must leave out the committed units/);
+});
+
 test("committed units are deducted once, whether or not Shopify's inventory knows them", async (t) => {
   const { world, count } = await shelf(t, "quantity @ Dock");
   const inventory = "Handle,SKU,Location,Committed,Available,On hand\nmug,M,Mall,1,0,1\nmug,M,Dock,";

@@ -117,6 +117,8 @@ export function compareStocks(
   if (added > 0 && isCount && requiresShipping(item))
     note ??=
       "The count raises the stock. If parcels have left since the count, their units would be sold again.";
+  if (added > 0 && !isCount && setStock && item.committed)
+    return `Of ${quoted(item.name)}, ${item.committed} units are sold and not yet shipped, and an export's quantity leaves them out. If you counted the shelf, delete the column "as exported", and replace "quantity" in the headings by "on hand". To add units, import without --set-stock.`;
   if (added > 0 && !isCount && item.committed !== undefined)
     note ??=
       "The quantity of an export is what can be bought. It must leave out the committed units on the shelf.";

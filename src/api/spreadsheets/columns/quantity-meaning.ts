@@ -13,7 +13,7 @@ export type QuantityMeaning = "onHand" | "available" | "exported";
 export const shelfHeadings = ["committed read-only", "on hand read-only"] as const;
 
 const saysOnHand = /[oi]n ?hand|physical|counted/;
-const saysAvailable = /avail|sellable|salable|verfügbar|dispon[ií]|beschikbaar/;
+const saysAvailable = /avail|sellable|salable|\bfree\b|lieferbar|verfügbar|dispon[ií]|beschikbaar/;
 
 /** `heading` is that of a column of quantities, without the name of its store. */
 export function quantityMeaning(heading: string, headings: readonly string[]): QuantityMeaning {
