@@ -106,9 +106,17 @@ test("a packer", async (t) => {
       { line: 5, order: 99 },
     ];
     for (const dryRun of [true, false])
-      assert.partialDeepStrictEqual(await client.importParcels(file, { dryRun }), { shipped: 1, problems });
+      assert.partialDeepStrictEqual(await client.importParcels(file, { dryRun }), {
+        shipped: 1,
+        partial: [3],
+        problems,
+      });
     await client.changeTracking(3, { id: 1, tracking: "0043" });
-    assert.partialDeepStrictEqual(await client.importParcels(file), { shipped: 0, unchanged: 1 });
+    assert.partialDeepStrictEqual(await client.importParcels(file), {
+      shipped: 0,
+      unchanged: 1,
+      partial: [3],
+    });
   });
 
   await t.test("is told what is wrong with a file, of which nothing is shipped", async () => {
