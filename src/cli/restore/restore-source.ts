@@ -9,7 +9,7 @@ import { systemCode } from "../../lib/failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
 import { logIndex, position, term } from "../../lib/units.ts";
 import { marketState } from "../../market/state/market.ts";
-import { spansOf } from "../../storage/archive/maintenance/inventory.ts";
+import { spanLines, spansOf } from "../../storage/archive/maintenance/inventory.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import { damageIn } from "../../storage/archive/restore/check-archive.ts";
 import { findMarket, readCurrent } from "../../storage/archive/restore/find-market.ts";
@@ -148,8 +148,8 @@ async function archiveSource(
   const damaged = check ? await damageIn(archive) : undefined;
   const copies = archive.inventory.copies.filter(({ folder }) => !damaged?.has(folder));
   const segments = archive.inventory.segments.filter(({ key }) => !damaged?.has(key));
-  for (const [i, { fromMs, toMs }] of spansOf({ ...archive.inventory, copies, segments }).entries())
-    print(`${i === 0 ? "archive    " : "after a gap"} from ${isoTime(fromMs)} to ${isoTime(toMs)}\n`);
+  const spans = spansOf({ ...archive.inventory, copies, segments });
+  for (const line of spanLines(spans, archive.inventory.segments.at(-1)?.last ?? 0)) print(`${line}\n`);
   /** A new full copy repairs the newest state, but no past moment. */
   const adviseCopy = (error: unknown): never => {
     if (!(error instanceof CommandFailure) || untilMs !== newest) throw error;
