@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { truncateSync } from "node:fs";
+import { rmSync, truncateSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { renderChangePage } from "../../api/http/pages/render-change-page.ts";
 import { findItem, named, order, tick, underKey } from "../../app/fixture.test-support.ts";
@@ -77,7 +77,7 @@ test("after a rewind, no order is shipped or refunded twice, and the feed asks f
   const shared = shop.state.market.position;
   await shop.run(ship(0, { tracking: "DHL 1" }), cancel(1), refund(2, 400), buy(), ship(3));
   const restored = await shop.restore(moment);
-  assert.equal(await summary(restored), "fulfilled 0, cancelled 1000, unfulfilled 400; 6 free");
+  assert.equal(await summary(restored), "fulfilled 0, cancelled 1000, unfulfilled 400; 4 free");
   assert.match(restored.said, /were shipped: 1, such as order 3.*refunds: 1\).*--undo cancellations/s);
   assert.throws(() => restored.file(standingWarning), /ENOENT/);
   const replies = await restored.run(ship(0), ship(1), refund(2, 1_000));
@@ -86,16 +86,49 @@ test("after a rewind, no order is shipped or refunded twice, and the feed asks f
     ["nothing-to-fulfill", "already-cancelled", "refund-too-large"],
   );
   assert.deepEqual(
-    (await feed(restored, shared)).map(
-      (each) => each.kind === "change-carried" && { ...each.original, at: each.at, stock: each.stock },
-    ),
+    (await feed(restored, shared))
+      .slice(0, -1)
+      .map((each) => each.kind === "change-carried" && { ...each.original, at: each.at, stock: each.stock }),
     (await feed(shop, shared)).slice(0, 3).map(({ id: _, ...original }, number) => ({ ...original, number })),
   );
   await restored.run(tick, ship(2));
   const isNewSale: boolean[] = [];
   for await (const row of changesAfter(restored.state, shared))
     isNewSale.push(row.changes.some(isIrreversible) && !isFromRestore(row));
-  assert.deepEqual(isNewSale, [false, false, false, true]);
+  assert.deepEqual(isNewSale, [false, false, false, false, true]);
+});
+
+longTest("the parcels of dropped orders leave the stock once, unless they came back", async (t) => {
+  const [shop, moment] = await withOrders(t);
+  const free = async (restored: ArchivedShop) => (await summary(restored)).split("; ")[1];
+  await shop.run(buy(), ship(3), giveBack(3), giveBack(3, { restock: false }));
+  await shop.run(buy(), ship(4), command("cancel-fulfillment", { order: 4, fulfillment: 1 }));
+  const first = await shop.restore(moment);
+  assert.equal(await free(first), "3 free");
+  assert.match(first.said, /written off units that dropped orders had shipped \(1\)/);
+  await first.run(buy(), ship(5, one));
+  await shop.run(tick);
+  assert.equal(await free(await first.restore()), "1 free");
+  assert.equal(await free(await shop.restore(moment)), "2 free", "a relative's parcel counts too");
+  assert.equal(await free(await shop.restore(moment, "3", first.origin.cluster)), "4 free");
+});
+
+longTest("a warning stands if the free stock lacks the units of a dropped parcel", async (t) => {
+  const [shop, moment] = await withOrders(t);
+  await shop.run(command("edit-item", { item: lamp, delta: 2 }), buy(), buy(), buy());
+  await shop.run(ship(3, one), ship(4), ship(5));
+  const restored = await shop.restore(moment);
+  assert.match(await summary(restored), /; 0 free/);
+  assert.deepEqual(notCarried(restored), ["5 order-fulfilled not-written-off"]);
+  assert.match(restored.file(standingWarning), /such as order 5/);
+});
+
+test("a restore shows no gap before a full copy that the archived log has yet to reach", async (t) => {
+  const [shop] = await withOrders(t);
+  await shop.run(tick);
+  rmSync(shop.lastSegment);
+  await shop.takeCopy();
+  assert.match((await shop.restore()).said, /^archive .*\n+full copy .* newer than the archived log/);
 });
 
 longTest("a carried reversal finds its renumbered refund, and a refund keeps what it is for", async (t) => {

@@ -59,7 +59,7 @@ export class DroppedFiles implements DroppedSink {
       ifAny(commands, `other requests (${commands.count})`) +
       (shipped.length === 0
         ? ""
-        : `warning     Dropped orders that were shipped: ${shipped.length}, such as order ${shipped[0]}. Their units are on sale again: place these orders again, or count the shelf.\n`)
+        : `warning     Dropped orders that were shipped: ${shipped.length}, such as order ${shipped[0]}. Do not ship them again.\n`)
     );
   }
 

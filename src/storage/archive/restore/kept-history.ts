@@ -4,6 +4,7 @@ import { position } from "../../../lib/units.ts";
 import type { AnyCommand } from "../../../market/core/command.ts";
 import type { Branches, Restoration } from "../../../protocol/restoration.ts";
 import { branchesOf } from "./branches.ts";
+import { type DroppedParcel, droppedParcels } from "./dropped-parcels.ts";
 import {
   changesBeyondDamage,
   type LaterChange,
@@ -30,6 +31,7 @@ export interface KeptHistory {
   /** The commands that protect the market and its customers. */
   readonly commands: readonly AnyCommand[];
   readonly changes: readonly LaterChange[];
+  readonly parcels: readonly DroppedParcel[];
   /** The origins of changes that the operator does not want, not even as another market's copies. */
   readonly dismissed?: readonly number[];
   /** How far the history was read. */
@@ -49,6 +51,7 @@ async function readHistory(
   return {
     used: await usedNumbers(history, end),
     changes: await laterChanges(moment, end, shared),
+    parcels: await droppedParcels(moment, end, shared),
     branches: branchesOf(history.restorations, end.market.position),
     ...(end.problem !== undefined && {
       beyondDamage: await changesBeyondDamage(moment, history, end),
@@ -67,14 +70,15 @@ export function keptOfRelative(
   return withNewest(relative, reading, async (end) => {
     const read = await readHistory(relative, moment, end, shared);
     const begunAfter = relative.restorations.at(-1)?.resumedAfter ?? 0;
-    const own = read.changes.filter(({ origin }) => origin > begunAfter);
+    const changes = read.changes.map(({ origin, row }) => ({ origin, atMs: row.at }));
+    const own = [...changes, ...read.parcels].filter(({ origin }) => origin > begunAfter);
     const dismissed = own
-      .filter(({ row }) => reading.undo?.has(id) || row.at <= dismissedUntilMs)
+      .filter(({ atMs }) => reading.undo?.has(id) || atMs <= dismissedUntilMs)
       .map(({ origin }) => origin);
     const readable = end.problem === undefined ? "" : ` up to ${isoTime(end.atMs)}, where it is damaged,`;
     const carried =
       own.length > dismissed.length
-        ? ` What it shipped, refunded or cancelled of this market's orders counts too. If it was only a trial, restore again with --undo ${id}.`
+        ? ` Its shipments count too, and what it refunded or cancelled of this market's orders. If it was only a trial, restore again with --undo ${id}.`
         : "";
     reading.warn(
       `${location} descends from the same market. Its numbers are skipped and its refused payments${readable} are kept, but its orders and erasures are neither restored nor listed.${carried}`,

@@ -18,6 +18,7 @@ import { carriedFromOf } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { hasOrder } from "../../../market/state/order-numbers.ts";
 import { findLocation, type Location } from "../../../market/stock/locations.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
 import { laterEntries } from "./later-entries.ts";
 import { changesAfter } from "./newest-state.ts";
 import type { ArchivedMarket, Replayed } from "./replay.ts";
@@ -31,16 +32,16 @@ export interface LaterChange {
   readonly location: Location | undefined;
 }
 
-/** A change of a surviving order that the restored market lacks, wholly or in part. */
+/** A change of an order that the restored market lacks, wholly or in part. */
 export interface UncarriedChange {
   readonly order: OrderNumber;
   readonly atMs: number;
   /** The change's kind; beyond damage, the command's. */
   readonly kind: string;
-  readonly reason: "undone" | "conflict" | "beyond-damage";
+  readonly reason: "undone" | "conflict" | "beyond-damage" | "not-written-off";
 }
 
-const originOf = (row: ChangeRow): Position => carriedFromOf(row) ?? row.position;
+export const originOf = (row: ChangeRow): Position => carriedFromOf(row) ?? row.position;
 
 /** The origin of each change of an order, by its position. */
 export async function originsOfOrder(
@@ -51,6 +52,13 @@ export async function originsOfOrder(
   for await (const row of changesAfter(market, position(0), { order }))
     origins.set(row.position, originOf(row));
   return origins;
+}
+
+/** Whether `moment` has this order. Two markets that ran at once may have given its number to different orders. */
+export async function survives(moment: Replayed, { order }: OrderState): Promise<boolean> {
+  if (!hasOrder(moment.market, order.number)) return false;
+  const [own] = await moment.store.ordersNumbered([order.number]);
+  return own?.order.position === order.position && own.order.at === order.at;
 }
 
 /** `shared`: the position up to which `source` and `moment` have the same history. */
@@ -65,12 +73,8 @@ export async function laterChanges(
     if (change === undefined) continue;
     const order = orderNumberOf(change);
     if (!hasOrder(moment.market, order)) continue;
-    const [[own], [state]] = await Promise.all([
-      moment.store.ordersNumbered([order]),
-      source.store.ordersNumbered([order]),
-    ]);
-    // Two markets that ran at once may have given this number to different orders.
-    if (!own || own.order.position !== state?.order.position || own.order.at !== state.order.at) continue;
+    const [state] = await source.store.ordersNumbered([order]);
+    if (state === undefined || !(await survives(moment, state))) continue;
     const carrier = carrierOf(change);
     const [referred, name] = [carrier.target?.(change, state), carrier.location?.(change)];
     const target = referred === undefined ? undefined : (await originsOfOrder(source, order)).get(referred);

@@ -11,6 +11,7 @@ import type { Store } from "../../store/port.ts";
 import { endOf } from "../maintenance/inventory.ts";
 import { branchesOf, covers, highestOfEach } from "./branches.ts";
 import { type Carried, carry } from "./carry.ts";
+import { writeOffParcels } from "./dropped-parcels.ts";
 import { type HistoryReading, type KeptHistory, keptOfLater, keptOfRelative } from "./kept-history.ts";
 import { noUsableCopy } from "./newest-state.ts";
 import type { Relative } from "./relatives.ts";
@@ -67,6 +68,8 @@ export interface FilledFromArchive extends Filled {
   /** The kinds of the commands that protect the market. */
   readonly kept: readonly string[];
   readonly carried: Carried;
+  /** The units that dropped orders had shipped, and that were taken from the stock. */
+  readonly unitsWrittenOff: number;
   /** Whether the source and its relatives could be read to their ends. */
   readonly isComplete: boolean;
 }
@@ -89,16 +92,20 @@ export async function fillFromArchive(
   ];
   const known = branchesOf(copy.backup.origin.restorations, moment.market.position);
   const dismissed = new Set(histories.flatMap((history) => history.dismissed ?? []));
-  const later = histories
-    .flatMap(({ changes }) => changes)
-    .filter(({ origin }) => !covers(known, origin) && !dismissed.has(origin));
+  const isDue = ({ origin }: { readonly origin: number }): boolean =>
+    !covers(known, origin) && !dismissed.has(origin);
+  const later = histories.flatMap(({ changes }) => changes).filter(isDue);
+  const parcels = histories.flatMap((history) => history.parcels).filter(isDue);
   const restoration = restorationOf(counters(moment.market));
   const state = restoredState(marketState(moment.market), restoration);
   await store.flush();
   await (await store.beginCopy()).install(moment.last.index, moment.last.term, state);
   const restored = { ...moment, market: restoreMarket(state) };
   await protect(restored, commands);
-  const { counts, uncarried } = await carry(restored, later, restore.undo ?? new Set());
+  const undo = restore.undo ?? new Set();
+  const { counts, uncarried } = await carry(restored, later, undo);
+  // A dropped order may have bought units that a carried cancellation has freed.
+  const writtenOff = await writeOffParcels(restored, parcels, undo);
   const carriedThrough = highestOfEach(histories.map(({ branches }) => branches));
   return {
     state: marketState(restored.market),
@@ -108,8 +115,13 @@ export async function fillFromArchive(
     kept: commands.map(({ kind }) => kind),
     carried: {
       counts,
-      uncarried: [...uncarried, ...histories.flatMap(({ beyondDamage = [] }) => beyondDamage)],
+      uncarried: [
+        ...uncarried,
+        ...writtenOff.uncarried,
+        ...histories.flatMap(({ beyondDamage = [] }) => beyondDamage),
+      ],
     },
+    unitsWrittenOff: writtenOff.units,
     isComplete,
   };
 }
