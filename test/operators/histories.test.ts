@@ -21,7 +21,7 @@ const keptSeeds = {
 };
 const newSeeds = Array.from({ length: byDepth(1, 1, 100) }, (_, i) => testSeed + i);
 
-for (const seed of new Set([...byDepth([], Object.values(keptSeeds)), ...newSeeds])) {
+for (const seed of new Set([...byDepth([], [], Object.values(keptSeeds)), ...newSeeds])) {
   test(`the operator's history ${seed} repeats no sale, and refuses no current data`, async (t) => {
     const world = new World(temporaryDirectory(t));
     await runHistory(world, seed).catch((cause: unknown) => {

@@ -1,0 +1,54 @@
+/** The steps that rescue a market with one copy. test/processes/printed-recovery.test.ts runs them as commands. */
+import assert from "node:assert/strict";
+import { globSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { repairAdvice } from "../../src/cli/diagnosis/repair-advice.ts";
+import { readOrigin } from "../../src/cli/restore/backup-origin.ts";
+import { requireDatabase } from "../../src/cli/startup/database-guard.ts";
+import { present } from "../../src/lib/assert.ts";
+import { replicaLogs } from "../../src/processes/inspection/replica-logs.ts";
+import { CopyOutput } from "../../src/storage/archive/maintenance/full-copy.ts";
+import { MemoryObjects } from "../../src/storage/archive/objects/objects.test-support.ts";
+import { backUpWithLog } from "../../src/storage/backup/back-up-with-log.ts";
+import { storeFile } from "../../src/storage/sqlite/file/damage.ts";
+import { clusterOf } from "../../src/ui/model/cluster.test-support.ts";
+import { temporaryDirectory } from "../processes/market.test-support.ts";
+import { BoxOffice } from "./box-office.ts";
+import { World } from "./world.ts";
+
+test("a single copy with a compacted log, which alone has the second order", async (t) => {
+  const world = new World(temporaryDirectory(t));
+  const market = world.emptyVolume();
+  await world.run(market, ["sold", "archive", "compact"]);
+  await world.run(market, ["sold", "crash"]);
+  const data = market.path;
+
+  await t.test("the backup for a full disk has both orders, and leaves no scratch files", async () => {
+    const [log, otherDisk] = [present((await replicaLogs(data))[0], "the log"), temporaryDirectory(t)];
+    const output = new CopyOutput(new MemoryObjects());
+    t.after(() => output.discard());
+    const { orders } = await backUpWithLog(log, otherDisk, readOrigin(data), output, t.signal);
+    assert.deepEqual([orders, globSync(join(otherDisk, "*"))], [2, []]);
+  });
+
+  await t.test("`check --deep` advises `repair` only where other replicas can help", async () => {
+    const three = clusterOf();
+    const one = { ...three, processes: three.processes.filter(({ name }) => name === "order-1") };
+    const advice = async (cluster: typeof three) =>
+      (await repairAdvice(data, cluster, ["order-1"])).join("\n").match(/(?<=^ {4}bazaar )\w+|--keep-log/gm);
+    assert.deepEqual(await advice(one), ["down", "restore", "--keep-log", "up"]);
+    assert.deepEqual(await advice(three), ["repair"]);
+  });
+
+  await t.test("--auto-restore replaces a database with bad pages, and keeps both orders", async () => {
+    const file = storeFile(join(data, "order-1"));
+    writeFileSync(file, readFileSync(file).fill(0x5a, 4_096, 3 * 4_096));
+    const said: string[] = [];
+    await requireDatabase({ data, archive: world.archive }, true, (line) => said.push(line));
+    assert.match(said.join("\n"), /is damaged.*Rebuilding the database/s);
+    const office = await BoxOffice.open(data);
+    const orders = await office.orders().finally(() => office.close());
+    assert.deepEqual([...orders.keys()], ["seat 0", "seat 1"]);
+  });
+});
