@@ -100,7 +100,9 @@ test("a damaged archive refuses outdated data, but neither current data nor a cu
   const restored = await world.restore(present(world.backups[1], "the backup"));
   for (const pattern of ["log/*/*/*", "copies/*/part-*"]) {
     damage(join(folder.path, pattern));
-    assert.match(await up(snapshot), /an unknown number of orders/);
+    const refusal = await up(snapshot);
+    assert.match(refusal, /an unknown number of orders/);
+    assert.match(refusal, pattern.startsWith("log") ? /run `bazaar restore/ : /`restore` cannot recover/);
     assert.deepEqual([await up(market), await up(restored)], ["started", "started"]);
     assert.match(await warningsOf(restored), /was not checked/);
   }

@@ -51,10 +51,14 @@ export function describeState(
 /** `kinds`: of the later commands that a restore to an earlier moment has kept. */
 export function keptLine(kinds: readonly string[]): string {
   const counted = Array.from(
-    Map.groupBy(kinds, (kind) => kind),
+    // `describeLosses` explains the skipped numbers.
+    Map.groupBy(
+      kinds.filter((kind) => kind !== "skip-orders"),
+      (kind) => kind,
+    ),
     ([kind, { length }]) => `${length} × ${kind}`,
   );
-  return kinds.length === 0 ? "" : `kept        from later times: ${counted.join(", ")}\n`;
+  return counted.length === 0 ? "" : `kept        from later times: ${counted.join(", ")}\n`;
 }
 
 /** Print what was lost since the backup, and what that means for clients. */
@@ -74,6 +78,6 @@ export function describeLosses(
     `New items may get the ids of items that ${nextOrder === undefined ? "were added after the backup" : "cannot be read from the archive"}.`,
   );
   say(
-    "Idempotency-Keys that clients chose after the backup are unknown: a client that repeats such a request places a new order.",
+    "Idempotency-Keys that clients chose after the backup are unknown, unless their change was carried over: a client that repeats such a request orders or refunds anew.",
   );
 }

@@ -21,6 +21,7 @@ import { openImpatiently } from "../../storage/archive/objects/impatient-archive
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
 import { marketLines } from "../../storage/archive/restore/market-summary.ts";
+import { lacksCopy } from "../../storage/archive/restore/replay.ts";
 import { forgetNotes, notesIn } from "../../storage/archive/shipping/local-notes.ts";
 import { usedDirectory } from "../../storage/archive/shipping/start-archiver.ts";
 import { withLocalData } from "./local-data.ts";
@@ -121,11 +122,20 @@ const flagsOf = (missing: readonly Finding[]): string =>
     .map(({ id, end, verdict }) => `--ignore-archived ${id}${verdict.kind === "missing" ? `@${end}` : ""}`)
     .join(" ");
 
+const hasNoCopy = ({ verdict }: Finding): boolean =>
+  (verdict.kind === "missing" && verdict.sales.problem === lacksCopy) ||
+  (verdict.kind === "unrelated" && verdict.summary.restorations === undefined);
+
+const notRestorable =
+  "`restore` cannot recover these sales without a readable full copy. Look for the data directory that made them, or for a backup file of it.";
+
 function refuseCreation({ data, name }: Start, missing: readonly Finding[]): CommandFailure {
   return usageFailure(
     `${data} has no market, but the archive has the market ${JSON.stringify(name)}. A new one would sell its units again, so none was created.\n${linesOf(missing)}`,
     "If its data is elsewhere, mount that volume or correct --data.",
-    `If the data is lost, run \`bazaar restore ${sourceOf(missing)} --data ${shellWord(data)}\`, or start with --auto-restore.`,
+    missing.every(hasNoCopy)
+      ? notRestorable
+      : `If the data is lost, run \`bazaar restore ${sourceOf(missing)} --data ${shellWord(data)}\`, or start with --auto-restore.`,
     `To create a new market anyway, add ${flagsOf(missing)}.`,
   );
 }
@@ -138,7 +148,10 @@ function refuseOutdated({ data, engineUrl }: Start, missing: readonly Finding[])
   return usageFailure(
     `The archive ${has} sales that the market in ${data} lacks. It could sell, ship or refund them again, so it was not started.\n${linesOf(missing)}`,
     "If newer data is elsewhere, mount that volume or correct --data.",
-    `Otherwise run \`bazaar restore ${sourceOf(missing)} --data ${shellWord(`${data}-restored`)}\`${onEngine}, and start that directory.${which}`,
+    missing.every(hasNoCopy)
+      ? notRestorable
+      : `Otherwise run \`bazaar restore ${sourceOf(missing)} --data ${shellWord(`${data}-restored`)}\`${onEngine}, and start that directory.${which}`,
     `To go on without these sales, add ${flagsOf(missing)}${newArchive}.`,
+    "Their units are then on sale again, and new orders may get their numbers.",
   );
 }

@@ -40,6 +40,7 @@ export const isHealthy = ({ isRestorable, problem, lagMs }: ArchiveStatus): bool
 export class SimulatedMarket {
   readonly notes = new MemoryObjects();
   readonly archivers: Archiver[] = [];
+  readonly warnings: string[] = [];
   /** While this is set, the log's entries are ticks instead of orders. */
   isIdle = false;
   readonly #t: TestContext;
@@ -167,7 +168,12 @@ export class SimulatedMarket {
       read: async (from: number) => (from <= this.#compacted ? undefined : entries.slice(from - 1)),
     } as unknown as ArchiverHost["log"];
     return {
-      ...{ name: `order-${replica}`, log, keptBytes: 1, warn: () => {} },
+      ...{
+        name: `order-${replica}`,
+        log,
+        keptBytes: 1,
+        warn: (message: string) => this.warnings.push(message),
+      },
       applied: () => ({
         index: logIndex(entries.length),
         stateHash: formatHash(this.#market.stateHash.value()),

@@ -28,7 +28,7 @@ async function open(directory: string): Promise<Socket> {
   socket.once("connect", () => resolve(socket));
   socket.once("error", (error) => {
     reject(
-      new NotRunning(`No market is running in ${directory} (its last supervisor was killed).`, {
+      new NotRunning(`No market is running in ${directory} (it has crashed or was killed).`, {
         cause: error,
       }),
     );

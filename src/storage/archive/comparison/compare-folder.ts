@@ -11,7 +11,7 @@ import { highestOfEach } from "../restore/branches.ts";
 import { mayHaveSold, summaryIfNamed } from "../restore/earlier-markets.ts";
 import { type MarketFolder, type MarketSummary, summarize } from "../restore/market-summary.ts";
 import { originOf, sharedThrough } from "../restore/relatives.ts";
-import type { ArchivedMarket } from "../restore/replay.ts";
+import { type ArchivedMarket, lacksCopy } from "../restore/replay.ts";
 import { compareLog, type LogComparison } from "./compare-log.ts";
 import type { LocalHistory, StoredReplica } from "./local-history.ts";
 import {
@@ -149,9 +149,8 @@ async function compareUnidentified(
   { origin }: LocalData,
   acceptedIndex: number,
 ): Promise<Verdict> {
-  const problem = "it has no usable full copy";
   const isSelling = (await commandsAfter(archive, acceptedIndex, begunMs(origin))) === "selling";
-  return isSelling ? unknownSales(archive.inventory, problem) : unchecked(problem);
+  return isSelling ? unknownSales(archive.inventory, lacksCopy) : unchecked(lacksCopy);
 }
 
 /** `shared`: the position at which a restore has separated the two markets. */

@@ -11,7 +11,7 @@ import { isFromRestore, isIrreversible } from "../restore/irreversible.ts";
 import { laterEntries } from "../restore/later-entries.ts";
 import { replayInMemory } from "../restore/market-summary.ts";
 import { changesAfter, inScratch, type NewestState } from "../restore/newest-state.ts";
-import { type ArchivedMarket, replay, soundCopy } from "../restore/replay.ts";
+import { type ArchivedMarket, lacksCopy, replay, soundCopy } from "../restore/replay.ts";
 import type { HasChange } from "./local-history.ts";
 
 export interface MissingSales {
@@ -80,7 +80,7 @@ export async function missingSales(
     throw new ArchiveFailure("it is damaged or large, so only a start of the whole market can compare it");
   const directory = scratch();
   const copy = await soundCopy(archive, Number.POSITIVE_INFINITY, () => {});
-  if (copy === undefined) throw new ArchiveFailure("it has no usable full copy");
+  if (copy === undefined) throw new ArchiveFailure(lacksCopy);
   const full = Promise.withResolvers<never>();
   const onFull = (): void => full.reject(new ArchiveFailure(`there is no room to replay it in ${directory}`));
   // The disk may be full before the race begins.

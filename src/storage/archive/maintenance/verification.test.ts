@@ -245,6 +245,20 @@ test("the lag survives a restart, and a clean stop leaves none", async (t) => {
   assert.ok(market.status.lagMs <= 1_000);
 });
 
+test("a market that stops before its first full copy says so", async (t) => {
+  const objects = new MemoryObjects();
+  const market = new SimulatedMarket(t, () => objects);
+  const stop = async (): Promise<string> => {
+    for (const archiver of market.archivers) await archiver.close(new Promise(() => {}));
+    market.restart(0, 1, 2);
+    return market.warnings.splice(0).join();
+  };
+  assert.match(await stop(), /no full copy of this market yet/);
+  await market.run(8);
+  assert.equal(await stop(), "");
+  assert.equal(await stop(), "", "an earlier start has taken the copy");
+});
+
 test("a healthy archive is rarely listed, and market.json is written only if it differs", async (t) => {
   const { objects, market } = await started(t);
   const [lists, puts] = [t.mock.method(objects, "list").mock, t.mock.method(objects, "put").mock];

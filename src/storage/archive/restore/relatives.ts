@@ -12,7 +12,7 @@ import { endOf, takeInventory } from "../maintenance/inventory.ts";
 import { isUrl, openArchive, patiently } from "../objects/location.ts";
 import { ArchiveFailure, type MarketObjects } from "../objects/objects.ts";
 import { type MarketFolder, marketFolders } from "./market-summary.ts";
-import type { ArchivedMarket } from "./replay.ts";
+import { type ArchivedMarket, lacksCopy } from "./replay.ts";
 
 export interface Relative extends ArchivedMarket {
   readonly id: string;
@@ -42,7 +42,7 @@ export async function findRelatives(
     (error: unknown): readonly never[] => {
       if (!(error instanceof ArchiveFailure)) throw error;
       warn(
-        `${place} cannot be read: ${error.message}. If it has another restore of this market, that one's order numbers may be used again.`,
+        `${place} cannot be read: ${error.message}. If it has another restore of this market, that one's order numbers may be used again, and its shipments and refunds are unknown.`,
       );
       return [];
     };
@@ -63,6 +63,8 @@ async function ifRelated(
   acceptedIndex: number,
 ): Promise<readonly Relative[]> {
   const other = await originOf(folder.objects);
+  if (other === undefined && endOf(await takeInventory(folder.objects)) > acceptedIndex)
+    throw new ArchiveFailure(lacksCopy);
   const shared = other && sharedThrough(own, other);
   if (other === undefined || shared === undefined) return [];
   const inventory = await takeInventory(folder.objects);

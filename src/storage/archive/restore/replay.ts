@@ -1,10 +1,10 @@
 /** Builds a market's state from an archive: a full copy, and then the log entries after it, applied as a replica does. */
 
-import { apply, type Command, type Reply, restoreMarket } from "../../../app/schema.ts";
-import { formatHash } from "../../../lib/hash128.ts";
+import { apply, type Command, type Reply, restoreMarket, schema } from "../../../app/schema.ts";
+import { formatHash, type Hash128 } from "../../../lib/hash128.ts";
 import { isoTime } from "../../../lib/iso-time.ts";
 import { logIndex, term } from "../../../lib/units.ts";
-import type { Batch } from "../../../market/core/apply.ts";
+import { applyBatch, type Batch } from "../../../market/core/apply.ts";
 import { type Market, marketState } from "../../../market/state/market.ts";
 import type { RowChanges } from "../../../market/state/state.ts";
 import { EntryError } from "../../../protocol/crash.ts";
@@ -23,6 +23,9 @@ export interface ArchivedMarket {
   readonly objects: MarketObjects;
   readonly inventory: Inventory;
 }
+
+/** The reason why nothing of a folder can be replayed. */
+export const lacksCopy = "it has no usable full copy";
 
 export interface SoundCopy {
   readonly copy: FullCopy;
@@ -128,11 +131,20 @@ async function applySegment(
   return { isSound: found === (stateHash ?? found), isCut: beyond !== undefined };
 }
 
-/** Applies a batch as the next entry of the log. */
-export async function appendEntry(replayed: Replayed, batch: Batch<Command>): Promise<readonly Reply[]> {
-  const { rows, replies } = apply(replayed.market, batch, await loadKnownRows(replayed, [{ batch }]));
+/**
+ * Applies a batch as the next entry of the log. `body` is the hash of the request that its command stands for. Only a
+ * restore may give it, because no replica replays the entries of a restore.
+ */
+export async function appendEntry(
+  replayed: Replayed,
+  batch: Batch<Command>,
+  body?: Hash128,
+): Promise<readonly Reply[]> {
+  const known = await loadKnownRows(replayed, [{ batch }]);
+  const withBody = body === undefined ? schema : { ...schema, bodyHash: () => body };
+  const { rows, replies } = applyBatch(withBody, replayed.market, batch, known);
   replayed.last = { ...replayed.last, index: logIndex(replayed.last.index + 1) };
   replayed.store.append(replayed.last.index, replayed.last.term, rows);
   await replayed.store.waitForCapacity();
-  return replies;
+  return replies as readonly Reply[];
 }

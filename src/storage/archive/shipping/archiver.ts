@@ -7,6 +7,7 @@ import {
   lagMaxMs,
 } from "../../../protocol/archive.ts";
 import { isSourceFailure } from "../../../protocol/recovery-advice.ts";
+import { listCopies } from "../maintenance/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { isCopyRequested } from "./copy-request.ts";
 import { readFork } from "./fork-note.ts";
@@ -127,6 +128,17 @@ export class Archiver {
       this.#host.warn(
         `The archive ${this.#location} lacks the newest commands. It gets them when the market runs again.`,
       );
+    if (this.#host.log.leadership.leading && (await Promise.race([this.#lacksCopy(), timeout])))
+      this.#host.warn(
+        `The archive ${this.#location} has no full copy of this market yet, so it cannot restore it. Keep the data directory, start the market again, and run \`bazaar archive copy\`.`,
+      );
+  }
+
+  /** Resolves to `false` if the archive cannot be listed. */
+  async #lacksCopy(): Promise<boolean> {
+    if (this.status.fullCopyAtMs !== undefined) return false;
+    const listed = await listCopies(this.#ports.objects).catch(() => undefined);
+    return listed?.copies.length === 0;
   }
 
   async #resumeLag(): Promise<void> {
