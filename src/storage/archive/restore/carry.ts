@@ -3,6 +3,7 @@
 import { type ChangeGroup, carrierOf, orderNumberOf, unlessErased } from "../../../app/carried-changes.ts";
 import type { Command } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
+import type { Hash128 } from "../../../lib/hash128.ts";
 import { findLocation } from "../../../market/stock/locations.ts";
 import { correctionsSince } from "../../../market/versions.ts";
 import { restorer } from "./irreversible.ts";
@@ -53,12 +54,12 @@ function inSequence(changes: readonly LaterChange[]): readonly LaterChange[] {
 /** Returns whether the change had its whole effect. */
 async function applyCopy(restored: Replayed, later: LaterChange): Promise<boolean> {
   const { market, store } = restored;
-  const { change, location } = later;
+  const { change, location, request } = later;
   // The original time keeps each refund in the report of its day.
   const { at, changes } = later.row;
-  const run = async (command: object): Promise<boolean> => {
+  const run = async (command: object, body?: Hash128): Promise<boolean> => {
     await adoptRules(restored, correctionsSince);
-    const [reply] = await appendEntry(restored, { at, commands: [command as Command] });
+    const [reply] = await appendEntry(restored, { at, commands: [command as Command] }, body);
     return reply?.kind !== "refused";
   };
   if (location !== undefined && findLocation(market, location.name) === undefined)
@@ -70,5 +71,11 @@ async function applyCopy(restored: Replayed, later: LaterChange): Promise<boolea
   const { command, isExact } = carrierOf(change).copy(change, { market, state, changes, target });
   const note = unlessErased(changes.find((each) => each.kind === "acted")?.note, state)?.reference;
   const by = { ...restorer, carriedFrom: later.origin, ...(note !== undefined && { note }) };
-  return (command === undefined || (await run({ ...command, by }))) && isExact;
+  if (command === undefined) return isExact;
+  // If two markets have accepted the same key, both changes have happened, and the first keeps the key.
+  const hasFreeKey = request !== undefined && (await store.answers([request.key]))[0] === undefined;
+  const id = hasFreeKey ? { kind: "client", key: request.key, earlier: [] } : undefined;
+  // The reply to a partial copy would not answer the original request, so its retry is refused as a reused key.
+  const isWhole = isExact && !(change.kind === "units-returned" && change.exchangedFor !== undefined);
+  return (await run({ ...command, ...(id && { id }), by }, isWhole ? request?.body : undefined)) && isExact;
 }
