@@ -131,6 +131,37 @@ test("a restore shows no gap before a full copy that the archived log has yet to
   assert.match((await shop.restore()).said, /^archive .*\n+full copy .* newer than the archived log/);
 });
 
+test("the retry of a carried request changes nothing, also after a second restore", async (t) => {
+  const [shop, moment] = await withOrders(t);
+  const requests = [ship(0, one), giveBack(1), refund(2, 100)];
+  await shop.run(...requests);
+  const first = await shop.restore(moment);
+  for (const restored of [first, await first.restore(), await shop.restore(moment)]) {
+    const replies = await restored.run(...requests, { ...requests[2], refundMinor: 7 } as Command);
+    assert.equal(replies.map(({ kind }) => kind).join(), "replayed,replayed,replayed,key-reused");
+    assert.equal(await summary(restored), "partial 0, unfulfilled 500, unfulfilled 100; 5 free");
+  }
+});
+
+longTest("a key that two markets have accepted counts twice, and a partial copy refuses its retry", async (t) => {
+  const [shop, moment] = await withOrders(t);
+  const other = await shop.restore(moment);
+  const [twice, partial] = [refund(0, 100), refund(1, 700)];
+  await shop.run(twice, refund(1, 700));
+  await other.run(twice, partial);
+  const restored = await shop.restore(moment);
+  assert.equal((await restored.run(twice, partial)).map(({ kind }) => kind).join(), "replayed,key-reused");
+  assert.match(await summary(restored), /^unfulfilled 200, unfulfilled 1000,/);
+});
+
+longTest("a restore warns of another folder that has a log but no full copy", async (t) => {
+  const [shop, moment] = await withOrders(t);
+  const other = await shop.restore(moment);
+  await other.run(refund(0, 100));
+  for await (const key of other.objects.list("copies/")) await other.objects.delete(key);
+  assert.match((await shop.restore(moment)).said, /no usable full copy.*shipments and refunds are unknown/);
+});
+
 longTest("a carried reversal finds its renumbered refund, and a refund keeps what it is for", async (t) => {
   const [shop, moment] = await withOrders(t);
   const reverse = (order: number, refundId: number) => command("reverse-refund", { order, refundId });

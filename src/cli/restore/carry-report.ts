@@ -57,5 +57,8 @@ export async function reportCarried(
       : `written off units that dropped orders had shipped (${unitsWrittenOff}). Add them back before you place such an order again.\n`,
     file.count === 0 ? "" : `not carried ${file.finish(`later changes of orders (${file.count})`)}`,
     ...[...dangerText(uncarried, "undone"), ...unexpected].map((text) => `warning     ${text}\n`),
+    uncarried.some(({ reason }) => reason === "undone")
+      ? "            The feed does not announce that. If a refund was paid out, also for a cancellation, the buyer still has the money.\n"
+      : "",
   ].join("");
 }

@@ -19,6 +19,7 @@ import type { ChangeRow } from "../../../market/changes/change.ts";
 import { hasOrder } from "../../../market/state/order-numbers.ts";
 import { findLocation, type Location } from "../../../market/stock/locations.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
+import { type KeyedRequest, keyedRequestsAt } from "./carried-requests.ts";
 import { laterEntries } from "./later-entries.ts";
 import { changesAfter } from "./newest-state.ts";
 import type { ArchivedMarket, Replayed } from "./replay.ts";
@@ -30,6 +31,7 @@ export interface LaterChange {
   /** The origin of the earlier change that it refers to. */
   readonly target: Position | undefined;
   readonly location: Location | undefined;
+  readonly request?: KeyedRequest | undefined;
 }
 
 /** A change of an order that the restored market lacks, wholly or in part. */
@@ -81,7 +83,9 @@ export async function laterChanges(
     const location = name === undefined ? undefined : findLocation(source.market, name);
     found.push({ origin: originOf(row), row, change, target, location });
   }
-  return found;
+  const positions = found.map(({ row }) => row.position);
+  const requests = await keyedRequestsAt(source.store, positions);
+  return found.map((later) => ({ ...later, request: requests.get(later.row.position) }));
 }
 
 /** The requests beyond `end` that may have changed surviving orders. Their outcomes are unknown. */
