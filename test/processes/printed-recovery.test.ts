@@ -134,7 +134,7 @@ for (const [damage, market, log, from, commands = ""] of isFullDepth ? rows : ro
     await operator.assertWorks();
     assert.doesNotMatch(operator.said, /created with/);
     const warns = /the last acknowledged changes may be lost/.test(operator.said);
-    assert.equal(warns, damage === "a damaged last record" && copies === 1);
+    assert.equal(warns, damage === "a damaged last record" && victims.length === copies);
   });
 }
 

@@ -29,6 +29,14 @@ export function processEvent(event: Exclude<EmbeddedEvent, { readonly kind: "roo
         kind: "warning",
         message: `steps down as leader of term ${event.term}: no majority answers`,
       };
+    case "elected-in-doubt":
+      return {
+        kind: "warning",
+        message:
+          "The last record of the log was incomplete or damaged, and too few replicas have an intact log to vouch for it. If a " +
+          "crash interrupted that write, it was never acknowledged. Otherwise the last acknowledged changes may be lost. " +
+          "Compare the newest orders with your payments, and check the disk.",
+      };
     case "disk-hangs":
       return {
         kind: "warning",

@@ -16,11 +16,6 @@ import type { Accept } from "./acceptor.ts";
 import { engineEvent, processEvent } from "./events.ts";
 import { logDirectory } from "./format-replica.ts";
 
-const onlyTailCut =
-  "The last record of its log was incomplete or damaged, and was removed. If a crash interrupted that write, it was never " +
-  "acknowledged. Otherwise the last acknowledged changes may be lost, because there is no other replica. Compare the newest " +
-  "orders with your payments, and check the disk.";
-
 export interface OpenedLog {
   readonly log: OperatedLog;
   /** Takes over a connection from another replica's log. */
@@ -74,8 +69,6 @@ async function openEmbedded({ config, stored, random, host, onRoom }: OpenLogOpt
     onEvent: (event) => {
       if (event.kind === "room") onRoom(event.room);
       else host.emit(processEvent(event));
-      if (event.kind === "tail-cut" && orders.length === 1)
-        host.emit({ kind: "warning", message: onlyTailCut });
     },
   });
   return {

@@ -38,6 +38,8 @@ export type EmbeddedEvent =
   | RaftEvent
   | { readonly kind: "suffix-truncated"; readonly from: LogIndex; readonly to: LogIndex }
   | { readonly kind: "tail-cut"; readonly bytes: number }
+  /** This member was elected although no majority has an intact log, so committed entries may be lost. */
+  | { readonly kind: "elected-in-doubt" }
   /**
    * The log was lost or damaged. Its remains were set aside, and this member is not counted in any majority
    * until `recovered`.

@@ -22,6 +22,7 @@ import { type LogBase, LogView } from "../raft/log-view.ts";
 import { bootstrapMembership, type Membership } from "../raft/membership.ts";
 import { type ChangeRefusal, changeRefusal } from "../raft/membership-changes.ts";
 import type { Message } from "../raft/message.ts";
+import { mayHaveLostEntries } from "../raft/quorum.ts";
 import { createRaft, majorityHasDiskSpace, mayAppend, type Raft } from "../raft/raft.ts";
 import { raftTimes } from "../raft/raft-times.ts";
 import { step } from "../raft/step.ts";
@@ -519,6 +520,8 @@ export class EmbeddedLog implements ReplicatedLog {
     if (last?.role !== role || last.term !== term || last.leader !== leader) {
       this.#lastRoleEvent = { kind: "role-changed", role, term, leader };
       this.#options.onEvent(this.#lastRoleEvent);
+      if (role === "leader" && mayHaveLostEntries(this.#raft.ballots, this.members ?? []))
+        this.#options.onEvent({ kind: "elected-in-doubt" });
     }
     const before = this.#leadership;
     const now = this.#currentLeadership();

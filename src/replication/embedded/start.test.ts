@@ -93,25 +93,27 @@ test("a replica without peers does not start if its log is missing", async () =>
   assert.deepEqual(await readdir(root), [], "nothing was made in its place");
 });
 
-test("without peers, a log that was cut before the applied entries continues after them, with its members", async () => {
-  await rm(directory.path, { recursive: true });
-  await EmbeddedLog.format(
-    directory.path,
-    { cluster: "test", replica: replicaId(2) },
-    { bootstrapIds: [replicaId(2)] },
-  );
-  await written([1, 1, 2], 2);
-  const torn = await start();
-  await torn.wal.recordCut();
-  await torn.wal.close();
-  const { wal, recovered } = await start({ hasNoPeers: true, applied: base(5, 2) });
-  await wal.close();
-  assert.deepEqual([recovered.base, recovered.lastIndex], [base(5, 2), 5]);
-  assert.deepEqual(
-    recovered.memberships.at(-1)?.members.map(({ id }) => id),
-    [2],
-  );
-});
+for (const hasNoPeers of [true, false])
+  test(`${hasNoPeers ? "without" : "with"} peers, a log that was cut before the applied entries continues after them, with its members`, async () => {
+    await rm(directory.path, { recursive: true });
+    await EmbeddedLog.format(
+      directory.path,
+      { cluster: "test", replica: replicaId(2) },
+      { bootstrapIds: [replicaId(2)] },
+    );
+    await written([1, 1, 2], 2);
+    const torn = await start();
+    await torn.wal.recordCut();
+    await torn.wal.close();
+    const { wal, recovered } = await start({ hasNoPeers, applied: base(5, 2) });
+    await wal.close();
+    assert.deepEqual([recovered.base, recovered.lastIndex], [base(5, 2), 5]);
+    assert.ok(recovered.cut, "later entries may have been cut too");
+    assert.deepEqual(
+      recovered.memberships.at(-1)?.members.map(({ id }) => id),
+      [2],
+    );
+  });
 
 test("a log that ends before the applied entries is lost, and is set aside", async () => {
   await written([1, 1, 2], 3);

@@ -131,10 +131,11 @@ async function openLog(options: StartOptions): Promise<Omit<Started, "lost">> {
  * the peers have. Returns whether it had to change the log.
  */
 async function completeLog(
-  { directory, applied, copying, hasNoPeers }: StartOptions,
+  options: StartOptions,
   wal: WriteAheadLog,
   recovered: Recovered,
 ): Promise<boolean> {
+  const { directory, applied, copying } = options;
   const { hardState, newestMembership, lastIndex } = recovered;
   const voted = await readVote(directory);
   const mark = await readMembershipEntry(directory);
@@ -150,8 +151,8 @@ async function completeLog(
     await new Promise<void>((resolve) => wal.write({ hardState: voted, entries: [] }, resolve));
     return true;
   }
-  if (hasNoPeers && recovered.cut !== undefined && applied.index > lastIndex) {
-    // The store has the entries that were cut, and no peer can send them again. New entries must not take their indexes.
+  if (await hasAppliedCutEntries(options, recovered)) {
+    // The peers may have lost these entries too. New entries must not take their indexes, so elections have to count them.
     await wal.reset(applied, hardState, recovered.memberships.at(-1)?.members);
     return true;
   }
@@ -173,6 +174,18 @@ async function completeLog(
   await writeVote(directory, hardState, applied);
   await clearBehind(directory);
   return true;
+}
+
+/** Whether the store has applied entries that were cut from this log, whose newest members are then still valid. */
+async function hasAppliedCutEntries(
+  { directory, applied, copying, hasNoPeers }: StartOptions,
+  recovered: Recovered,
+): Promise<boolean> {
+  if (recovered.cut === undefined || applied.index <= recovered.lastIndex) return false;
+  if (hasNoPeers) return true;
+  // A snapshot may include changes of members, and a log that ends in another term may show members that were replaced.
+  const isFromSnapshot = copying || (await markedBehind(directory)) !== undefined;
+  return !isFromSnapshot && endOf(recovered).term === applied.term;
 }
 
 function endOf({ base, terms, lastIndex }: Recovered): EntryId {

@@ -13,6 +13,14 @@ export function largestOfMajority(reached: readonly number[]): number {
   return sorted[majority(reached.length) - 1] ?? 0;
 }
 
+/** Whether the voters with torn or lost logs are a majority, which alone may have held a committed entry. */
+export function mayHaveLostEntries(ballots: ReadonlyMap<ReplicaId, Ballot>, members: Membership): boolean {
+  const cast = members.filter(({ role }) => role !== "learner").map(({ id }) => ballots.get(id));
+  return (
+    cast.filter((ballot) => ballot === "doubtful" || ballot === "abstained").length >= majority(cast.length)
+  );
+}
+
 export type Tally = "won" | "lost" | "open";
 
 /**
