@@ -40,6 +40,8 @@ function commandOf(action: Action, seat: string, number?: number, refundMinor = 
 
 /** A market accepts this command only if it would repeat the fact. For money, it asks for one cent too much. */
 function repetitionOf({ action, seat }: Fact, number: number | undefined): Command {
+  // Without its order, a seat is shipped again as soon as it is sold again.
+  if (number === undefined) return commandOf("sold", seat);
   if (action === "sold" || action === "shipped") return commandOf(action, seat, number);
   return commandOf("refunded", seat, number, action === "refunded" ? priceMinor - partMinor + 1 : 1);
 }
@@ -86,7 +88,8 @@ export class Ledger {
     for (const fact of this.facts) {
       const { action, seat } = fact;
       const number = orders.get(seat);
-      const isWrong = action === "sold" ? !this.#has(seat, "cancelled") : number !== undefined;
+      const isWrong =
+        action === "sold" ? !this.#has(seat, "cancelled") : action === "shipped" || number !== undefined;
       if (isWrong && (await office.wouldAccept(repetitionOf(fact, number)))) repeatable.add(fact);
       if (number === undefined || repeatable.has(fact)) lacking.add(fact);
     }
