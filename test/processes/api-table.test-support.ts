@@ -482,7 +482,11 @@ export function apiTable(definition: MarketDefinition, isStandalone = false): re
       shows({ expiresIn: 120 }),
       { body: { customer: "Al" } },
     ),
-    rowsOf("GET /sale-warnings")("the warnings", "/sale-warnings", shows([{ kind: "no-units-per-buyer" }])),
+    rowsOf("GET /sale-warnings")(
+      "the warnings",
+      "/sale-warnings",
+      shows([{ kind: "no-units-per-buyer" }, { kind: "bypassed-terms" }]),
+    ),
     rowsOf("GET /sales")("the sales", "/sales", shows([{ name: "drop" }])),
     rowsOf("GET /sales/{name}")("one sale", "/sales/drop", shows({ available: 0 })),
     rowsOf("GET /sales/{name}")("a missing sale", "/sales/none", refuses(404, "sale-not-found")),

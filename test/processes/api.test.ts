@@ -145,6 +145,7 @@ const refusals = [
   "hold-released",
   "hold-too-long",
   "hold-changed",
+  "file-refused",
   "product-not-found",
   "location-not-found",
   "location-not-selling",

@@ -197,10 +197,12 @@ test("the API's reference lists every operation, and each of its examples succee
   dataOf(await call(`${market().url}/stocks/FishCo`, { method: "PATCH", body: { requiresShipping: true } }));
   for (const name of names) {
     const form = formOf(page, name);
-    if (name.startsWith("POST /orders/{number}")) {
+    if (name.startsWith("POST /orders/{number}") || name.includes("/to-ship/")) {
       const placed = await send(formOf(page, "POST /orders"));
       const number = present(/"number": (\d+)/.exec(placed)?.[1], "a number");
-      await form.getByLabel("number", { exact: true }).fill(number);
+      if (name.endsWith("/import"))
+        await form.getByLabel("Body").fill(`order,tracking\n${number},DHL 0034\n`);
+      else await form.getByLabel("number", { exact: true }).fill(number);
       if (name.endsWith("/refunds/reverse"))
         dataOf(await call(`${market().url}/orders/${number}/refunds`, { body: { refundMinor: 1 } }));
       if (name.includes("/fulfillments/"))

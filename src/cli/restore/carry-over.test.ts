@@ -143,16 +143,19 @@ test("the retry of a carried request changes nothing, also after a second restor
   }
 });
 
-longTest("a key that two markets have accepted counts twice, and a partial copy refuses its retry", async (t) => {
-  const [shop, moment] = await withOrders(t);
-  const other = await shop.restore(moment);
-  const [twice, partial] = [refund(0, 100), refund(1, 700)];
-  await shop.run(twice, refund(1, 700));
-  await other.run(twice, partial);
-  const restored = await shop.restore(moment);
-  assert.equal((await restored.run(twice, partial)).map(({ kind }) => kind).join(), "replayed,key-reused");
-  assert.match(await summary(restored), /^unfulfilled 200, unfulfilled 1000,/);
-});
+longTest(
+  "a key that two markets have accepted counts twice, and a partial copy refuses its retry",
+  async (t) => {
+    const [shop, moment] = await withOrders(t);
+    const other = await shop.restore(moment);
+    const [twice, partial] = [refund(0, 100), refund(1, 700)];
+    await shop.run(twice, refund(1, 700));
+    await other.run(twice, partial);
+    const restored = await shop.restore(moment);
+    assert.equal((await restored.run(twice, partial)).map(({ kind }) => kind).join(), "replayed,key-reused");
+    assert.match(await summary(restored), /^unfulfilled 200, unfulfilled 1000,/);
+  },
+);
 
 longTest("a restore warns of another folder that has a log but no full copy", async (t) => {
   const [shop, moment] = await withOrders(t);

@@ -80,7 +80,7 @@ const rose = file.items[0];
 const aText = "it must be a text of 1 to 128 characters";
 const aCount = "must be a whole number, not negative";
 const marketFields =
-  "name, resource, currency, sides, items, restock, maxQuantity, maxPerOrder, locations, products";
+  "name, resource, currency, sides, items, restock, maxQuantity, maxPerOrder, locations, products, itemDefaults, hideSalesFigures";
 const itemFields =
   "name, title, topic, sku, price, priceMinor, quantity, retired, maxPerOrder, maxPerCustomer, availableFrom, availableUntil, hidden, coversBundles, unit, requiresShipping, product, options, uses, locations";
 

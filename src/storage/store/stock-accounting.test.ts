@@ -36,6 +36,11 @@ const kinds = Object.entries(generators).filter(
   ([kind]) => !/webhook|key|access|session|acknowledge/.test(kind),
 );
 
+/** A confirmation succeeds only if it meets an active hold, so both are drawn more often. */
+const weighted = kinds.flatMap(([kind, arbitrary]) =>
+  Array.from({ length: /^(confirm-)?hold$/.test(kind) ? 3 : 1 }, () => arbitrary),
+);
+
 /** With a new request id, small quantities and no price limits. */
 function likely(command: Command, sequence: number): Command {
   const lines = "lines" in command && {
@@ -66,7 +71,7 @@ function throughBytes(shop: Shop): Shop {
 
 test("units add up at every location, the feed shows each movement, and a restored market decides the same", () => {
   const done = new Set<string>();
-  const commands = fc.array(fc.oneof(...kinds.map(([, arbitrary]) => arbitrary)), {
+  const commands = fc.array(fc.oneof(...weighted), {
     minLength: 120,
     maxLength: 120,
   });

@@ -75,7 +75,7 @@ describe("locations", { concurrency: true }, () => {
   });
 
   test("transfer all lines or none, and never held units", async (t) => {
-    const { ok, refused, where, world } = await warehouses(t);
+    const { ok, refused, where } = await warehouses(t);
     await ok("POST /holds", linesOf({ Sock: 2 }));
     const way = { from: "south", to: "damaged" };
     await refused("insufficient-stock", "POST /transfers", { ...way, ...linesOf({ Shoe: 1, Sock: 3 }) });
@@ -89,7 +89,7 @@ describe("locations", { concurrency: true }, () => {
     await refused("malformed", "POST /transfers", { from: "south", to: "South", ...linesOf({ Shoe: 1 }) });
     await ok("POST /transfers", { ...way, ...linesOf({ Shoe: 2 }) });
     assert.equal(await where(), "6, north 3+0, south 3+0, damaged 2+0");
-    const [{ stock }] = await ok(`GET /changes?after=${world.market.position - 1}`);
+    const { stock } = (await ok("GET /changes?after=0")).at(-1);
     assert.deepEqual(stock, [
       { id: 11, quantity: -2, location: "south" },
       { id: 11, quantity: 0, location: "damaged", aside: 2 },

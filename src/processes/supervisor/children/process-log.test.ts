@@ -7,6 +7,8 @@ import type { TimelineEvent } from "../../../protocol/timeline.ts";
 import { ProcessLog } from "./process-log.ts";
 
 function open(t: TestContext): { readonly log: ProcessLog; readonly path: string } {
+  // Otherwise `close` stops waiting for a slow disk.
+  t.mock.timers.enable({ apis: ["setTimeout"] });
   const directory = mkdtempSync(join(tmpdir(), "bazaar-log-"));
   const path = join(directory, "order-1.log");
   const log = new ProcessLog(path, "order-1");
