@@ -25,9 +25,9 @@ import { createCluster } from "../../src/processes/supervisor/data-directory/dat
 import { open } from "../../src/replication/wal/model.test-support.ts";
 import { nodeFiles } from "../../src/replication/wal/node-files.ts";
 import type { WriteAheadLog } from "../../src/replication/wal/write-ahead-log.ts";
-import { CopyOutput } from "../../src/storage/archive/maintenance/full-copy.ts";
 import { surveyOf, takeInventory } from "../../src/storage/archive/maintenance/inventory.ts";
 import { currentKey } from "../../src/storage/archive/maintenance/upkeep.ts";
+import { CopyOutput } from "../../src/storage/archive/objects/full-copy.ts";
 import type { MarketObjects } from "../../src/storage/archive/objects/objects.ts";
 import { appendEntry, type Replayed } from "../../src/storage/archive/restore/replay.ts";
 import { Archiver, type ArchiverHost } from "../../src/storage/archive/shipping/archiver.ts";

@@ -8,7 +8,7 @@ import { readOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { requireDatabase } from "../../src/cli/startup/database-guard.ts";
 import { present } from "../../src/lib/assert.ts";
 import { replicaLogs } from "../../src/processes/inspection/replica-logs.ts";
-import { CopyOutput } from "../../src/storage/archive/maintenance/full-copy.ts";
+import { CopyOutput } from "../../src/storage/archive/objects/full-copy.ts";
 import { MemoryObjects } from "../../src/storage/archive/objects/objects.test-support.ts";
 import { backUpWithLog } from "../../src/storage/backup/back-up-with-log.ts";
 import { storeFile } from "../../src/storage/sqlite/file/damage.ts";
@@ -48,7 +48,8 @@ test("a single copy with a compacted log, which alone has the second order", asy
     await requireDatabase({ data, archive: world.archive }, true, (line) => said.push(line));
     assert.match(said.join("\n"), /is damaged.*Rebuilding the database/s);
     const office = await BoxOffice.open(data);
-    const orders = await office.orders().finally(() => office.close());
+    const orders = await office.orders();
+    await office.close();
     assert.deepEqual([...orders.keys()], ["seat 0", "seat 1"]);
   });
 });

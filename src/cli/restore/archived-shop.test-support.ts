@@ -14,7 +14,7 @@ import {
   restoreMarket,
 } from "../../app/schema.ts";
 import { logIndex, term } from "../../lib/units.ts";
-import { CopyOutput } from "../../storage/archive/maintenance/full-copy.ts";
+import { CopyOutput } from "../../storage/archive/objects/full-copy.ts";
 import { openArchive } from "../../storage/archive/objects/location.ts";
 import { type MarketObjects, within } from "../../storage/archive/objects/objects.ts";
 import { encodeSegment, segmentOf } from "../../storage/archive/objects/segment.ts";

@@ -13,7 +13,7 @@ import { syncDirectory } from "../../lib/files/sync-directory.ts";
 import { shellWord } from "../../lib/shell-word.ts";
 import { type ReplicaLog, replicaLogs } from "../../processes/inspection/replica-logs.ts";
 import { isForeign } from "../../replication/external/check-history.ts";
-import { despitePruning } from "../../storage/archive/maintenance/pruned.ts";
+import { despitePruning } from "../../storage/archive/objects/pruned.ts";
 import { withNewStore } from "../../storage/backup/new-store.ts";
 import { renameAside, StoreDamage, storeFile } from "../../storage/sqlite/file/damage.ts";
 import { lockDirectory } from "../../storage/sqlite/file/directory-lock.ts";

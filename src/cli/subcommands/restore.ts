@@ -5,7 +5,7 @@ import { shellWord } from "../../lib/shell-word.ts";
 import { keepsOwnLog } from "../../processes/inspection/replica-files.ts";
 import { holdsCluster, prepareForRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { FirstStart } from "../../processes/supervisor/hosts/host-setup.ts";
-import { despitePruning } from "../../storage/archive/maintenance/pruned.ts";
+import { despitePruning } from "../../storage/archive/objects/pruned.ts";
 import { forgetNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { lockDirectory } from "../../storage/sqlite/file/directory-lock.ts";
 import { asInvoked } from "../arguments/invocation.ts";

@@ -1,7 +1,7 @@
 /** Compares a replica's log with the end of its market's folder in the archive. This reads only keys and a few entries. */
 import type { EntryId, LogEntry } from "../../../replication/log/port.ts";
-import { listCopies } from "../maintenance/full-copy.ts";
 import { endOf, type Inventory } from "../maintenance/inventory.ts";
+import { listCopies } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { fingerprintOf, listSegments } from "../objects/segment.ts";
 

@@ -1,10 +1,10 @@
 /** Finds out whether an archive can be restored. It lists everything only when its copies or its damage have changed. */
 import { hash } from "node:crypto";
 import type { ArchiveSurvey } from "../../../protocol/archive.ts";
+import { type FullCopy, hasAllParts } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { listSegments, type Segment } from "../objects/segment.ts";
 import type { Findings } from "./findings.ts";
-import { type FullCopy, hasAllParts } from "./full-copy.ts";
 import { type Inventory, surveyOf } from "./inventory.ts";
 import { verifyCopies } from "./verification.ts";
 

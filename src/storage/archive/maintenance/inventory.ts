@@ -2,9 +2,9 @@
 
 import { isoTime } from "../../../lib/iso-time.ts";
 import type { ArchiveSurvey } from "../../../protocol/archive.ts";
+import { type CopyFolder, type FullCopy, hasAllParts, listCopies } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { chainAfter, listSegments, type Segment } from "../objects/segment.ts";
-import { type CopyFolder, type FullCopy, hasAllParts, listCopies } from "./full-copy.ts";
 
 export interface Inventory {
   /** Ascending by index. */

@@ -1,8 +1,9 @@
 /** Reads many segments in order. A day may have 86,400, so several are fetched ahead. */
+
+import { listCopies } from "../objects/full-copy.ts";
 import { getIfPresent, type MarketObjects } from "../objects/objects.ts";
+import { Pruned } from "../objects/pruned.ts";
 import { decodeSegment, type Segment, type SegmentContents } from "../objects/segment.ts";
-import { listCopies } from "./full-copy.ts";
-import { Pruned } from "./pruned.ts";
 
 const fetchedAhead = 16;
 

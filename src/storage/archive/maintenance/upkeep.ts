@@ -4,6 +4,14 @@ import { dayMs } from "../../../lib/iso-time.ts";
 import { type ArchiveSurvey, copyEveryMs, upkeepEveryMs } from "../../../protocol/archive.ts";
 import type { BackupOutput } from "../../backup/backup-writer.ts";
 import type { Contents, Origin } from "../../backup/metadata.ts";
+import {
+  CopyOutput,
+  damageOfCopy,
+  deleteCopy,
+  hasAllParts,
+  isAlive,
+  listCopies,
+} from "../objects/full-copy.ts";
 import { isStored, type MarketObjects, putVerified } from "../objects/objects.ts";
 import { keyBefore, segmentsFolder } from "../objects/segment.ts";
 import { endCopyRequest, isCopyRequested } from "../shipping/copy-request.ts";
@@ -11,7 +19,6 @@ import type { UpkeepRun } from "../shipping/upkeep-schedule.ts";
 import { type Examination, examine } from "./examination.ts";
 import { type Findings, freshFindings, readFindings, writeFindings } from "./findings.ts";
 import { checkMarker } from "./folder-marker.ts";
-import { CopyOutput, damageOfCopy, deleteCopy, hasAllParts, isAlive, listCopies } from "./full-copy.ts";
 import { persistentRead } from "./persistent-read.ts";
 import { verifySegments } from "./verification.ts";
 

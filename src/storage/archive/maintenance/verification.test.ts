@@ -2,8 +2,10 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { dayMs } from "../../../lib/iso-time.ts";
+import { listCopies } from "../objects/full-copy.ts";
 import { MemoryObjects } from "../objects/objects.test-support.ts";
 import { ArchiveFailure, keysOf } from "../objects/objects.ts";
+import { despitePruning } from "../objects/pruned.ts";
 import { keyBefore } from "../objects/segment.ts";
 import { damageIn } from "../restore/check-archive.ts";
 import { isCopyRequested, requestCopy } from "../shipping/copy-request.ts";
@@ -11,9 +13,7 @@ import { standingWarnings } from "../shipping/local-notes.ts";
 import { isHealthy, restoredOrders, SimulatedMarket } from "../simulated-market.test-support.ts";
 import { freshFindings } from "./findings.ts";
 import { checkMarker } from "./folder-marker.ts";
-import { listCopies } from "./full-copy.ts";
 import { spanLines, spansOf, takeInventory } from "./inventory.ts";
-import { despitePruning } from "./pruned.ts";
 import { verifySegments } from "./verification.ts";
 
 async function started(t: TestContext) {

@@ -1,10 +1,10 @@
 /** Reads a bounded part of an archive in each run of the upkeep, and records in the findings what is damaged. */
 
 import { dayMs } from "../../../lib/iso-time.ts";
+import { damageOfCopy, type FullCopy, hasAllParts, listCopies } from "../objects/full-copy.ts";
 import { getIfPresent, type MarketObjects } from "../objects/objects.ts";
 import { isIntact, type Segment, segmentsFrom } from "../objects/segment.ts";
 import type { Findings } from "./findings.ts";
-import { damageOfCopy, type FullCopy, hasAllParts, listCopies } from "./full-copy.ts";
 import { persistentRead } from "./persistent-read.ts";
 
 const mebibyte = 1024 * 1024;

@@ -1,7 +1,8 @@
 /** Reads every object of an archive, and finds those that are damaged. */
-import { damageOfCopy, listCopies } from "../maintenance/full-copy.ts";
-import { Pruned } from "../maintenance/pruned.ts";
+
 import { readSegments } from "../maintenance/read-segments.ts";
+import { damageOfCopy, listCopies } from "../objects/full-copy.ts";
+import { Pruned } from "../objects/pruned.ts";
 import type { ArchivedMarket } from "./replay.ts";
 
 /**

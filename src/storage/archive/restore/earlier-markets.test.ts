@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { origin } from "../../backup/backup.test-support.ts";
 import { ChunkEncoder } from "../../backup/chunks.ts";
 import { writeJson } from "../../backup/metadata.ts";
-import { CopyOutput } from "../maintenance/full-copy.ts";
+import { CopyOutput } from "../objects/full-copy.ts";
 import { MemoryObjects } from "../objects/objects.test-support.ts";
 import { successorOf } from "./earlier-markets.ts";
 import { type MarketSummary, marketLines, summarize } from "./market-summary.ts";

@@ -13,9 +13,9 @@ import { BackupDamaged } from "../../backup/chunks.ts";
 import { type CheckedBackup, checkBackup, fillStore } from "../../backup/restore.ts";
 import { loadKnownRows, readBatch } from "../../store/entry-input.ts";
 import type { Store } from "../../store/port.ts";
-import { copyFile, type FullCopy } from "../maintenance/full-copy.ts";
 import { endOf, type Inventory } from "../maintenance/inventory.ts";
 import { readSegments } from "../maintenance/read-segments.ts";
+import { copyFile, type FullCopy } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { chainAfter, type SegmentContents } from "../objects/segment.ts";
 

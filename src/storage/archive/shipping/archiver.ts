@@ -7,7 +7,7 @@ import {
   lagMaxMs,
 } from "../../../protocol/archive.ts";
 import { isSourceFailure } from "../../../protocol/recovery-advice.ts";
-import { listCopies } from "../maintenance/full-copy.ts";
+import { listCopies } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { isCopyRequested } from "./copy-request.ts";
 import { readFork } from "./fork-note.ts";

@@ -8,7 +8,7 @@
 import { randomBytes } from "node:crypto";
 import type { BackupOutput } from "../../backup/backup-writer.ts";
 import { BackupDamaged, type BackupFile, readChunks } from "../../backup/chunks.ts";
-import { ArchiveFailure, getIfPresent, keysOf, type MarketObjects, putVerified } from "../objects/objects.ts";
+import { ArchiveFailure, getIfPresent, keysOf, type MarketObjects, putVerified } from "./objects.ts";
 import { Pruned } from "./pruned.ts";
 
 const partBytes = 8 * 1024 * 1024;

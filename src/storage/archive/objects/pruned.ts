@@ -1,5 +1,5 @@
 /** A running market deletes old parts of its archive, also while a restore or a check reads them. */
-import { ArchiveFailure } from "../objects/objects.ts";
+import { ArchiveFailure } from "./objects.ts";
 
 const attempts = 5;
 
