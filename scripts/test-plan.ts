@@ -92,7 +92,7 @@ export const quickStages: readonly Stage[] = [
 
 export const slowStages: readonly Stage[] = [
   { groups: ["histories", "engine-histories"], concurrency: 1 },
-  { groups: ["servers", "faults", "processes", "long-unit"], concurrency: 4 },
+  { groups: ["servers", "faults", "processes", "long-unit"], concurrency: 3 },
 ];
 
 /** Only for `npm run prove`. Some need programs that CI does not install, so all their tests may be skipped. */
