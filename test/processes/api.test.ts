@@ -177,11 +177,11 @@ describe("the API", { concurrency: true }, () => {
   for (const [name, definition] of markets) {
     const isStandalone = name === "toys";
     test(`of the ${isStandalone ? "standalone " : ""}market ${name} answers every call as it is written, and refuses what it must`, async (t) => {
-      const words = ["--market", name];
-      const market = await started(
-        t,
-        isStandalone ? { catalogs: 0, words: [...words, "--standalone"] } : { words },
-      );
+      const market = await started(t, {
+        // A restock rule would refill the table's sold-out item at an unknown moment.
+        definition: { ...definition, restock: undefined },
+        ...(isStandalone && { catalogs: 0, words: ["--standalone"] }),
+      });
       const asker = new Asker(market);
       for (const row of apiTable(definition, isStandalone))
         await t.test(`${row.call}: ${row.what}`, () => asker.ask(row));

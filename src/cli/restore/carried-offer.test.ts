@@ -29,7 +29,7 @@ longTest("after a rewind, an exchange keeps its return, and its offer can be con
   assert.partialDeepStrictEqual(await shop.run(exchange), [{ kind: "placed" }]);
   const restored = await shop.restore(moment);
   assert.partialDeepStrictEqual(await restored.run(exchange, command("confirm-hold", { hold: offer })), [
-    { refusal: { reason: "return-too-large" } },
+    { kind: "key-reused" },
     { kind: "placed", order: { number: 2 } },
   ]);
   const lamp = findItem(restored.state.market, item);
