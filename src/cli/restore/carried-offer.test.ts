@@ -28,10 +28,15 @@ longTest("after a rewind, an exchange keeps its return, and its offer can be con
   });
   assert.partialDeepStrictEqual(await shop.run(exchange), [{ kind: "placed" }]);
   const restored = await shop.restore(moment);
-  assert.partialDeepStrictEqual(await restored.run(exchange, command("confirm-hold", { hold: offer })), [
-    { kind: "key-reused" },
-    { kind: "placed", order: { number: 2 } },
-  ]);
+  const withNewKey = { ...exchange, id: underKey(keys++) } as Command;
+  assert.partialDeepStrictEqual(
+    await restored.run(exchange, withNewKey, command("confirm-hold", { hold: offer })),
+    [
+      { kind: "key-reused" },
+      { refusal: { reason: "return-too-large" } },
+      { kind: "placed", order: { number: 2 } },
+    ],
+  );
   const lamp = findItem(restored.state.market, item);
   assert.deepEqual([lamp?.quantity, lamp?.held], [6, undefined]);
   assert.deepEqual((await restored.state.store.digest()).problems, []);
