@@ -2,11 +2,13 @@
  * The processor time of a search and of an erasure among many orders, and of placing these orders. With `--against`, a
  * market of another built checkout does the same work at the same time, so that noise affects both alike.
  *
- *     npm run bench:search [-- --against DIRECTORY --orders 500000 --checkouts 5000 --standalone]
+ *     npm run bench:search [-- --against DIRECTORY --orders 500000 --checkouts 5000 --keyed 100000 --standalone]
  *
  * The time is that of all the market's processes, until every replica has stored the result.
  */
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { Agent, request } from "node:http";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
@@ -19,11 +21,14 @@ const { values } = parseArgs({
     against: { type: "string" },
     orders: { type: "string", default: "500000" },
     checkouts: { type: "string", default: "5000" },
+    keyed: { type: "string", default: "100000" },
     standalone: { type: "boolean", default: false },
   },
 });
 const ordersPerBatch = 500;
 const buyersAtOnce = 50;
+const keyed = { connections: 64, perStep: 1_000, warmUp: 30_000 };
+const agent = new Agent({ keepAlive: true });
 /** Searches and erasures are repeated until either limit. */
 const repetitions = { count: 30, processorMs: 12_000 };
 const lp = { name: "Night Drive LP", quantity: 1 };
@@ -74,6 +79,28 @@ async function checkOut(market: Market, n: number): Promise<void> {
   const hold = await send<{ id: string }>(market, "/holds", purchase(n));
   const order = await send<{ number: number }>(market, `/holds/${hold.data.id}/confirm`, {});
   await send(market, `/orders/${order.data.number}/fulfillments`, { tracking: `DHL 00340434${1e11 + n}` });
+}
+
+/** It avoids `fetch`, which takes several times as long as the market and would leave it idle. */
+function placeKeyedOrder({ url }: Market): Promise<number | undefined> {
+  const key = randomUUID();
+  const headers = { "content-type": "application/json", "idempotency-key": key };
+  return new Promise((answered, failed) => {
+    request(`${url}/orders`, { method: "POST", headers, agent }, (response) =>
+      response.on("end", () => answered(response.statusCode)).resume(),
+    )
+      .on("error", failed)
+      .end(JSON.stringify({ ...ticket, customer: `${key.slice(0, 8)}@example.com` }));
+  });
+}
+
+async function placeKeyedOrders(market: Market, count: number): Promise<void> {
+  let remaining = count;
+  await Promise.all(
+    Array.from({ length: keyed.connections }, async () => {
+      while (remaining-- > 0) assert.equal(await placeKeyedOrder(market), 200);
+    }),
+  );
 }
 
 /** A customer has at most two orders, so the search goes through all the others. */
@@ -153,6 +180,12 @@ try {
     Number(values.orders),
     ordersPerBatch,
     batchOf(() => ticket),
+  );
+  await Promise.all(
+    markets.map((market) => placeKeyedOrders(market, keyed.warmUp).then(() => storedEverywhere(market))),
+  );
+  await compare("single order with a key and a customer", Number(values.keyed), keyed.perStep, (market) =>
+    placeKeyedOrders(market, keyed.perStep),
   );
 } finally {
   for (const market of markets) await market.close();
