@@ -442,10 +442,12 @@ function lazyRecord<F extends AnyFields>(what: string, fields: F): Codec<RecordO
     generated ??= Object.assign(codec, record(what, fields));
     return generated;
   };
+  // With `fields` last, this object would share its hidden class with all records. Replacing its methods would then stop V8
+  // from treating theirs as constants.
   const codec: Codec<RecordOf<F>> = {
+    fields,
     write: (writer, value) => load().write(writer, value),
     read: (reader) => load().read(reader),
-    fields,
   };
   return codec;
 }

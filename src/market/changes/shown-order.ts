@@ -48,7 +48,9 @@ export function shownRefund({ refundMinor, texts, of, line }: RecordedEvent<"ord
 
 /** The fields that refunds of all kinds have, grouped by kind. */
 function shownRefunds(history: OrderHistory) {
-  const steps = Map.groupBy(withBreakdowns(history.order, refundSteps(history)), ({ kind }) => kind);
+  const all = refundSteps(history);
+  if (all.length === 0) return {};
+  const steps = Map.groupBy(withBreakdowns(history.order, all), ({ kind }) => kind);
   const reversed = new Map(steps.get("reversal")?.map(({ refundId, at }) => [refundId, iso(at)]));
   const [ofReturns, withoutGoods, ofCancellation] = (["return", "refund", "cancellation"] as const).map(
     (kind) =>
@@ -63,6 +65,7 @@ function shownRefunds(history: OrderHistory) {
 }
 
 export function shownFulfillments(history: OrderHistory): readonly object[] | undefined {
+  if (history.events === undefined) return undefined;
   const tracking = currentTracking(history);
   const undone = new Map(eventsOfKind(history, "fulfillment-cancelled").map(({ id, at }) => [id, iso(at)]));
   return ifAny(eventsOfKind(history, "order-fulfilled"))?.map((event) => ({

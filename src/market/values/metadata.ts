@@ -10,10 +10,15 @@ export type Metadata = readonly Described<typeof pair>[];
 export type MetadataChange = readonly { readonly key: string; readonly value: string | null }[];
 
 const utf8 = new TextEncoder();
+const printableAscii = /^[ -~]*$/;
+
+// Metadata is checked whenever it is decoded, so these two avoid copying a usual text.
+const utf8Bytes = (text: string): number => (printableAscii.test(text) ? text : utf8.encode(text)).length;
+const exceedsCodePoints = (text: string, max: number): boolean => text.length > max && [...text].length > max;
 
 /** The size of all keys and values in UTF-8. */
 export const metadataBytes = (pairs: MetadataChange = []): number =>
-  pairs.reduce((sum, { key, value }) => sum + utf8.encode(key + (value ?? "")).length, 0);
+  pairs.reduce((sum, { key, value }) => sum + utf8Bytes(key + (value ?? "")), 0);
 
 /** Why the pairs cannot be stored. The text follows the word "metadata". */
 export function metadataProblem(pairs: MetadataChange): string | undefined {
@@ -22,10 +27,10 @@ export function metadataProblem(pairs: MetadataChange): string | undefined {
   if (metadataBytes(pairs) > bytes) return `has more than ${bytes} bytes of keys and values`;
   let previous = "";
   for (const { key, value } of pairs) {
-    if (key === "" || [...key].length > keyCodePoints)
+    if (key === "" || exceedsCodePoints(key, keyCodePoints))
       return `needs keys of 1 to ${keyCodePoints} characters`;
     if (key <= previous) return "has keys that do not ascend";
-    if ([...(value ?? "")].length > valueCodePoints)
+    if (exceedsCodePoints(value ?? "", valueCodePoints))
       return `has more than ${valueCodePoints} characters under ${JSON.stringify(key)}`;
     previous = key;
   }

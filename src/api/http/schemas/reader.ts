@@ -110,12 +110,17 @@ export const describe = <T>(description: string, schema: Reader<T>): Reader<T> =
 
 /** An object with these fields and no others. `what` names it in messages: "an order". */
 export function object<const E extends Entries>(what: string, entries: E): Reader<ValuesOf<E>> {
-  const known = new Set(Object.keys(entries));
+  // A mask of the given fields saves looking up the absent ones, which is slow. Beyond 32 fields, several share a bit.
+  const known = new Map(Object.keys(entries).map((name, i) => [name, 1 << i]));
   const required = Object.entries(entries).filter(([, { type }]) => type !== "exact_optional");
-  const listed = known.size === 0 ? "there are none" : `known: ${[...known].join(", ")}`;
-  const members = Object.entries(entries).map(([name, schema]) => {
+  const listed = known.size === 0 ? "there are none" : `known: ${[...known.keys()].join(", ")}`;
+  const members = Object.entries(entries).map(([name, schema], i) => {
     const isOptional = v.isOfType("exact_optional", schema);
-    return { name, read: readOf((isOptional ? Reflect.get(schema, "wrapped") : schema) as Reader) };
+    return {
+      name,
+      bit: 1 << i,
+      read: readOf((isOptional ? Reflect.get(schema, "wrapped") : schema) as Reader),
+    };
   });
   return field({ extends: v.strictObject(entries) }, (value) => {
     if (!isFields(value)) {
@@ -124,16 +129,19 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
         (path) => `${path ? `${path} must be an` : "the body must be a JSON"} object ${shape}`,
       );
     }
+    let givenBits = 0;
     // A misspelt name is reported before the field that seems to be missing because of it.
     for (const name in value) {
-      if (known.has(name)) continue;
+      const bit = known.get(name) ?? 0;
+      givenBits |= bit;
+      if (bit !== 0) continue;
       const given = describeValue(name);
       return new Invalid((path) => `${given} is not a field of ${path || what}; leave it out (${listed})`);
     }
     for (const [name, schema] of required) if (value[name] === undefined) return missing(name, schema);
     const fields: Record<string, unknown> = {};
-    for (const { name, read } of members) {
-      if (value[name] === undefined) continue;
+    for (const { name, bit, read } of members) {
+      if ((givenBits & bit) === 0 || value[name] === undefined) continue;
       const member = read(value[name]);
       if (member instanceof Invalid) return within(name, member);
       fields[name] = member;

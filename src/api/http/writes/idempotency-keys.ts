@@ -147,9 +147,12 @@ function readChosenKey(text: string, quoted: boolean): ClientKey {
   return { kind: "chosen", key: { text, quoted } };
 }
 
+/** Reused, because allocating a buffer for each digest takes longer than the hash. */
+const digest = Buffer.alloc(32);
+
 /** Clients choose keys, so they must not be able to find collisions of the hash. */
 function hashKey(text: string): Hash128 {
-  const digest = hash("sha256", text, "buffer");
+  digest.write(hash("sha256", text, "binary"), "binary");
   return [digest.readUInt32LE(0), digest.readUInt32LE(4), digest.readUInt32LE(8), digest.readUInt32LE(12)];
 }
 
@@ -166,16 +169,15 @@ export function chosenKeyIds(
   content: KeyedContent,
   rules: RulesNotice,
 ): (index: number) => ClientKeyId | KeyId {
-  const quoted = quote(key.text);
-  const spellings = key.quoted ? [quoted, key.text] : [key.text, quoted];
+  const spellings = (): readonly [string, string] =>
+    key.quoted ? [quote(key.text), key.text] : [key.text, quote(key.text)];
   const earlierKey = (spelling: string, index: number): Hash128 =>
     hashKey(content === "single" ? spelling : `${spelling}/${index}`);
-  if (rules.version === 1)
-    return (index) => ({ kind: "key", key: earlierKey(spellings[0] as string, index) });
+  if (rules.version === 1) return (index) => ({ kind: "key", key: earlierKey(spellings()[0], index) });
   // No key of a client begins with this character, under any rules.
   const own = hashKey(`\0${key.text}`);
   return (index) => {
-    const earlier = rules.earlierKeys ? spellings.map((spelling) => earlierKey(spelling, index)) : [];
+    const earlier = rules.earlierKeys ? spellings().map((spelling) => earlierKey(spelling, index)) : [];
     return content === "single"
       ? { kind: "client", key: own, earlier }
       : { kind: "client", key: own, batch: { place: index, content }, earlier };

@@ -58,8 +58,9 @@ export function submitChange(
   exchange: Exchange,
   counts: ChangeCounts,
   createCommand: CreateCommand,
-  { delayMs = 0, showsCurrentOrder, ...shown }: Answering = {},
+  answering: Answering = {},
 ): void {
+  const { delayMs = 0, showsCurrentOrder } = answering;
   const nowMs = context.now();
   const identity = identifyRequest(context, exchange, nowMs, "single");
   if ("status" in identity) return rejectChange(context, exchange, identity, counts, 1);
@@ -68,7 +69,7 @@ export function submitChange(
     context.changeMonitor.answered(settledMs, settledMs - nowMs);
     const answer = (result: ChangeResult): void => {
       countResult(counts, result);
-      answerChange(context, exchange, identity, result, settledMs - nowMs, shown);
+      answerChange(context, exchange, identity, result, settledMs - nowMs, answering);
     };
     const conclude = (): void =>
       runStep(exchange, () => determineResult(context, settlement, identity, answer, showsCurrentOrder));

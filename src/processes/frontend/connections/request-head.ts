@@ -125,6 +125,9 @@ function readHead(text: string): RequestHead | undefined {
   const sent = text.slice(lineEnd + 2);
   const fields = recentFields.get(sent) ?? readFields(sent);
   if (fields === undefined) return undefined;
-  const head = { method, url, ...fields, headBytes: text.length + 4 };
-  return fields.isRepeated ? recentHeads.add(text, head) : head;
+  // Spreading `fields` would be slower, and every request with an idempotency key comes here.
+  const { rawHeaders, bodyBytes, requestId, isRepeated, isLast, isPlain } = fields;
+  const headBytes = text.length + 4;
+  const head = { method, url, rawHeaders, bodyBytes, requestId, isRepeated, isLast, isPlain, headBytes };
+  return isRepeated ? recentHeads.add(text, head) : head;
 }
