@@ -24,7 +24,6 @@ const succeeded =
 const isOrder = succeeded("order");
 const isRead = succeeded("read");
 const isQuery = succeeded("query");
-const isCancellation = succeeded("cancel");
 const isList = (operation: Operation): boolean => succeeded("list")(operation) && !!operation.rows?.length;
 
 const endOf = ({ end }: Operation): number => end ?? Number.POSITIVE_INFINITY;
@@ -96,38 +95,24 @@ function itemsOf({ item, lines }: Operation): readonly string[] {
 }
 
 /**
- * A read misses an unacknowledged order on its item, although another client had already seen a later state through
- * another item.
+ * A read misses an unacknowledged order, although one witness had already seen a state with that order. A short history
+ * may have no such race, so this makes one: it delays all other answers, which by itself keeps a history correct.
  */
-function missStateOfOtherItem(operations: Operations): Operations | undefined {
-  const answered = operations
-    .filter((one) => isRead(one) || isOrder(one) || isCancellation(one))
-    .sort((a, b) => endOf(a) - endOf(b));
-  const reads = operations.filter(isRead).sort((a, b) => a.start - b.start);
-  const showing = new Map(reads.map((read) => [`${read.item} ${positionOf(read)}`, read]));
-  const ordered = operations.filter(isOrder).sort((a, b) => positionOf(b) - positionOf(a));
-  const positions = Map.groupBy(
-    ordered.flatMap((order) => itemsOf(order).map((item) => ({ item, position: positionOf(order) }))),
-    ({ item }) => item,
-  );
-  const seen = new Map<string | undefined, number>();
-  let highest = 0;
-  let ended = 0;
-  for (const read of reads) {
-    for (let one = answered[ended]; one !== undefined && before(one, read); one = answered[++ended]) {
-      highest = Math.max(highest, positionOf(one));
-      for (const item of itemsOf(one)) seen.set(item, Math.max(seen.get(item) ?? 0, positionOf(one)));
-    }
-    const known = seen.get(read.item) ?? 0;
-    // Positions of orders on this item that nobody has seen yet, the next one last.
-    const unseen = positions.get(read.item ?? "") ?? [];
-    while ((unseen.at(-1)?.position ?? Infinity) <= known) unseen.pop();
-    const hidden = unseen.at(-1);
-    if (hidden === undefined || hidden.position > highest) continue;
-    const falsified = showOlder(operations, read, showing.get(`${read.item} ${known}`));
-    if (falsified !== undefined) return falsified;
-  }
-  return undefined;
+function missWitnessedOrder(isWitness: (one: Operation, item: string) => boolean): Falsification["falsify"] {
+  return (operations) =>
+    first(operations.filter(isOrder), (order) => {
+      const [item = ""] = itemsOf(order);
+      const includesOrder = (one: Operation): boolean => positionOf(one) >= positionOf(order);
+      const reads = operations.filter((one) => isRead(one) && one.item === item);
+      const old = reads.findLast((read) => !includesOrder(read));
+      const witness = operations.find((one) => isWitness(one, item) && includesOrder(one));
+      const late = witness && reads.find((read) => before(witness, read));
+      if (old === undefined || late === undefined) return undefined;
+      const delayed = operations.map((one) =>
+        one !== witness && before(one, late) && !before(one, old) ? { ...one, end: late.end } : one,
+      );
+      return showOlder(delayed, late, old);
+    });
 }
 
 const falsifications: readonly Falsification[] = [
@@ -237,23 +222,12 @@ const falsifications: readonly Falsification[] = [
     // What one front-end showed before the order was answered is missing at another front-end.
     name: "a delivery that went backward",
     rules: ["backward-read", "real-time-read"],
-    falsify: (operations) => {
-      const reads = operations.filter(isRead);
-      const orders = new Map(operations.filter(isOrder).map((order) => [positionOf(order), order]));
-      return first(reads, (early) => {
-        const order = orders.get(positionOf(early));
-        if (order === undefined || endOf(early) >= endOf(order)) return undefined;
-        const same = reads.filter(({ item }) => item === early.item);
-        const next = same.find((read) => before(early, read) && read.start < endOf(order));
-        const old = same.find((read) => positionOf(read) < positionOf(early));
-        return next && showOlder(operations, next, old);
-      });
-    },
+    falsify: missWitnessedOrder((one, item) => isRead(one) && one.item === item),
   },
   {
     name: "a read below a state seen by another item",
     rules: ["older-state"],
-    falsify: missStateOfOtherItem,
+    falsify: missWitnessedOrder((one, item) => isOrder(one) && !itemsOf(one).includes(item)),
   },
   {
     name: "an order that another front-end does not find",
