@@ -1,0 +1,31 @@
+/** `node:buffer` for browsers. The package `buffer` lacks `isUtf8` and the encoding base64url. */
+import { Buffer } from "buffer/index.js";
+
+const { from, prototype } = Buffer;
+const encode = prototype.toString;
+
+// The package's base64 decoder accepts both alphabets.
+Buffer.from = (value: unknown, encoding?: unknown, length?: unknown): Buffer =>
+  Reflect.apply(from, Buffer, [value, encoding === "base64url" ? "base64" : encoding, length]);
+
+prototype.toString = function (encoding?: string, start?: number, end?: number): string {
+  if (encoding !== "base64url") return encode.call(this, encoding, start, end);
+  return encode
+    .call(this, "base64", start, end)
+    .replaceAll("+", "-")
+    .replaceAll("/", "_")
+    .replaceAll("=", "");
+};
+
+const decoder = new TextDecoder("utf-8", { fatal: true });
+
+export function isUtf8(bytes: Uint8Array): boolean {
+  try {
+    decoder.decode(bytes);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+export { Buffer };

@@ -1,0 +1,38 @@
+/** What the simulator needs of `node:crypto`, for browsers. Their own digests are asynchronous. */
+import { hmac } from "@noble/hashes/hmac.js";
+import { sha256 } from "@noble/hashes/sha2.js";
+import { assert } from "../../../src/lib/assert.ts";
+
+type Data = string | Uint8Array;
+type Encoding = BufferEncoding | "buffer";
+
+interface Hmac {
+  update(data: Data): Hmac;
+  digest(encoding?: Encoding): Data;
+}
+
+const encoded = (digest: Uint8Array, encoding: Encoding): Data =>
+  encoding === "buffer" ? Buffer.from(digest) : Buffer.from(digest).toString(encoding);
+
+function algorithmNamed(name: string): typeof sha256 {
+  assert(name === "sha256", () => `the playground has no ${name}`);
+  return sha256;
+}
+
+export function hash(algorithm: string, data: Data, encoding: Encoding = "hex"): Data {
+  return encoded(algorithmNamed(algorithm)(Buffer.from(data)), encoding);
+}
+
+export function createHmac(algorithm: string, key: Data): Hmac {
+  const state = hmac.create(algorithmNamed(algorithm), Buffer.from(key));
+  return {
+    update(data): Hmac {
+      state.update(Buffer.from(data));
+      return this;
+    },
+    digest: (encoding = "buffer") => encoded(state.digest(), encoding),
+  };
+}
+
+/** Simulated clients cannot measure how long a comparison takes. */
+export const timingSafeEqual = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0;

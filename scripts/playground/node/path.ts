@@ -1,0 +1,2 @@
+/** `node:path` for browsers. */
+export { basename, dirname, join, resolve } from "pathe";
