@@ -30,11 +30,7 @@ type ConfigOf<Role> = Extract<OwnConfig, { readonly role: Role }>;
 type Start<Role> = (config: ConfigOf<Role>, host: ProcessHost) => Promise<RunningProcess>;
 
 export function runRole<Role extends OwnConfig["role"]>(role: Role, start: Start<Role>): void {
-  new SupervisedHost(async (config, host) => {
-    const running = await roleStarter(role, start)(config, host);
-    setFlagsFromString(collectorFlags.join(" "));
-    return running;
-  });
+  new SupervisedHost(roleStarter(role, start));
 }
 
 /** Adapts `start` to the configurations that a supervisor sends. */
@@ -42,6 +38,7 @@ export function roleStarter<Role extends OwnConfig["role"]>(role: Role, start: S
   return async (config, host) => {
     assert(config.role === role && !("log" in config), `this program is for processes of the role ${role}`);
     const running = await start(config as ConfigOf<Role>, host);
+    setFlagsFromString(collectorFlags.join(" "));
     setTimeout(flushCompileCache, cacheAfterMs).unref();
     return running;
   };
