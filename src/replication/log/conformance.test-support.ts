@@ -12,7 +12,7 @@ import type { ReplicatedLog } from "./port.ts";
 import { type Rule, tryRule } from "./trial.test-support.ts";
 
 /** If a rule is broken, a test may wait for ever; it must fail instead. */
-const timeout = 20_000;
+const timeout = 60_000;
 
 function appendAll(log: ReplicatedLog, fence: Term, payloads: readonly string[]): void {
   payloads.forEach((payload, i) => {

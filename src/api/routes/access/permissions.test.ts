@@ -40,7 +40,8 @@ const markets = [
   { kind: "private", hasToken: true, strangers: ["private"] },
 ];
 
-describe("each caller may do exactly what the table says", { concurrency: true }, () => {
+// The markets take turns. They share a thread, so one that renders a page could make another miss the deadline of a read.
+describe("each caller may do exactly what the table says", () => {
   for (const { kind, hasToken, strangers } of byDepth(markets.slice(3, 4), markets)) {
     test(`in a market that is ${kind}, ${hasToken ? "with" : "without"} a token`, async (t) => {
       const world = await worldFor(t, {
