@@ -48,6 +48,11 @@ export class FrontEnd {
     return { kind: "done" };
   };
 
+  /** The cached answers, keyed by the item's name. */
+  get cached(): ReadonlyMap<string, Answer> {
+    return this.#cache;
+  }
+
   /** Drops an item from the cache, and returns whether it was cached. */
   forget(name: string): boolean {
     const wasCached = this.#cache.delete(name);

@@ -10,7 +10,7 @@ import { Listener } from "../../src/lib/net/listener.ts";
 import { type Hello, helloFrame, readHello } from "../../src/protocol/hello.ts";
 import { type Handler, type Link, NoAnswer, type Reply, type Request, tryToAsk } from "./messages.ts";
 
-const frames = { request: 64, reply: 65, failed: 66 } as const;
+export const frames = { request: 64, reply: 65, failed: 66 } as const;
 
 /**
  * A process that does not answer within this time is considered dead. Longer than any answer takes, shorter than a

@@ -86,7 +86,7 @@ const replicasWithinMs = 5_000;
 export async function startCourseFrontend(
   config: CourseFrontendConfig,
   host: ProcessHost,
-): Promise<RunningProcess> {
+): Promise<RunningProcess & Pick<FrontEnd, "cached">> {
   const { cluster, name, id, cache, dialect } = config;
   const hello = { cluster, role: "frontend", name, id } as const;
   // The supervisor has validated the market.
@@ -110,6 +110,7 @@ export async function startCourseFrontend(
     throw error;
   });
   return {
+    cached: frontEnd.cached,
     status: () => ({
       ...(frontEnd.leader !== undefined && { leader: frontEnd.leader }),
       cache: frontEnd.counts,

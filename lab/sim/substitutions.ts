@@ -41,6 +41,7 @@ export const replacedFiles: Readonly<Record<string, string>> = {
   "lib/threads/start-thread.ts": own("store-threads.ts"),
   "processes/frontend/connections/http-listener.ts": own("http-listener.ts"),
   "api/routes/access/verify-token.ts": own("verify-token.ts"),
+  "processes/frontend/cache/leased-reads.ts": own("leased-reads.ts"),
   "market/core/apply.ts": own("apply.ts"),
 };
 

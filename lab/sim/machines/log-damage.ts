@@ -38,7 +38,7 @@ function groupsOf(path: string, bytes: Uint8Array): Group[] {
 const numberOf = (path: string): number => segmentNumber(basename(path)) ?? 0;
 
 /** The groups of all segments, the oldest first, without those of logs that were set aside. */
-function allGroups(files: CrashFiles): Group[] {
+export function allGroups(files: CrashFiles): Group[] {
   return files.paths
     .filter((path) => segmentNumber(basename(path)) !== undefined && !path.includes(".set-aside-"))
     .sort((a, b) => numberOf(a) - numberOf(b))

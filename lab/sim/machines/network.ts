@@ -23,6 +23,8 @@ export interface NetworkConditions {
   reorderChance: number;
   /** Maximum additional delay of a duplicate. */
   lateMs: number;
+  /** Probability that one write arrives in two pieces. */
+  splitChance: number;
 }
 
 const normalConditions: Readonly<NetworkConditions> = {
@@ -35,6 +37,7 @@ const normalConditions: Readonly<NetworkConditions> = {
   duplicateChance: 0,
   reorderChance: 0,
   lateMs: 0,
+  splitChance: 0.02,
 };
 
 const resendMs = 200;
@@ -52,6 +55,19 @@ export class Channel {
     this.from = from;
     this.to = to;
   }
+}
+
+/** What a message contains: bytes that were written to a socket, or an HTTP request, or with `status` its reply. */
+export type Payload =
+  | { readonly kind: "bytes"; readonly bytes: Uint8Array; readonly socket: { destroy(): unknown } }
+  | { readonly kind: "http"; readonly request: { readonly method: string }; readonly status?: number };
+
+/** Sees each message that has a payload, and can lose it. */
+export interface Tap {
+  /** Returns the function to call in place of `arrive`. */
+  sent(channel: Channel, payload: Payload, arrive: () => void): () => void;
+  /** The message, identified by the result of `sent`, is on its way. At a cut, this happens only after healing. */
+  departed(message: () => void, arrivesMs: number): void;
 }
 
 /** Is told when a machine's process has ended. */
@@ -78,6 +94,7 @@ export class Network {
     this.conditions = { ...this.#normal };
   }
 
+  tap: Tap | undefined;
   /** How often cuts were healed. */
   heals = 0;
   /** The longest delay of any message so far. */
@@ -136,8 +153,9 @@ export class Network {
     this.heal();
   }
 
-  /** `arrive` runs when the message arrives, as an event of the world. */
-  carry(channel: Channel, arrive: () => void): void {
+  /** `deliver` runs when the message arrives, as an event of the world. */
+  carry(channel: Channel, deliver: () => void, payload?: Payload): void {
+    const arrive = (payload && this.tap?.sent(channel, payload, deliver)) ?? deliver;
     if (channel.held.length > 0 || this.isCut(channel.from, channel.to)) {
       channel.held.push(arrive);
       this.#held.add(channel);
@@ -145,6 +163,7 @@ export class Network {
     }
     const at = Math.max(channel.lastAt, this.schedule.now + this.#delayMs(channel));
     channel.lastAt = at;
+    this.tap?.departed(arrive, at);
     this.slowestMs = Math.max(this.slowestMs, at - this.schedule.now);
     this.schedule.after(at - this.schedule.now, arrive);
   }

@@ -1,9 +1,10 @@
 /** Wraps src/market/core/apply.ts, so that a history can see commands that no client sent and no reply shows. */
 import type { Command } from "../../../src/app/schema.ts";
 import { applyBatch as applyUnwatched } from "../../../src/market/core/apply.ts";
+import type { Item } from "../../../src/market/state/market.ts";
 
-/** Called each time that a replica has applied an entry. `position`: that of its first command. `time`: the market's. */
-type Watcher = (commands: readonly Command[], position: number, time: number) => void;
+/** Called each time that a replica has applied an entry. `position`: that of its first command. The others are the market's. */
+type Watcher = (commands: readonly Command[], position: number, time: number, items: readonly Item[]) => void;
 
 let watcher: Watcher | undefined;
 
@@ -14,6 +15,6 @@ export function watchEntries(next: Watcher | undefined): void {
 export const applyBatch: typeof applyUnwatched = (schema, market, batch, stored) => {
   const first = market.position + 1;
   const result = applyUnwatched(schema, market, batch, stored);
-  watcher?.(batch.commands as readonly Command[], first, market.time);
+  watcher?.(batch.commands as readonly Command[], first, market.time, market.items);
   return result;
 };

@@ -8,7 +8,7 @@ import type { Event, Schedule } from "../machines/schedule.ts";
 
 let schedule: Schedule | undefined;
 
-/** Only one world exists at a time. */
+/** Only one world is active at a time. */
 export function enterWorld(entered: Schedule | undefined): void {
   schedule = entered;
 }

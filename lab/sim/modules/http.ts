@@ -55,7 +55,7 @@ type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 class ServerResponse extends EventEmitter {
   headersSent = false;
   readonly #exchange: HttpExchange;
-  #status = 0;
+  statusCode = 0;
   readonly #body: Buffer[] = [];
   readonly #headers = new Map<string, string>();
 
@@ -69,13 +69,22 @@ class ServerResponse extends EventEmitter {
     return this;
   }
 
+  setHeader(name: string, value: string): this {
+    this.#headers.set(name, value);
+    return this;
+  }
+
+  getHeader(name: string): string | undefined {
+    return this.#headers.get(name);
+  }
+
   hasHeader(name: string): boolean {
     return this.#headers.has(name);
   }
 
   writeHead(status: number, headers: readonly string[] = []): this {
     this.headersSent = true;
-    this.#status = status;
+    this.statusCode = status;
     for (let i = 0; i < headers.length; i += 2)
       this.#headers.set(headers[i] as string, headers[i + 1] as string);
     return this;
@@ -89,7 +98,7 @@ class ServerResponse extends EventEmitter {
   end(body = "", encoding: BufferEncoding = "utf8"): this {
     const hasText = this.#body.length === 0 && encoding === "utf8";
     const text = hasText ? body : Buffer.concat([...this.#body, Buffer.from(body, encoding)]).toString();
-    this.#exchange.reply(this.#status, this.#headers, text);
+    this.#exchange.reply(this.statusCode, this.#headers, text);
     this.emit("close");
     return this;
   }
@@ -97,21 +106,24 @@ class ServerResponse extends EventEmitter {
 
 class HttpExchange {
   readonly #client: Machine;
+  readonly #request: Request;
   readonly #done: (outcome: Outcome) => void;
   readonly #there: Channel;
   readonly #back: Channel;
   #over = false;
 
-  constructor(client: Machine, server: Machine, done: (outcome: Outcome) => void) {
+  constructor(client: Machine, server: Machine, request: Request, done: (outcome: Outcome) => void) {
     this.#client = client;
+    this.#request = request;
     this.#done = done;
     this.#there = new Channel(client, server);
     this.#back = new Channel(server, client);
   }
 
-  send(port: number, request: Request): void {
+  send(port: number): void {
+    const request = this.#request;
     const net = theNetwork();
-    net.carry(this.#there, () => {
+    const arrive = (): void => {
       const { to } = this.#there;
       if (!to.hasPower) return;
       const server = net.listening.get(port)?.server;
@@ -121,7 +133,8 @@ class HttpExchange {
       }
       net.attach(to, this);
       server.receive(request, new ServerResponse(this));
-    });
+    };
+    net.carry(this.#there, arrive, { kind: "http", request });
   }
 
   /** The process that had the request has ended. */
@@ -136,11 +149,18 @@ class HttpExchange {
 
   #answer(outcome: Outcome): void {
     const client = this.#client;
-    theNetwork().carry(this.#back, () => {
+    const arrive = (): void => {
       if (this.#over) return;
       this.#over = true;
       client.schedule.runOn(client, 0, "input", () => this.#done(outcome));
-    });
+    };
+    if (outcome.kind !== "reply") theNetwork().carry(this.#back, arrive);
+    else
+      theNetwork().carry(this.#back, arrive, {
+        kind: "http",
+        request: this.#request,
+        status: outcome.status,
+      });
   }
 }
 
@@ -207,5 +227,5 @@ export function createServer(_options: unknown, handler: Handler): Server {
 
 /** Send a request to the server on a port. `done` is called at most once; never if the connection stays cut. */
 export function send(from: Machine, port: number, request: Request, done: (outcome: Outcome) => void): void {
-  new HttpExchange(from, theNetwork().machineAt(port), done).send(port, request);
+  new HttpExchange(from, theNetwork().machineAt(port), request, done).send(port);
 }

@@ -20,13 +20,11 @@ const theNetwork = (): Network => present(network, "a network that is simulated"
 
 /** Capacity of both kernels' socket buffers; further data waits in the process. */
 const systemBytes = 256 * 1024;
-const frameHeaderBytes = 5;
+export const frameHeaderBytes = 5;
 /** The default of libuv. */
 const keepAliveProbes = 10;
 /** The cluster name of all processes in a simulated world. */
 export const simulatedCluster = "simulated";
-/** Probability that one write arrives in two pieces. */
-const splitChance = 0.02;
 
 function failure(code: string, message: string): Error {
   return Object.assign(new Error(`${message} ${code}`), { code });
@@ -186,7 +184,7 @@ export class Socket extends EventEmitter {
 
   #send(bytes: Buffer): void {
     const { schedule } = this.machine;
-    if (bytes.length > 1 && schedule.chance(splitChance)) {
+    if (bytes.length > 1 && schedule.chance(this.#network.conditions.splitChance)) {
       const at = schedule.between(1, bytes.length - 1);
       this.#sendWhole(bytes.subarray(0, at));
       this.#sendWhole(bytes.subarray(at));
@@ -195,7 +193,7 @@ export class Socket extends EventEmitter {
 
   #sendWhole(bytes: Buffer): void {
     this.#bytesUnderWay += bytes.length;
-    this.#network.carry(this.#channel, () => this.#arrived(bytes));
+    this.#network.carry(this.#channel, () => this.#arrived(bytes), { kind: "bytes", bytes, socket: this });
   }
 
   #arrived(bytes: Buffer): void {

@@ -13,6 +13,10 @@ export function removeTextFiles(): void {
   texts.clear();
 }
 
+export function removeTextFile(path: string): void {
+  texts.delete(path);
+}
+
 /** The content of a file, for checks from outside; `undefined` if it does not exist. */
 export function textAt(path: string): string | undefined {
   return texts.get(path);

@@ -1,5 +1,5 @@
 /**
- * The simulated world of one history: its time, its network and its handling of uncaught errors. Only one exists at a
+ * The simulated world of one history: its time, its network and its handling of uncaught errors. Only one is active at a
  * time. Production code reaches it through the modules that hooks.ts substitutes for timers, sockets and files.
  */
 import { assert } from "../../../src/lib/assert.ts";
@@ -59,10 +59,15 @@ export class World {
   constructor(seed: number, trace?: (line: string) => void) {
     this.schedule = new Schedule(seed, trace);
     this.network = new Network(this.schedule);
+    this.enter();
+    process.on("unhandledRejection", this.#rejected);
+  }
+
+  /** Activates the world again. Two worlds can take turns if they use different disks, and leave together. */
+  enter(): void {
     enterWorld(this.schedule);
     enterNetwork(this.network);
     enterHttp(this.network);
-    process.on("unhandledRejection", this.#rejected);
   }
 
   leave(): void {

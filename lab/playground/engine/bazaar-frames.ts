@@ -1,0 +1,109 @@
+/** Labels the frames that Bazaar's processes exchange, by reading them with the production codecs. */
+import { type Command, schema } from "../../../src/app/schema.ts";
+import { unreachable } from "../../../src/lib/assert.ts";
+import { ByteReader } from "../../../src/lib/bytes.ts";
+import { replicaId } from "../../../src/lib/units.ts";
+import { helloFrame } from "../../../src/protocol/hello.ts";
+import { readRequests } from "../../../src/protocol/reads/read-request.ts";
+import { serviceFrames as frames, type Submission } from "../../../src/protocol/service.ts";
+import { readMessage } from "../../../src/replication/embedded/message-codec.ts";
+import type { Message } from "../../../src/replication/raft/message.ts";
+import { ordersIn, ordersLabel } from "./bazaar-log.ts";
+import { type Description, routine, type SentFrame } from "./traffic.ts";
+
+/** The ranges of frame kinds that src/protocol/hello.ts assigns. */
+const isRaft = (kind: number): boolean => kind >= 32 && kind < 48;
+const isStateCopy = (kind: number): boolean => kind >= 48 && kind < 64;
+
+const byKind = new Map<number, Description>([
+  [helloFrame.kind, routine("hello")],
+  [readRequests.kind, { label: "read", topic: "read" }],
+  [frames.readReplies.kind, { label: "result", topic: "read" }],
+  [frames.leadership.kind, routine("who leads")],
+  [frames.leaseRequest.kind, routine("lease?")],
+  [frames.leaseGrant.kind, routine("lease")],
+  [frames.leaseRecall.kind, { label: "recall lease", topic: "cache" }],
+  [frames.leaseEnd.kind, { label: "lease ended", topic: "cache" }],
+  [frames.acknowledgement.kind, routine("ok")],
+  [frames.feedItems.kind, { label: "all items", topic: "cache" }],
+]);
+
+export class BazaarFrames {
+  /** For each follower, the last entry with an order that it was sent and has not acknowledged. */
+  readonly #unacknowledged = new Map<string, number>();
+  /** The correlation ids of the submissions that were orders. The others maintain the front-end's session. */
+  readonly #orders = new Set<number>();
+
+  describe(frame: SentFrame): Description {
+    const { kind, body } = frame;
+    if (isStateCopy(kind)) return { label: "snapshot", topic: "replication" };
+    if (kind === frames.submissions.kind) return this.#describeSubmissions(frames.submissions.read(body));
+    if (kind === frames.outcomes.kind) {
+      const isOfOrder = frames.outcomes
+        .read(body)
+        .some(({ correlationId }) => this.#orders.has(correlationId));
+      return isOfOrder ? { label: "reply", topic: "order", role: "reply" } : routine("ok");
+    }
+    // The frame does not contain the ids, and no label needs them.
+    const id = replicaId(1);
+    if (isRaft(kind)) return this.#describeRaft(readMessage(kind, body, { id, incarnation: 0 }, id), frame);
+    if (kind === frames.invalidation.kind || kind === frames.coveredInvalidation.kind) {
+      const { scope } = frames.invalidation.read(body);
+      const isEmpty = scope.kind === "items" && scope.items.length === 0;
+      return isEmpty ? routine("tick") : { label: "invalidate", topic: "cache", role: "invalidation" };
+    }
+    if (kind !== frames.change.kind) return byKind.get(kind) ?? routine("status");
+    const [rowCount] = frames.change.read(body).rows;
+    return rowCount === 0 ? routine("tick") : { label: "new stock", topic: "cache" };
+  }
+
+  #describeSubmissions(submissions: readonly Submission[]): Description {
+    const orders = [];
+    for (const { correlationId, command: bytes } of submissions) {
+      const command = schema.command.read(new ByteReader(bytes)) as Command;
+      // A restarted front-end uses the same ids again.
+      this.#orders.delete(correlationId);
+      if (command.kind !== "place") continue;
+      this.#orders.add(correlationId);
+      orders.push(command);
+    }
+    return orders.length === 0
+      ? routine("session")
+      : { label: ordersLabel(orders), topic: "order", role: "order" };
+  }
+
+  #describeRaft(message: Message, { from, to }: SentFrame): Description {
+    switch (message.kind) {
+      case "append": {
+        const last = message.entries.findLast((entry) => ordersIn(entry).length > 0);
+        if (last === undefined) return routine(message.entries.length === 0 ? "heartbeat" : "tick");
+        this.#unacknowledged.set(to, last.index);
+        return { label: `copy entry ${last.index}`, topic: "replication" };
+      }
+      case "accepted": {
+        const index = this.#unacknowledged.get(from);
+        if (index === undefined || message.match < index) return routine("ok");
+        this.#unacknowledged.delete(from);
+        return { label: `have entry ${index}`, topic: "replication" };
+      }
+      case "rejected":
+        return { label: "rejected", topic: "replication" };
+      case "vote-request":
+        return { label: message.pre ? "could I lead?" : "vote for me", topic: "election" };
+      case "vote-reply":
+        return { label: message.ballot === "granted" ? "yes" : "no", topic: "election" };
+      case "timeout-now":
+        return { label: "take over", topic: "election" };
+      case "recover-request":
+      case "recover-grant":
+      case "stale-incarnation":
+        return { label: "recovery", topic: "replication" };
+      case "received":
+      case "quiesce":
+      case "wake":
+        return routine(message.kind);
+      default:
+        return unreachable(message);
+    }
+  }
+}

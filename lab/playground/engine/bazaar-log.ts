@@ -1,0 +1,95 @@
+/** Reads the end of a replica's write-ahead log from its simulated disk, so that it shows while the replica is down too. */
+import { type Command, decodeBatch } from "../../../src/app/schema.ts";
+import { logIndex, term } from "../../../src/lib/units.ts";
+import { count } from "../../../src/protocol/process-events.ts";
+import type { Entry } from "../../../src/replication/raft/message.ts";
+import {
+  entryHeaderBytes,
+  groupField,
+  groupHeaderBytes,
+  membershipBit,
+  readUint64,
+  viewOf,
+} from "../../../src/replication/wal/segment-format.ts";
+import type { SimDisk } from "../../sim/machines/disk.ts";
+import { allGroups } from "../../sim/machines/log-damage.ts";
+import type { EntryView } from "../protocol.ts";
+import { entriesMax } from "./implementation.ts";
+
+/** Only this many of the last writes are read. */
+const groupsMax = 200;
+
+const commandsIn = ({ kind, payload }: Entry): readonly Command[] =>
+  kind === "membership" || payload.length === 0 ? [] : decodeBatch(payload).commands;
+
+export const ordersIn = (entry: Entry) => commandsIn(entry).filter((command) => command.kind === "place");
+
+/** For example `1 Lamp, id 2.7`. An id consists of the front-end's session and a sequence number. */
+export function ordersLabel(orders: ReturnType<typeof ordersIn>): string {
+  const id = orders[0]?.id;
+  const line = orders[0]?.lines[0];
+  if (orders.length > 1 || id?.kind !== "session" || line?.item.kind !== "name")
+    return count(orders.length, "order");
+  return `${line.quantity} ${line.item.name}, id ${id.session}.${id.sequence}`;
+}
+
+/** Returns a function that gives the log's last entries. It decodes them only if the log has changed. */
+export function logViewer(disk: SimDisk): () => readonly EntryView[] {
+  let known = { key: "", views: [] as readonly EntryView[] };
+  return () => {
+    const { files, logBase } = disk;
+    const groups = allGroups(files).slice(-groupsMax);
+    const key = JSON.stringify([disk.times.machine.generation, logBase, groups[0], groups.at(-1)]);
+    if (key === known.key) return known.views;
+    const log: Entry[] = [];
+    for (const entry of groups.flatMap(({ path, offset }) => entriesOfGroup(files.bytes(path), offset))) {
+      // A write replaces all entries from its first index on.
+      while ((log.at(-1)?.index ?? 0) >= entry.index) log.pop();
+      if (entry.index > logBase) log.push(entry);
+    }
+    known = { key, views: viewsOf(log).slice(-entriesMax) };
+    return known.views;
+  };
+}
+
+function entriesOfGroup(segment: Uint8Array, offset: number): readonly Entry[] {
+  const view = viewOf(segment);
+  const first = readUint64(view, offset + groupField.firstIndex);
+  let end = offset + groupHeaderBytes;
+  return Array.from({ length: view.getUint32(offset + groupField.entries, true) }, (_, i) => {
+    const start = end;
+    const lengthAndKind = view.getUint32(start, true);
+    end += entryHeaderBytes + (lengthAndKind % membershipBit);
+    return {
+      index: logIndex(first + i),
+      term: term(readUint64(view, start + 4)),
+      kind: lengthAndKind >= membershipBit ? "membership" : "command",
+      payload: segment.subarray(start + entryHeaderBytes, end),
+    };
+  });
+}
+
+function viewsOf(log: readonly Entry[]): readonly EntryView[] {
+  const views: EntryView[] = [];
+  const seenIds = new Set<string>();
+  for (const entry of log) {
+    const place = { index: entry.index, term: entry.term };
+    const commands = commandsIn(entry);
+    const orders = commands.filter((command) => command.kind === "place");
+    if (orders.length === 0) {
+      const label = commands.length === 0 ? "new leader" : "routine";
+      if (label === "routine" && views.at(-1)?.label === label) views.pop();
+      views.push({ ...place, kind: "other", label, requests: [] });
+      continue;
+    }
+    const seenBefore = seenIds.size;
+    for (const { id } of orders) seenIds.add(JSON.stringify(id));
+    views.push({
+      ...place,
+      kind: seenIds.size > seenBefore ? "order" : "repeat",
+      label: ordersLabel(orders),
+      requests: orders.map(({ reference }) => Number(reference)),
+    });
+  }
+  return views;
+}

@@ -1,0 +1,170 @@
+/** The clients of one system: the visitor and the crowd. They send each request once, and have the answers judged. */
+import { parseBody, parseItem, parseOrder, parseRefusal } from "../../../src/client/parse.ts";
+import { seededRandom } from "../../../src/lib/random.ts";
+import { insufficientStock, type Operation } from "../../check/history.ts";
+import type { Schedule } from "../../sim/machines/schedule.ts";
+import type { Outcome, Request } from "../../sim/modules/http.ts";
+import { HttpClient, type Reply } from "../../sim/world/http-client.ts";
+import type { ItemName, RequestView, VerdictView } from "../protocol.ts";
+import type { Narrate } from "./implementation.ts";
+import { judge } from "./judge.ts";
+import { keepNewest } from "./newest.ts";
+import { addressOf, market } from "./shop.ts";
+
+/** Longer than either front-end tries. */
+const timeoutMs = 15_000;
+/** A buyer of the crowd rests for up to this long after each order. */
+const restMsMax = 4_000;
+const shownMax = 8;
+/** A check reads the whole history. So the crowd's answers are checked only when their number has grown by this factor. */
+const growthBetweenChecks = 1.02;
+
+type Sender = RequestView["by"];
+
+export interface BuyerRequest {
+  readonly by: Sender;
+  operation: Operation;
+  answer?: RequestView["answer"];
+  trace?: readonly string[];
+}
+
+export class Buyers {
+  verdict: VerdictView = judge([]);
+  /** The visitor's unanswered requests, keyed by their HTTP requests. */
+  readonly pending = new Map<object, BuyerRequest>();
+  readonly #http: HttpClient;
+  readonly #narrate: Narrate;
+  readonly #doubled: ReadonlySet<number> | undefined;
+  /** The requests that the checkers must know. After a violation, only those that show it. */
+  readonly #history = new Set<BuyerRequest>();
+  readonly #shown: Record<Sender, BuyerRequest[]> = { visitor: [], crowd: [] };
+  /** The numbers of the buyers whose loops are running. */
+  readonly #shopping = new Set<number>();
+  #crowdSize = 0;
+  #lastId = 0;
+  #answers = 0;
+  #checkedAnswers = 0;
+
+  constructor(schedule: Schedule, narrate: Narrate, doubled: ReadonlySet<number> | undefined) {
+    this.#http = new HttpClient(schedule);
+    this.#narrate = narrate;
+    this.#doubled = doubled;
+  }
+
+  get crowdSize(): number {
+    return this.#crowdSize;
+  }
+
+  setCrowd(size: number): void {
+    this.#crowdSize = size;
+    for (let buyer = 0; buyer < size; buyer++) if (!this.#shopping.has(buyer)) void this.#shop(buyer);
+  }
+
+  async #shop(buyer: number): Promise<void> {
+    // With a generator of its own, a buyer rests equally long in both systems.
+    const random = seededRandom(buyer);
+    this.#shopping.add(buyer);
+    await this.#http.wait((random() * restMsMax) / 4);
+    while (buyer < this.#crowdSize) {
+      await this.lookUp("Rope", "crowd");
+      await this.buy("Rope", 1, "crowd");
+      await this.#http.wait(random() * restMsMax);
+    }
+    this.#shopping.delete(buyer);
+  }
+
+  lookUp(item: ItemName, by: Sender = "visitor"): Promise<void> {
+    const asked = { client: ++this.#lastId, op: "read", item } as const;
+    return this.#send(by, asked, { method: "GET", url: `/${market.resource}/${item}` });
+  }
+
+  buy(item: ItemName, quantity: number, by: Sender = "visitor"): Promise<void> {
+    const asked = { client: ++this.#lastId, op: "order", side: "buy", item, quantity } as const;
+    // The reference lets the playground find the order in the logs. Neither system uses it to detect a repetition.
+    const body = JSON.stringify({ name: item, quantity, reference: `${asked.client}` });
+    const headers = { "content-type": "application/json" };
+    return this.#send(by, asked, { method: "POST", url: "/orders", headers, body });
+  }
+
+  async #send(by: Sender, asked: Omit<Operation, "start" | "end" | "status">, http: Request): Promise<void> {
+    const start = this.#http.nowNs;
+    const request: BuyerRequest = { by, operation: { ...asked, start, end: null, status: null } };
+    keepNewest(this.#shown[by], request, shownMax);
+    if (this.verdict.kind !== "broken") this.#history.add(request);
+    if (by === "visitor") this.pending.set(http, request);
+    const outcome = await this.#http.request(addressOf("frontend-1").port, http, timeoutMs);
+    this.pending.delete(http);
+    const end = this.#http.nowNs;
+    const isDecided = outcome.kind === "reply" && outcome.status < 500;
+    const { text, ...facts } = isDecided
+      ? readReply(asked.op, outcome)
+      : { text: failureText(asked.op, outcome) };
+    request.answer = { text, isOk: isDecided && outcome.status === 200, tookMs: (end - start) / 1e6 };
+    this.#narrate(`The buyer is told: “${text}”.`);
+    if (isDecided) {
+      request.operation = { ...request.operation, ...facts, end, status: outcome.status };
+      if (
+        ++this.#answers >= this.#checkedAnswers * growthBetweenChecks ||
+        by === "visitor" ||
+        this.#crowdSize === 0
+      )
+        this.#check();
+    } else if (asked.op === "read" || hadNoEffect(outcome)) this.#history.delete(request);
+  }
+
+  #check(): void {
+    if (this.verdict.kind === "broken") return;
+    this.#checkedAnswers = this.#answers;
+    const operations = [...this.#history].map(({ operation }) => operation);
+    const verdict = judge(
+      operations.filter(({ op, end }) => op === "order" || end !== null),
+      this.#doubled,
+    );
+    this.verdict = verdict;
+    if (verdict.kind !== "broken") return;
+    for (const request of this.#history)
+      if (!verdict.requests.includes(request.operation.client)) this.#history.delete(request);
+  }
+
+  view(): readonly RequestView[] {
+    const evidence = this.verdict.kind === "broken" ? this.#history : [];
+    const requests = new Set([...evidence, ...this.#shown.visitor, ...this.#shown.crowd]);
+    return [...requests].map(viewOf).sort((a, b) => a.id - b.id);
+  }
+}
+
+function viewOf({ by, operation, answer, trace = [] }: BuyerRequest): RequestView {
+  const { client, op, item, quantity, start } = operation;
+  const text = op === "read" ? `Look up ${item}` : `Buy ${quantity} ${item}`;
+  return { id: client, by, text, sentMs: start / 1e6, answer, trace };
+}
+
+/** With status 503, Bazaar promises that the order was not carried out. The checkers hold it to that. */
+const hadNoEffect = (outcome: Outcome): boolean =>
+  outcome.kind === "refused" || (outcome.kind === "reply" && outcome.status === 503);
+
+function failureText(op: Operation["op"], outcome: Outcome): string {
+  const failure = outcome.kind === "reply" ? `Error ${outcome.status}` : "No answer";
+  if (op === "read") return failure;
+  return `${failure}: ${hadNoEffect(outcome) ? "nothing was ordered" : "the outcome is unknown"}`;
+}
+
+function readReply(
+  op: Operation["op"],
+  { status, headers, body }: Reply,
+): Partial<Operation> & { text: string } {
+  const { data, error } = parseBody(body);
+  const position = headers.has("bazaar-position") ? { position: Number(headers.get("bazaar-position")) } : {};
+  if (status !== 200) {
+    const { reason, available } = parseRefusal(error, status);
+    const text = `Refused: ${reason === insufficientStock ? `${available} in stock` : reason}`;
+    return { ...position, reason, value: { quantity: available }, text };
+  }
+  if (op === "order") {
+    const { number } = parseOrder(data);
+    return { ...position, number, text: `Confirmed as order ${number}` };
+  }
+  const { quantity, volume } = parseItem(data);
+  const source = headers.get("x-cache")?.toLowerCase() === "hit" ? ", from the cache" : "";
+  return { ...position, value: { quantity, volume }, text: `${quantity} in stock${source}` };
+}

@@ -1,0 +1,76 @@
+/** Gives the buyers' history to the checkers (lab/check), and puts their verdict into plain words. */
+import { count } from "../../../src/protocol/process-events.ts";
+import { checkByPosition } from "../../check/by-position.ts";
+import { explain } from "../../check/explanation.ts";
+import type { Operation, Recording } from "../../check/history.ts";
+import { type Contradiction, checkLinearizable } from "../../check/linearizable.ts";
+import type { VerdictView } from "../protocol.ts";
+import { market } from "./shop.ts";
+
+const initial = market.items.map(({ name, quantity }) => ({ item: name, quantity, volume: 0 }));
+/** The search may visit this many configurations beyond one for each operation. More would stall the page. */
+const extraConfigurationsMax = 10_000;
+
+/**
+ * The `client` of an operation is the id of its request. `doubled` never decides the verdict: it only tells which
+ * order has caused a violation.
+ */
+export function judge(
+  operations: readonly Operation[],
+  doubled: ReadonlySet<number> = new Set(),
+): VerdictView {
+  const hasPositions = operations.some(({ position }) => position !== undefined);
+  const history: Recording = {
+    header: { complete: true, initial, ...(!hasPositions && { positions: false }) },
+    operations,
+  };
+  const search = checkLinearizable(history, {
+    configurationsMax: operations.length + extraConfigurationsMax,
+  });
+  const byPosition = hasPositions ? checkByPosition(history) : undefined;
+  const violation = byPosition?.kind === "illegal" ? byPosition.violations[0] : undefined;
+  const contradiction = search.contradictions[0] ?? (violation && { violation });
+  if (contradiction !== undefined) return broken(history, contradiction, doubled);
+  const noProof = { proof: undefined, requests: [] };
+  if (search.kind === "undecided" && !hasPositions)
+    return {
+      kind: "undecided",
+      text: "The checker gave up: too many orders have an unknown outcome.",
+      ...noProof,
+    };
+  const answers = operations.filter(({ end }) => end !== null).length;
+  const text =
+    answers === 0
+      ? "No buyer has an answer yet."
+      : `The checker accepts ${count(answers, "answer")}: one shop that serves its buyers in turn could have said the same.`;
+  return { kind: "holds", text, ...noProof };
+}
+
+function broken(history: Recording, contradiction: Contradiction, doubled: ReadonlySet<number>): VerdictView {
+  const { violation, deadEnd } = contradiction;
+  const proof = `${violation.message}\n\n${explain(history, contradiction)}`;
+  const shown = deadEnd?.stuck.value?.quantity;
+  if (deadEnd === undefined || shown === undefined) {
+    const text = `The checker rejects the answers: ${violation.message}.`;
+    return { kind: "broken", text, proof, requests: violation.operations.map(({ client }) => client) };
+  }
+  const { stuck, state } = deadEnd;
+  const orders = history.operations.filter(({ op, item }) => op === "order" && item === stuck.item);
+  const isStale = shown > state.quantity;
+  const culprit = isStale
+    ? orders.findLast(({ status, end }) => status === 200 && end !== null && end <= stuck.start)
+    : orders.find(({ client }) => doubled.has(client));
+  const name = culprit?.number === undefined ? "An unconfirmed order" : `Order ${culprit.number}`;
+  const cause = isStale
+    ? "was confirmed before, but the answer does not show it"
+    : "took its stock more than once";
+  const finding = `A buyer was told that the stock of ${stuck.item} is ${shown}, but the buyers' orders leave ${state.quantity}.`;
+  return {
+    kind: "broken",
+    text: culprit === undefined ? finding : `${finding} ${name} ${cause}.`,
+    proof,
+    requests: [...new Set(culprit === undefined ? violation.operations : [culprit, stuck])].map(
+      ({ client }) => client,
+    ),
+  };
+}

@@ -1,0 +1,53 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Action } from "../protocol.ts";
+import { decodeLink, encodeLink, type RunRecord, runUsMax } from "./link.ts";
+
+const record: RunRecord = {
+  seed: 7,
+  story: "reply-lost",
+  actions: [
+    { atUs: 0, action: { kind: "next-step" } },
+    { atUs: 250, action: { kind: "buy", item: "Lamp", quantity: 2 } },
+    { atUs: 250, action: { kind: "cut", a: "leader", b: "order-1" } },
+  ],
+  untilUs: 900,
+};
+const linkOf = (changes: Partial<RunRecord> = {}): string =>
+  encodeLink("0.5", { ...record, ...changes }) ?? "";
+
+test("a link holds the whole record, in characters that a URL leaves alone", () => {
+  assert.deepEqual(decodeLink("0.5", new URL(`file:///page#${linkOf()}`).hash.slice(1)), record);
+  assert.equal(decodeLink("9.9", "story=leader-dies").story, "leader-dies");
+});
+
+test("a link that is cut short or altered at any place is refused", () => {
+  const link = linkOf();
+  for (let at = 0; at < link.length; at++) {
+    const altered = `${link.slice(0, at)}${link[at] === "1" ? 2 : 1}${link.slice(at + 1)}`;
+    for (const text of [link.slice(0, at), altered]) assert.throws(() => decodeLink("0.5", text), /damaged/);
+  }
+});
+
+test("a correct checksum does not excuse impossible actions or times", () => {
+  const only = (action: Action) => ({ actions: [{ atUs: 0, action }] });
+  for (const changes of [
+    only({ kind: "crowd", buyers: 1e6 }),
+    only({ kind: "wipe", target: "catalog-1" }),
+    { actions: record.actions.toReversed() },
+    { untilUs: 249 },
+    { untilUs: runUsMax + 1 },
+  ])
+    assert.throws(() => decodeLink("0.5", linkOf(changes)), /damaged/);
+});
+
+test("other versions, unknown stories and oversized links have their own messages", () => {
+  assert.throws(() => decodeLink("0.6", linkOf()), /made by version 0\.5/);
+  for (const name of ["constructor", "<b>"])
+    assert.throws(
+      () => decodeLink("0.5", `story=${name}`),
+      /^Refusal: This link names a story that does not exist/,
+    );
+  assert.throws(() => decodeLink("0.5", "x".repeat(1e6)), /more than 8000 characters/);
+  assert.equal(linkOf({ actions: Array(1_000).fill(record.actions[0]) }), "");
+});

@@ -1,0 +1,134 @@
+/**
+ * A run as a URL fragment: `v=VERSION&seed=1&do=0.buy.Lamp.1_25000.kill.leader&until=900000&sum=CHECKSUM`. Times are
+ * microseconds since the start. The checksum detects a link that was cut short or altered. `story=NAME` alone opens a
+ * story in any version. No message quotes a link, except for a well-formed version.
+ */
+import { crc32 } from "node:zlib";
+import {
+  type Action,
+  buyersMax,
+  itemNames,
+  processNames,
+  quantityMax,
+  type StoryName,
+  storyTitles,
+} from "../protocol.ts";
+import { replicaNames } from "./shop.ts";
+
+/** A run keeps its orders and its history, so these limits bound its memory. */
+export const runLimits = { minutes: 60, actions: 2_000 } as const;
+export const runUsMax = runLimits.minutes * 60e6;
+const linkLengthMax = 8_000;
+
+/** The request cannot be carried out. The message is for the visitor. */
+export class Refusal extends Error {
+  override readonly name = "Refusal";
+}
+
+export interface TimedAction {
+  readonly atUs: number;
+  readonly action: Action;
+}
+
+/** Everything that decides a run. */
+export interface RunRecord {
+  readonly seed: number;
+  readonly story: StoryName | undefined;
+  readonly actions: readonly TimedAction[];
+  readonly untilUs: number;
+}
+
+const range = (from: number, to: number): number[] =>
+  Array.from({ length: to - from + 1 }, (_, i) => from + i);
+const target = [...processNames, "leader"];
+
+/** The fields of each action, with their possible values. */
+const actionFields: Readonly<Record<Action["kind"], Readonly<Record<string, readonly unknown[]>>>> = {
+  "look-up": { item: itemNames },
+  buy: { item: itemNames, quantity: range(1, quantityMax) },
+  crowd: { buyers: range(0, buyersMax) },
+  kill: { target },
+  restart: { target },
+  pause: { target },
+  resume: { target },
+  wipe: { target: [...replicaNames, "leader"] },
+  isolate: { target },
+  cut: { a: target, b: target },
+  heal: {},
+  "heal-all": {},
+  "next-step": {},
+};
+
+const fieldsOf = (kind: string) =>
+  Object.hasOwn(actionFields, kind) ? Object.entries(actionFields[kind as Action["kind"]]) : undefined;
+
+/** Throws a `Refusal` unless a link can contain the action. */
+export function checkAction(action: Action): void {
+  const fields = fieldsOf(action.kind);
+  if (fields === undefined) throw new Refusal("There is no such action.");
+  for (const [name, values] of fields)
+    if (!values.includes(Reflect.get(action, name)))
+      throw new Refusal(`The ${name} for “${action.kind}” must be one of: ${values.join(", ")}.`);
+}
+
+const withChecksum = (text: string): string =>
+  `${text}&sum=${crc32(new TextEncoder().encode(text)).toString(36)}`;
+
+/** Returns `undefined` if the link would be too long. */
+export function encodeLink(
+  version: string,
+  { seed, story, actions, untilUs }: RunRecord,
+): string | undefined {
+  const words = actions.map(({ atUs, action }) => {
+    const values = Object.keys(actionFields[action.kind]).map((name) => Reflect.get(action, name));
+    return [atUs, action.kind, ...values].join(".");
+  });
+  const start = `v=${version}&seed=${seed}${story === undefined ? "" : `&story=${story}`}`;
+  const link = withChecksum(`${start}&do=${words.join("_")}&until=${untilUs}`);
+  return link.length > linkLengthMax ? undefined : link;
+}
+
+const linkPattern =
+  /^(v=([\w.-]{1,40})&seed=(\d{1,16})(?:&story=([a-z-]+))?&do=([\w.-]*)&until=(\d{1,16}))&sum=\w+$/;
+
+const damaged = (): Refusal =>
+  new Refusal(
+    "This link is damaged or incomplete, so its run cannot be replayed. Copy the whole link again.",
+  );
+
+/** Throws a `Refusal` if this version cannot replay the link. */
+export function decodeLink(version: string, link: string): RunRecord {
+  if (link.length > linkLengthMax)
+    throw new Refusal(
+      `This link has more than ${linkLengthMax} characters, so the playground did not make it. Copy it again.`,
+    );
+  if (link.startsWith("story="))
+    return { seed: 1, story: storyNamed(link.slice("story=".length)), actions: [], untilUs: 0 };
+  const [, checked = "", madeBy, seed, story, words = "", until] = linkPattern.exec(link) ?? [];
+  if (madeBy === undefined || withChecksum(checked) !== link) throw damaged();
+  if (madeBy !== version)
+    throw new Refusal(
+      `This link was made by version ${madeBy}, and would run differently in this version, ${version}. Open it in the playground that made it.`,
+    );
+  const untilUs = Number(until);
+  const actions = words === "" ? [] : words.split("_").map(decodeAction);
+  const isOrdered = actions.every(({ atUs }, i) => atUs <= (actions[i + 1]?.atUs ?? untilUs));
+  if (!isOrdered || untilUs > runUsMax) throw damaged();
+  return { seed: Number(seed), story: story === undefined ? undefined : storyNamed(story), actions, untilUs };
+}
+
+function storyNamed(name: string): StoryName {
+  if (Object.hasOwn(storyTitles, name)) return name as StoryName;
+  throw new Refusal("This link names a story that does not exist. Choose one from the list.");
+}
+
+function decodeAction(text: string): TimedAction {
+  const [at = "", kind = "", ...words] = text.split(".");
+  const fields = fieldsOf(kind)?.map(([name, values], i) => [
+    name,
+    values.find((value) => `${value}` === words[i]),
+  ]);
+  if (!/^\d+$/.test(at) || fields?.length !== words.length || fields.some(([, value]) => value === undefined))
+    throw damaged();
+  return { atUs: Number(at), action: { kind, ...Object.fromEntries(fields) } };
+}

@@ -1,0 +1,66 @@
+/**
+ * Answers the page's requests. It needs the simulator's substitutions: the bundle has them built in, and Node gets them
+ * from lab/sim/hooks.ts.
+ */
+import type { Request, Response } from "../protocol.ts";
+import { decodeLink, Refusal, type RunRecord } from "./link.ts";
+import { Run } from "./run.ts";
+
+export class Playground {
+  readonly #version: string;
+  #run: Run | undefined;
+  #previous: Promise<unknown> = Promise.resolve();
+
+  /** `version` identifies the simulated code, in up to 40 letters, digits, dots and hyphens. Links work only with the same. */
+  constructor(version: string) {
+    this.#version = version;
+  }
+
+  /** Never rejects. A request waits for the earlier ones. */
+  handle(request: Request): Promise<Response> {
+    const response = this.#previous.then(() => this.#answer(request));
+    this.#previous = response;
+    return response;
+  }
+
+  close(): void {
+    this.#run?.close();
+    this.#run = undefined;
+  }
+
+  async #answer(request: Request): Promise<Response> {
+    try {
+      const run = await this.#carryOut(request);
+      return { kind: "view", view: run.view(this.#version) };
+    } catch (error) {
+      if (error instanceof Refusal) return { kind: "refused", message: error.message };
+      this.close();
+      return {
+        kind: "refused",
+        message: `The simulation stopped because of a bug (${error}). Start a new run.`,
+      };
+    }
+  }
+
+  async #carryOut(request: Request): Promise<Run> {
+    if (request.kind === "open") return await this.#start(decodeLink(this.#version, request.link));
+    if (request.kind === "start")
+      return await this.#start({ seed: request.seed, story: request.story, actions: [], untilUs: 0 });
+    const run = this.#run;
+    if (run === undefined) throw new Refusal("Nothing is running. Start a new run.");
+    if (request.kind === "act") run.act(request.action);
+    else if (request.kind === "advance") await run.advance(request.ms, request.stopsAtMessage);
+    else await run.advanceToMessage(request.skipsRoutine);
+    return run;
+  }
+
+  async #start(record: RunRecord): Promise<Run> {
+    if (!Number.isSafeInteger(record.seed) || record.seed < 0)
+      throw new Refusal("The seed must be an integer from 0 up.");
+    this.close();
+    const run = new Run(record);
+    this.#run = run;
+    await run.start();
+    return run;
+  }
+}

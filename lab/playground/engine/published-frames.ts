@@ -1,0 +1,107 @@
+/** Labels the frames of the published protocol, and narrates them. Its processes report almost no events themselves. */
+import { count } from "../../../src/protocol/process-events.ts";
+import { frames } from "../../course/link.ts";
+import type { OrderRequest, Reply, Request } from "../../course/messages.ts";
+import type { Narrate } from "./implementation.ts";
+import { keepNewest } from "./newest.ts";
+import { type Description, routine, type SentFrame } from "./traffic.ts";
+
+/** The number of requests that are remembered, to recognise their replies and repetitions. */
+const rememberedMax = 500;
+
+export class PublishedFrames {
+  /** The ids of the buyers' requests for which the catalog has taken stock more than once. */
+  readonly doubled = new Set<number>();
+  readonly #narrate: Narrate;
+  readonly #requests: { readonly key: string; readonly request: Request }[] = [];
+  /** The references of the orders that the front-end has sent, and of those that have taken stock. */
+  readonly #sent: OrderRequest["reference"][] = [];
+  readonly #taken: OrderRequest["reference"][] = [];
+
+  constructor(narrate: Narrate) {
+    this.#narrate = narrate;
+  }
+
+  describe(frame: SentFrame): Description {
+    const { kind, body, from, to } = frame;
+    if (kind !== frames.request && kind !== frames.reply)
+      return routine(kind === frames.failed ? "error" : "hello");
+    const key = `${kind === frames.request ? [from, to] : [to, from]} ${body.varint()}`;
+    const content: unknown = JSON.parse(body.string());
+    if (kind === frames.reply)
+      return this.#reply(
+        content as Reply,
+        this.#requests.findLast((each) => each.key === key)?.request,
+        frame,
+      );
+    keepNewest(this.#requests, { key, request: content as Request }, rememberedMax);
+    return this.#request(content as Request, frame);
+  }
+
+  #request(request: Request, { from, to }: SentFrame): Description {
+    switch (request.kind) {
+      case "trade":
+        if (to === "catalog-1") return { label: "take stock", topic: "order" };
+        this.#narrate(
+          this.#sent.includes(request.wish.reference)
+            ? `The front-end has no reply, so it sends the order again, to ${to}. Without an id, it looks like a new order.`
+            : `The front-end sends the order to the leader, ${to}. The order has no id.`,
+        );
+        keepNewest(this.#sent, request.wish.reference, rememberedMax);
+        return { label: `${request.wish.quantity} ${request.wish.name}`, topic: "order", role: "order" };
+      case "record":
+        this.#narrate(`${from} writes order ${request.order.number} to its log.`);
+        return { label: `copy order ${request.order.number}`, topic: "replication" };
+      case "invalidate":
+        this.#narrate(
+          "The catalog changes the stock, and tells the front-end to drop the item from its cache.",
+          "cache",
+        );
+        return { label: "invalidate", topic: "cache", role: "invalidation" };
+      case "leader-is":
+        this.#narrate(`The front-end picks order-${request.id} as the new leader.`);
+        return { label: `order-${request.id} leads`, topic: "election" };
+      case "ping":
+        return { label: "ping", topic: "election" };
+      case "missed":
+        return { label: "missed orders?", topic: "replication" };
+      default:
+        return { label: "read", topic: "read" };
+    }
+  }
+
+  #reply(reply: Reply, request: Request | undefined, { from, to }: SentFrame): Description {
+    if (reply.kind === "orders") {
+      const label = count(reply.orders.length, "order");
+      this.#narrate(
+        `${to} asks for the orders after its own last one, and gets ${label}. Nobody compares the logs with the stock.`,
+      );
+      return { label, topic: "replication" };
+    }
+    switch (request?.kind) {
+      case "trade":
+        if (to === "frontend-1") return { label: "reply", topic: "order", role: "reply" };
+        if (reply.kind !== "item") return { label: "refused", topic: "order" };
+        this.#stockTaken(request.wish, to, reply.item.quantity);
+        return { label: "taken", topic: "order" };
+      case "record":
+        this.#narrate(`${from} confirms its copy of order ${request.order.number}.`);
+        return { label: `have order ${request.order.number}`, topic: "replication" };
+      case "invalidate":
+        return { label: "dropped", topic: "cache" };
+      case "ping":
+      case "leader-is":
+        return { label: "ok", topic: "election" };
+      default:
+        return { label: "result", topic: "read" };
+    }
+  }
+
+  #stockTaken({ name, quantity, reference }: OrderRequest, replica: string, left: number): void {
+    const isAgain = this.#taken.includes(reference);
+    if (isAgain) this.doubled.add(Number(reference));
+    else keepNewest(this.#taken, reference, rememberedMax);
+    const again = isAgain ? " again, for the same order" : "";
+    this.#narrate(`${replica} has taken ${quantity} ${name} from the catalog's stock${again}: ${left} left.`);
+  }
+}

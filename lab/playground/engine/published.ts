@@ -1,0 +1,91 @@
+/** The published protocol (lab/course) in the playground. */
+import type { ProcessHost, RunningProcess } from "../../../src/protocol/process.ts";
+import { readLines } from "../../course/files.ts";
+import type { FrontEnd } from "../../course/frontend.ts";
+import type { CourseItem, CourseOrder } from "../../course/messages.ts";
+import { startCourseCatalog, startCourseFrontend, startCourseOrder } from "../../course/processes.ts";
+import { simulatedCluster as cluster } from "../../sim/modules/net.ts";
+import { removeTextFile, textAt } from "../../sim/modules/text-files.ts";
+import type { CacheView, EntryView, ProcessName, StockView } from "../protocol.ts";
+import { entriesMax, type Implementation, type Narrate, type Processes } from "./implementation.ts";
+import { PublishedFrames } from "./published-frames.ts";
+import { addressOf, market, replicaNames, roleOf } from "./shop.ts";
+import type { Description, SentFrame } from "./traffic.ts";
+
+const logFile = (name: ProcessName): string => `/${name}/orders.log`;
+
+export class Published implements Implementation {
+  readonly engine = "course";
+  readonly #processes: Processes;
+  readonly #frames: PublishedFrames;
+  /** The entries of each log, and the text from which they were read. */
+  readonly #logs = new Map<ProcessName, { readonly text: string; readonly entries: readonly EntryView[] }>();
+  #cached: FrontEnd["cached"] = new Map();
+
+  constructor(processes: Processes, narrate: Narrate) {
+    this.#processes = processes;
+    this.#frames = new PublishedFrames(narrate);
+  }
+
+  get doubled(): ReadonlySet<number> {
+    return this.#frames.doubled;
+  }
+
+  async start(name: ProcessName, host: ProcessHost): Promise<RunningProcess> {
+    const listen = addressOf(name);
+    const common = { log: "course", cluster, name, id: listen.id, directory: `/${name}` } as const;
+    const peers = { orders: replicaNames.map(addressOf), catalog: addressOf("catalog-1") };
+    const role = roleOf(name);
+    if (role === "catalog") return await startCourseCatalog({ role, ...common, listen, market });
+    if (role === "order") return await startCourseOrder({ role, ...common, ...peers }, host);
+    const cache = market.items.length;
+    const frontend = await startCourseFrontend({ role, ...common, ...peers, listen, cache, market }, host);
+    this.#cached = frontend.cached;
+    return frontend;
+  }
+
+  exited(name: ProcessName): void {
+    if (name === "frontend-1") this.#cached = new Map();
+  }
+
+  wipe(name: ProcessName): void {
+    removeTextFile(logFile(name));
+  }
+
+  describe(frame: SentFrame): Description {
+    return this.#frames.describe(frame);
+  }
+
+  leader(): ProcessName | undefined {
+    const id = this.#processes["frontend-1"].running?.status().leader;
+    return replicaNames.find((name) => addressOf(name).id === id);
+  }
+
+  cache(): CacheView {
+    const items = market.items.flatMap(({ name }) => {
+      const body = this.#cached.get(name)?.body as { readonly data: StockView } | undefined;
+      return body === undefined ? [] : [{ item: name, quantity: body.data.quantity }];
+    });
+    return { items, lease: undefined };
+  }
+
+  entries(name: ProcessName): readonly EntryView[] {
+    const text = textAt(logFile(name)) ?? "";
+    const known = this.#logs.get(name);
+    if (known?.text === text) return known.entries;
+    const lines = text.split("\n").filter((line) => line !== "");
+    const skipped = Math.max(0, lines.length - entriesMax);
+    const entries = lines.slice(skipped).map((line, i): EntryView => {
+      const { quantity, name: item, reference } = JSON.parse(line) as CourseOrder;
+      const label = `${quantity} ${item}`;
+      return { index: skipped + i + 1, term: undefined, kind: "order", label, requests: [Number(reference)] };
+    });
+    this.#logs.set(name, { text, entries });
+    return entries;
+  }
+
+  stock(): readonly StockView[] {
+    const [stored] = readLines<readonly CourseItem[]>(textAt("/catalog-1/stock.json") ?? "").lines;
+    return (stored ?? market.items).map(({ name, quantity }) => ({ item: name, quantity }));
+  }
+}

@@ -1,0 +1,169 @@
+/**
+ * One run of both systems. The seed and the timed actions decide everything in it: neither the size of the steps in
+ * which time passes, nor looking at it, has any effect.
+ */
+import type { Action, SystemName, View } from "../protocol.ts";
+import { Bazaar } from "./bazaar.ts";
+import {
+  checkAction,
+  encodeLink,
+  Refusal,
+  type RunRecord,
+  runLimits,
+  runUsMax,
+  type TimedAction,
+} from "./link.ts";
+import { Published } from "./published.ts";
+import { StoryPlayer } from "./story-player.ts";
+import { networkConditions, System } from "./system.ts";
+
+/** The most time that one request lets pass, so that the worker stays responsive. */
+const advanceUsMax = 1e6;
+
+export class Run {
+  readonly #record: RunRecord;
+  readonly #systems: Readonly<Record<SystemName, System>>;
+  readonly #actions: TimedAction[] = [];
+  #story: StoryPlayer | undefined;
+  #nowUs = 0;
+  #isReplaying = true;
+
+  /** The record of a new run has no actions. Only one run can be open at a time. */
+  constructor(record: RunRecord) {
+    this.#record = record;
+    this.#systems = {
+      bazaar: new System(record.seed, (processes, narrate) => new Bazaar(processes, narrate)),
+      published: new System(record.seed, (processes, narrate) => new Published(processes, narrate)),
+    };
+  }
+
+  async start(): Promise<void> {
+    for (const system of Object.values(this.#systems)) await system.start();
+    this.#story = this.#record.story && new StoryPlayer(this.#record.story, this.#systems);
+    this.#replayDueActions();
+  }
+
+  close(): void {
+    for (const system of Object.values(this.#systems)) system.close();
+  }
+
+  act(action: Action): void {
+    checkAction(action);
+    this.#checkTime();
+    if (this.#actions.length >= runLimits.actions)
+      throw new Refusal(`A run takes at most ${runLimits.actions} actions. Start a new one.`);
+    const obstacle = this.#obstacleTo(action);
+    if (obstacle !== undefined) throw new Refusal(obstacle);
+    this.#isReplaying = false;
+    this.#carryOut(action);
+  }
+
+  #checkTime(): void {
+    if (this.#nowUs >= runUsMax)
+      throw new Refusal(`A run ends after ${runLimits.minutes} simulated minutes. Start a new one.`);
+  }
+
+  #obstacleTo({ kind }: Action): string | undefined {
+    const state = this.#story?.state ?? "ended";
+    if (kind !== "next-step")
+      return state === "ended" ? undefined : "Finish the story first, or start a run without one.";
+    if (state === "waiting") return undefined;
+    return state === "running" ? "This step has not ended yet." : "There is no next step.";
+  }
+
+  #carryOut(action: Action): void {
+    this.#actions.push({ atUs: this.#nowUs, action });
+    if (action.kind === "next-step") this.#story?.beginStep();
+    else for (const system of Object.values(this.#systems)) system.act(action);
+  }
+
+  get #nextRecorded(): TimedAction | undefined {
+    return this.#record.actions[this.#actions.length];
+  }
+
+  #replayDueActions(): void {
+    while (
+      this.#nextRecorded?.atUs === this.#nowUs &&
+      this.#obstacleTo(this.#nextRecorded.action) === undefined
+    )
+      this.#carryOut(this.#nextRecorded.action);
+    // The actions of a link that was written by hand may not fit its story. The replay then ends early.
+    const isStuck = this.#nextRecorded?.atUs === this.#nowUs || this.#moving.length === 0;
+    if (isStuck || this.#nowUs >= this.#record.untilUs) this.#isReplaying = false;
+  }
+
+  /** The systems in which time passes. */
+  get #moving(): readonly System[] {
+    const story = this.#story;
+    return story === undefined || story.state === "ended" ? Object.values(this.#systems) : story.playing;
+  }
+
+  async advance(ms: number, stopsAtMessage = false): Promise<void> {
+    this.#checkTime();
+    const endUs = Math.min(this.#nowUs + Math.min(Math.ceil(ms * 1_000), advanceUsMax), runUsMax);
+    const { bazaar, published } = this.#systems;
+    const sent = (): number => bazaar.traffic.notableCount + published.traffic.notableCount;
+    const sentBefore = sent();
+    const stepUs = stopsAtMessage ? 1_000 : advanceUsMax;
+    while (this.#nowUs < endUs && sent() === sentBefore)
+      if (!(await this.#advanceTo(Math.min(endUs, this.#nowUs + stepUs)))) return;
+  }
+
+  async advanceToMessage(skipsRoutine: boolean): Promise<void> {
+    this.#checkTime();
+    // No message is both sent and delivered within this time.
+    const safeUs = networkConditions.fastMs * 1_000;
+    for (let passedUs = 0; passedUs < advanceUsMax; passedUs += safeUs) {
+      const waitsUs = this.#moving.flatMap(({ traffic, nowMs }) =>
+        traffic.inFlight.flatMap(({ view: { arrivesMs, topic } }) =>
+          arrivesMs === undefined || (skipsRoutine && topic === "routine")
+            ? []
+            : [Math.floor((arrivesMs - nowMs) * 1_000) + 1],
+        ),
+      );
+      const waitUs = Math.min(...waitsUs);
+      const goesOn = await this.#advanceTo(this.#nowUs + Math.min(waitUs, safeUs));
+      if (!goesOn || waitUs <= safeUs) return;
+    }
+  }
+
+  /** Returns false if time has stopped, at the end of a story's step or of the replay. */
+  async #advanceTo(endUs: number): Promise<boolean> {
+    while (this.#nowUs < Math.min(endUs, runUsMax)) {
+      const systems = this.#moving;
+      if (systems.length === 0) return false;
+      const story = this.#story?.state === "running" ? this.#story : undefined;
+      const tickUs = story === undefined ? runUsMax : (Math.floor(this.#nowUs / 1_000) + 1) * 1_000;
+      const replayUs = this.#isReplaying ? (this.#nextRecorded?.atUs ?? this.#record.untilUs) : runUsMax;
+      const nextUs = Math.min(endUs, tickUs, replayUs);
+      for (const system of systems) await system.advance(nextUs - this.#nowUs);
+      this.#nowUs = nextUs;
+      if (nextUs === tickUs) story?.tick();
+      if (!this.#goesOn(story)) return false;
+    }
+    return true;
+  }
+
+  #goesOn(story: StoryPlayer | undefined): boolean {
+    if (!this.#isReplaying) return story === undefined || story.state === "running";
+    this.#replayDueActions();
+    return this.#isReplaying;
+  }
+
+  view(version: string): View {
+    const { bazaar, published } = this.#systems;
+    const record = this.#isReplaying
+      ? this.#record
+      : { ...this.#record, actions: this.#actions, untilUs: this.#nowUs };
+    return {
+      seed: record.seed,
+      elapsedMs: this.#nowUs / 1_000,
+      link: encodeLink(version, record),
+      replay: this.#isReplaying ? { untilMs: record.untilUs / 1_000 } : undefined,
+      buyers: bazaar.buyers.crowdSize,
+      story: this.#story?.view(),
+      bazaar: bazaar.view(),
+      published: published.view(),
+    };
+  }
+}

@@ -1,0 +1,23 @@
+/** What both systems have in common: their items and the addresses of their processes. */
+import type { ServiceAddress } from "../../../src/lib/net/address.ts";
+import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
+import { type ItemName, itemNames, type ProcessName, processNames } from "../protocol.ts";
+
+/** The crowd buys only rope, so that the visitor can follow the stock of the other items. */
+const initialStock: Readonly<Record<ItemName, number>> = { Lamp: 10, Rope: 5_000, Vase: 1 };
+
+export const market: MarketDefinition = {
+  name: "playground",
+  resource: "items",
+  currency: "USD",
+  sides: ["buy"],
+  items: itemNames.map((name) => ({ name, priceMinor: 500, quantity: initialStock[name] })),
+};
+
+export const roleOf = (name: ProcessName) => name.slice(0, -2) as "frontend" | "catalog" | "order";
+
+export const replicaNames = processNames.filter((name) => roleOf(name) === "order");
+
+export function addressOf(name: ProcessName): ServiceAddress {
+  return { name, id: Number(name.at(-1)), host: "simulated", port: 1_000 + processNames.indexOf(name) };
+}

@@ -1,0 +1,256 @@
+/**
+ * The stories. One script drives both systems, and cannot tell them apart, so both get the same fault at the same step.
+ * A script narrates only what it does or sees. The systems narrate their reactions, and the checkers give the verdicts.
+ */
+import { present } from "../../../src/lib/assert.ts";
+import type { ProcessName, StoryName, StoryView, SystemName, VerdictView } from "../protocol.ts";
+import type { System } from "./system.ts";
+import type { Description, Message } from "./traffic.ts";
+
+export interface Scene {
+  readonly system: System;
+  /** The replica that led when the story began. */
+  readonly leader: ProcessName;
+  /** The message at which the fault aims. */
+  target?: Message | undefined;
+  say(sentence: string): void;
+}
+
+/** Each `yield` lets one simulated millisecond pass. */
+export type Script = Generator<void, void, void>;
+
+interface Step {
+  readonly title: string;
+  /** Whether the captions tell what happens to the cache. */
+  readonly concernsCache?: true;
+  play(scene: Scene): Script;
+}
+
+export interface Story extends Pick<StoryView, "introduction" | "assumption"> {
+  readonly steps: readonly Step[];
+  /** An explanation ends the last caption, but only if the checkers have given the verdict that it explains. */
+  readonly reasons: Readonly<Record<SystemName, Partial<Record<VerdictView["kind"], string>>>>;
+}
+
+function* wait(ms: number): Script {
+  for (let left = ms; left > 0; left--) yield;
+}
+
+function* untilAnswered({ system }: Scene): Script {
+  while (system.buyers.pending.size > 0) yield;
+  // The slower follower and the request's trace need a little longer.
+  yield* wait(110);
+}
+
+/** Orders a lamp, and stops when a message with this role is about halfway. */
+function* orderUntil(role: Description["role"], scene: Scene): Script {
+  scene.system.act({ kind: "buy", item: "Lamp", quantity: 1 });
+  while (scene.target === undefined) {
+    yield;
+    scene.target = scene.system.traffic.inFlight.find(({ roles }) => roles.includes(role));
+  }
+  yield* wait(4);
+}
+
+function* crash({ system, leader, say }: Scene): Script {
+  const sent = system.traffic.inFlight.filter(({ view }) => view.from === leader);
+  for (const { channel } of sent) system.traffic.breakChannel(channel);
+  system.act({ kind: "kill", target: leader });
+  const lost = sent.some(({ roles }) => roles.includes("reply")) ? "its reply is" : "its last messages are";
+  say(`${leader} dies, and ${lost} lost. The front-end cannot know whether the order was carried out.`);
+  yield;
+}
+
+function sayStock({ system, say }: Scene): void {
+  say(`The stock is ${system.implementation.stock().find(({ item }) => item === "Lamp")?.quantity}.`);
+}
+
+function sayCache({ system, say }: Scene): void {
+  const { items, lease } = system.implementation.cache();
+  if (items[0] === undefined) return say("The cache is empty.");
+  const limit = lease
+    ? `only under a lease: the leader's permission, which ends after ${lease.lengthMs} ms unless it is renewed`
+    : "until it is told to drop it";
+  return say(`The cache says ${items[0].quantity}. The front-end uses that ${limit}.`);
+}
+
+function* lookUp(scene: Scene): Script {
+  scene.system.act({ kind: "look-up", item: "Lamp" });
+  yield* untilAnswered(scene);
+}
+
+const retry: Step = { title: "The front-end tries again, with a new leader", play: untilAnswered };
+const finalLookUp: Step = { title: "The buyer ordered 1 of 10 lamps. How many are left?", play: lookUp };
+
+const leaderDies: Story = {
+  reasons: {
+    bazaar: {
+      holds: "Stock is taken only when most replicas have the order, so the first attempt had no effect.",
+    },
+    published: {
+      broken:
+        "The first leader took the stock before any other replica knew of the order, so its successor took it again.",
+    },
+  },
+  introduction:
+    "Three replicas keep a log of the orders, and one of them leads. The leader writes an order to its own disk, and dies before the others get a copy.",
+  assumption: {
+    isExcluded: true,
+    text: "The published design (Asterix) excludes this fault. It assumes that a leader crashes only before an order, or after it has notified all replicas.",
+  },
+  steps: [
+    {
+      title: "A buyer orders a lamp, and the leader writes it down",
+      *play({ system, leader }) {
+        system.act({ kind: "buy", item: "Lamp", quantity: 1 });
+        while (!system.implementation.entries(leader).some(({ kind }) => kind === "order")) yield;
+        yield* wait(4);
+      },
+    },
+    {
+      title: "The leader dies before its copies arrive",
+      *play(scene) {
+        yield* crash(scene);
+        sayStock(scene);
+      },
+    },
+    retry,
+    {
+      title: "The old leader starts again",
+      *play(scene) {
+        scene.system.act({ kind: "restart", target: scene.leader });
+        yield* wait(800);
+        sayStock(scene);
+      },
+    },
+    finalLookUp,
+  ],
+};
+
+const replyLost: Story = {
+  reasons: {
+    bazaar: {
+      holds:
+        "Both attempts had the same id, and the id was copied with the order. So the new leader recognised the repetition.",
+    },
+    published: {
+      broken:
+        "Without an id, the new leader could not tell a repetition from a second order, so it sold a second lamp.",
+    },
+  },
+  introduction:
+    "The leader carries out an order, and copies it to the other replicas. Then it dies, and its reply never reaches the front-end, which repeats the request.",
+  assumption: {
+    isExcluded: false,
+    text: "The published design (Asterix) allows this fault: the leader crashes after it has notified all replicas.",
+  },
+  steps: [
+    { title: "A buyer orders a lamp, and the leader replies", play: (scene) => orderUntil("reply", scene) },
+    { title: "The leader dies, and its reply is lost", play: crash },
+    retry,
+    finalLookUp,
+  ],
+};
+
+const invalidationLost: Story = {
+  reasons: {
+    bazaar: {
+      holds:
+        "A front-end that hears nothing loses its lease, and stops using its cache. So a lost message cannot leave an old number there.",
+    },
+    published: {
+      broken:
+        "The front-end takes silence to mean that nothing has changed, so it keeps showing the old number.",
+    },
+  },
+  introduction:
+    "The front-end answers look-ups from its cache. When the stock changes, a message called an invalidation tells it to drop the old number. That message is lost.",
+  assumption: {
+    isExcluded: true,
+    text: "The published design (Asterix) excludes this fault: it handles only crashes of order replicas. Its cache entries also expire after a while. Here they stay, as in the toy store, another published system.",
+  },
+  steps: [
+    {
+      title: "A buyer looks up the lamps",
+      *play(scene) {
+        yield* lookUp(scene);
+        sayCache(scene);
+      },
+    },
+    {
+      title: "The buyer orders one, and the invalidation is sent",
+      concernsCache: true,
+      play: (scene) => orderUntil("invalidation", scene),
+    },
+    {
+      title: "The connection fails silently, and the invalidation is lost",
+      concernsCache: true,
+      *play(scene) {
+        const { channel, view } = present(scene.target, "the invalidation");
+        scene.system.traffic.breakChannel(channel);
+        scene.say(`Nothing from ${view.from} reaches the front-end.`);
+        yield* wait(700);
+        sayCache(scene);
+      },
+    },
+    {
+      title: "A new connection replaces the broken one",
+      *play(scene) {
+        const { payload } = present(scene.target, "the invalidation");
+        if (payload.kind === "bytes") payload.socket.destroy();
+        yield* wait(200);
+        yield* untilAnswered(scene);
+        sayStock(scene);
+        sayCache(scene);
+      },
+    },
+    finalLookUp,
+  ],
+};
+
+const leaderReturns: Story = {
+  reasons: {
+    bazaar: {
+      holds:
+        "A leader can take stock only if another replica agrees, and both others had already chosen a new leader.",
+    },
+    published: {
+      broken:
+        "The catalog takes stock for any replica that asks, so the old leader carried out the order a second time.",
+    },
+  },
+  introduction:
+    "The leader freezes just before an order reaches it. The others take it for dead, and carry on. Then it wakes up, finds the order, and still believes that it leads.",
+  assumption: {
+    isExcluded: true,
+    text: "The published design (Asterix) excludes this fault: it handles only crashes, and takes a silent leader for a dead one.",
+  },
+  steps: [
+    {
+      title: "A buyer orders a lamp, and the leader is paused",
+      *play(scene) {
+        yield* orderUntil("order", scene);
+        scene.system.act({ kind: "pause", target: scene.leader });
+        scene.say(`${scene.leader} is paused, so the order will wait there unread.`);
+      },
+    },
+    retry,
+    {
+      title: "The old leader wakes up",
+      *play(scene) {
+        scene.system.act({ kind: "resume", target: scene.leader });
+        scene.say(`${scene.leader} reads the order that has waited for it.`);
+        yield* wait(500);
+        sayStock(scene);
+      },
+    },
+    finalLookUp,
+  ],
+};
+
+export const stories: Readonly<Record<StoryName, Story>> = {
+  "leader-dies": leaderDies,
+  "reply-lost": replyLost,
+  "invalidation-lost": invalidationLost,
+  "leader-returns": leaderReturns,
+};

@@ -1,0 +1,94 @@
+/** Plays a story in both systems, step by step. The system that finishes a step first waits for the other. */
+import { assert, present } from "../../../src/lib/assert.ts";
+import type { StoryName, StoryView, SystemName } from "../protocol.ts";
+import { type Scene, type Script, stories } from "./stories.ts";
+import type { System } from "./system.ts";
+
+/** Only a system with a bug needs longer for a step. */
+const stepMsMax = 20_000;
+
+/** The progress of one system. */
+interface Part {
+  readonly name: SystemName;
+  readonly scene: Scene;
+  readonly captions: string[];
+  /** The narration of the current step. */
+  readonly sentences: Set<string>;
+  /** `undefined`: the system has finished the current step. */
+  script: Script | undefined;
+}
+
+function newPart(name: SystemName, system: System): Part {
+  const sentences = new Set<string>();
+  const leader = present(system.implementation.leader(), "a leader at the start");
+  const scene: Scene = { system, leader, say: (sentence) => void sentences.add(sentence) };
+  return { name, scene, captions: [], sentences, script: undefined };
+}
+
+export class StoryPlayer {
+  readonly #name: StoryName;
+  readonly #parts: Readonly<Record<SystemName, Part>>;
+  #begun = 0;
+  #stepMs = 0;
+
+  constructor(name: StoryName, { bazaar, published }: Readonly<Record<SystemName, System>>) {
+    this.#name = name;
+    this.#parts = { bazaar: newPart("bazaar", bazaar), published: newPart("published", published) };
+  }
+
+  /** The systems that have not finished the current step. */
+  get playing(): readonly System[] {
+    return Object.values(this.#parts).flatMap(({ script, scene }) =>
+      script === undefined ? [] : [scene.system],
+    );
+  }
+
+  get state(): StoryView["state"] {
+    if (this.playing.length > 0) return "running";
+    return this.#begun < stories[this.#name].steps.length ? "waiting" : "ended";
+  }
+
+  beginStep(): void {
+    const step = present(stories[this.#name].steps[this.#begun++], "a next step");
+    for (const part of Object.values(this.#parts)) {
+      part.scene.system.onNarration = (sentence, topic) => {
+        if (topic === undefined || step.concernsCache) part.sentences.add(sentence);
+      };
+      part.script = step.play(part.scene);
+    }
+    this.#stepMs = 0;
+    this.tick();
+  }
+
+  /** Continues the scripts. To be called after each millisecond of a step. */
+  tick(): void {
+    assert(this.#stepMs++ < stepMsMax, "a story's step ends in time");
+    for (const part of Object.values(this.#parts)) {
+      if (part.script?.next().done !== true) continue;
+      part.script = undefined;
+      part.scene.system.onNarration = undefined;
+      const { steps, reasons } = stories[this.#name];
+      const reason = reasons[part.name][part.scene.system.buyers.verdict.kind];
+      if (this.#begun === steps.length && reason !== undefined) part.sentences.add(reason);
+      part.captions.push([...part.sentences].join(" "));
+      part.sentences.clear();
+    }
+  }
+
+  view(): StoryView {
+    const { steps, introduction, assumption } = stories[this.#name];
+    const { bazaar, published } = this.#parts;
+    return {
+      name: this.#name,
+      introduction,
+      assumption,
+      state: this.state,
+      begun: this.#begun,
+      steps: steps.map(({ title }, i) => ({
+        title,
+        bazaar: bazaar.captions[i],
+        published: published.captions[i],
+      })),
+    };
+  }
+}

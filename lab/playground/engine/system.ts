@@ -1,0 +1,257 @@
+/** One of the two systems in a simulated world of its own. This class supervises its processes and carries out actions. */
+import { unreachable } from "../../../src/lib/assert.ts";
+import type { ClusterStatus } from "../../../src/protocol/process.ts";
+import { describeProcesses, type ProcessEvents, SimProcess } from "../../sim/world/process.ts";
+import { World } from "../../sim/world/world.ts";
+import { type Action, type ProcessName, processNames, type SystemView, type Target } from "../protocol.ts";
+import { Buyers } from "./buyers.ts";
+import type { Implementation, Narrate, Processes } from "./implementation.ts";
+import { addressOf, market, replicaNames, roleOf } from "./shop.ts";
+import { Timeline } from "./timeline.ts";
+import { Traffic } from "./traffic.ts";
+
+/** Messages are slow enough to be seen in slow motion, and arrive in one piece. */
+export const networkConditions = { fastMs: 8, slowMs: 10, splitChance: 0 } as const;
+const readyWithinMs = 10_000;
+/** After the start, the front-end gets its lease within this time. */
+const settleMs = 300;
+const restartAfterMs = 500;
+
+type ProcessAction = Extract<Action, { target: Target }>["kind"];
+
+export class System {
+  readonly implementation: Implementation;
+  readonly processes: Processes;
+  readonly buyers: Buyers;
+  readonly traffic: Traffic;
+  /** Receives the narration while a story runs. */
+  onNarration: Narrate | undefined;
+  readonly #world: World;
+  readonly #timeline: Timeline;
+  readonly #highestPosition = { value: 0 };
+  readonly #starts = new Map<ProcessName, number>();
+
+  constructor(seed: number, implement: (processes: Processes, narrate: Narrate) => Implementation) {
+    this.#world = new World(seed);
+    const { schedule, network } = this.#world;
+    const narrate: Narrate = (sentence, topic) => this.onNarration?.(sentence, topic);
+    this.processes = Object.fromEntries(
+      processNames.map((name) => [name, this.#newProcess(name)]),
+    ) as Processes;
+    this.implementation = implement(this.processes, narrate);
+    this.buyers = new Buyers(schedule, narrate, this.implementation.doubled);
+    this.traffic = new Traffic((frame) => this.implementation.describe(frame));
+    this.#timeline = new Timeline(
+      schedule,
+      () => this.traffic.lastRequest && this.buyers.pending.get(this.traffic.lastRequest),
+    );
+    Object.assign(network.conditions, networkConditions);
+    network.tap = this.traffic;
+  }
+
+  get nowMs(): number {
+    return this.#world.schedule.now;
+  }
+
+  /** Resolves when the system is ready for orders. */
+  async start(): Promise<void> {
+    this.enter();
+    await this.implementation.format?.();
+    for (const name of processNames) this.#start(name);
+    const all = Object.values(this.processes);
+    const isReady = (): boolean => all.every((process) => process.isReady);
+    await this.#world.until("all processes are ready", readyWithinMs, isReady, () => describeProcesses(all));
+    await this.advance(settleMs * 1_000);
+    this.#timeline.events.length = 0;
+  }
+
+  /** Makes this system's world the active one. */
+  enter(): void {
+    this.#world.enter();
+  }
+
+  close(): void {
+    this.#world.leave();
+  }
+
+  /** Time is added in integer microseconds, so that the result does not depend on the size of the steps. */
+  advance(us: number): Promise<void> {
+    this.enter();
+    return this.#world.schedule.run((Math.round(this.nowMs * 1_000) + us) / 1_000);
+  }
+
+  /** An action that does not apply, such as killing the leader while there is none, does nothing. */
+  act(action: Exclude<Action, { kind: "next-step" }>): void {
+    this.enter();
+    switch (action.kind) {
+      case "look-up":
+        return void this.buyers.lookUp(action.item);
+      case "buy":
+        return void this.buyers.buy(action.item, action.quantity);
+      case "crowd":
+        return this.buyers.setCrowd(action.buyers);
+      case "cut":
+        return this.#cut(this.#resolve(action.a), this.#resolve(action.b));
+      case "heal":
+        return this.#heal();
+      case "heal-all":
+        for (const name of processNames)
+          this.#actOn(name, this.processes[name].machine.isRunning ? "resume" : "restart");
+        return this.#heal();
+      default: {
+        const name = this.#resolve(action.target);
+        return name && this.#actOn(name, action.kind);
+      }
+    }
+  }
+
+  #resolve(target: Target): ProcessName | undefined {
+    return target === "leader" ? this.implementation.leader() : target;
+  }
+
+  #actOn(name: ProcessName, kind: ProcessAction): void {
+    const { machine } = this.processes[name];
+    switch (kind) {
+      case "kill":
+        return this.#kill(name);
+      case "restart":
+        this.#kill(name);
+        return this.#start(name);
+      case "wipe":
+        this.#kill(name);
+        this.implementation.wipe(name);
+        this.#timeline.add(name, { kind: "warning", message: "its disk was erased" });
+        return this.#start(name);
+      case "pause":
+        if (!machine.isRunning || machine.isPaused) return;
+        machine.pause();
+        return this.#timeline.add(name, { kind: "process-paused" });
+      case "resume":
+        if (!machine.isPaused) return;
+        machine.resume();
+        return this.#timeline.add(name, { kind: "process-resumed" });
+      case "isolate":
+        for (const other of processNames) this.#cut(name, other);
+        return;
+      default:
+        return unreachable(kind);
+    }
+  }
+
+  #start(name: ProcessName): void {
+    if (this.processes[name].machine.isRunning) return;
+    this.#starts.set(name, (this.#starts.get(name) ?? 0) + 1);
+    this.processes[name].start();
+  }
+
+  #kill(name: ProcessName): void {
+    if (!this.processes[name].machine.isRunning) return;
+    this.processes[name].kill();
+    this.#timeline.add(name, { kind: "process-killed" });
+    this.#exited(name);
+  }
+
+  #exited(name: ProcessName): void {
+    this.implementation.exited?.(name);
+    this.#timeline.exited(name);
+  }
+
+  #isCut(from: ProcessName, to: ProcessName): boolean {
+    return this.#world.network.isCut(this.processes[from].machine, this.processes[to].machine);
+  }
+
+  #cut(a: ProcessName | undefined, b: ProcessName | undefined): void {
+    if (a === undefined || b === undefined || a === b || this.#isCut(a, b)) return;
+    this.#world.network.partition([this.processes[a].machine], [this.processes[b].machine]);
+    this.#timeline.add(a, { kind: "link-cut", peer: b, oneWay: false });
+  }
+
+  #heal(): void {
+    for (const name of processNames)
+      if (processNames.some((other) => this.#isCut(name, other)))
+        this.#timeline.add(name, { kind: "links-healed" });
+    this.#world.network.heal();
+  }
+
+  #newProcess(name: ProcessName): SimProcess {
+    const events: ProcessEvents = {
+      highestPosition: this.#highestPosition,
+      emitted: (_, event) => {
+        this.#timeline.add(name, event);
+        this.implementation.emitted?.(name, event);
+      },
+      died: (_, error) => {
+        this.#timeline.add(name, { kind: "warning", message: `exited, and is restarted: ${error}` });
+        this.#exited(name);
+        this.#world.schedule.after(restartAfterMs, () => this.#start(name));
+      },
+      refused: (_, { message }) => {
+        this.#timeline.add(name, { kind: "process-failed", message });
+        this.#exited(name);
+      },
+    };
+    return new SimProcess(addressOf(name), this.#world.network, events, async (host) => {
+      // A front-end traces only a few requests a second, and the crowd must not use them up.
+      Object.defineProperty(host, "tracesRequests", { get: () => this.buyers.pending.size > 0 });
+      const startedMs = this.nowMs;
+      const running = await this.implementation.start(name, host);
+      this.#timeline.add(name, { kind: "process-ready", tookMs: Math.round(this.nowMs - startedMs) });
+      return running;
+    });
+  }
+
+  view(): SystemView {
+    this.enter();
+    const { implementation, buyers } = this;
+    const cluster = this.#status();
+    return {
+      nowMs: this.nowMs,
+      hash: this.#world.schedule.hash >>> 0,
+      cluster,
+      messages: this.traffic.view(),
+      cache: implementation.cache(),
+      logs: replicaNames.map((process) => ({
+        process,
+        entries: implementation.entries(process),
+        commitIndex: cluster.processes.find(({ name }) => name === process)?.commitIndex,
+      })),
+      stock: implementation.stock(),
+      requests: buyers.view(),
+      events: [...this.#timeline.events],
+      verdict: buyers.verdict,
+    };
+  }
+
+  #status(): ClusterStatus {
+    const processes = processNames.map((name) => this.#statusOf(name));
+    const leader = this.implementation.leader() ?? null;
+    const term = processes.find(({ name }) => name === leader)?.term ?? 0;
+    const cuts = processNames.flatMap((from) =>
+      processNames.filter((to) => this.#isCut(from, to)).map((to) => ({ from, to })),
+    );
+    const { engine } = this.implementation;
+    return {
+      market: market.name,
+      resource: market.resource,
+      engine,
+      leader,
+      term,
+      links: { cuts, slows: [] },
+      processes,
+    };
+  }
+
+  #statusOf(name: ProcessName): ClusterStatus["processes"][number] {
+    const { machine, running, isReady } = this.processes[name];
+    const { id, host, port } = addressOf(name);
+    const { hashes: _, rssBytes: __, ...status } = running?.status() ?? { rssBytes: 0 };
+    const phase = isReady ? "ready" : machine.isRunning ? "starting" : "down";
+    return {
+      ...status,
+      ...{ name, role: roleOf(name), id, pid: null, address: host, port },
+      up: machine.isRunning,
+      life: machine.isPaused ? "paused" : phase,
+      restarts: (this.#starts.get(name) ?? 1) - 1,
+    };
+  }
+}

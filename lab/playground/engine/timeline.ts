@@ -1,0 +1,62 @@
+/** Keeps a system's newest events, and gives the visitor's requests their traces, as `watch --requests` prints them. */
+import { eventParts } from "../../../src/cli/output/event-text.ts";
+import { RequestTraces } from "../../../src/cli/output/request-traces.ts";
+import { stepLines } from "../../../src/cli/output/trace-text.ts";
+import { isRequestEvent } from "../../../src/protocol/request-events.ts";
+import type { TimelineEvent } from "../../../src/protocol/timeline.ts";
+import type { ShownEvent } from "../../../src/ui/model/frames.ts";
+import type { Schedule } from "../../sim/machines/schedule.ts";
+import type { BuyerRequest } from "./buyers.ts";
+import { keepNewest } from "./newest.ts";
+
+const eventsMax = 30;
+/** The trace of a read is complete at once. That of an order waits 100 ms for the slowest replica. */
+const completeAfterMs = [0, 101] as const;
+
+export class Timeline {
+  readonly events: ShownEvent[] = [];
+  readonly #schedule: Schedule;
+  readonly #received: () => BuyerRequest | undefined;
+  readonly #traces = new RequestTraces();
+  /** The requests that wait for their traces, keyed by the id of the trace. */
+  readonly #traced = new Map<string, BuyerRequest>();
+
+  /** `received` returns the request that the front-end is receiving, if it is the visitor's. */
+  constructor(schedule: Schedule, received: () => BuyerRequest | undefined) {
+    this.#schedule = schedule;
+    this.#received = received;
+  }
+
+  add(process: string, event: TimelineEvent["event"]): void {
+    const timed = { at: this.#schedule.now, process, event };
+    this.#traces.add(timed, timed.at);
+    if (event.kind === "request-received") {
+      const request = this.#received();
+      if (request !== undefined) this.#traced.set(event.request, request);
+    } else if (event.kind === "request-answered") {
+      for (const ms of completeAfterMs) this.#schedule.after(ms, () => this.#takeTraces());
+    } else if (!isRequestEvent(event)) keepNewest(this.events, eventParts(timed), eventsMax);
+  }
+
+  /** Ends the traces of a front-end that has exited, because its successor uses the same ids. */
+  exited(process: string): void {
+    const at = this.#schedule.now;
+    const event = {
+      kind: "process-exited",
+      code: null,
+      signal: "SIGKILL",
+      wanted: true,
+      restartInMs: null,
+    } as const;
+    this.#traces.add({ at, process, event }, at);
+    this.#takeTraces();
+  }
+
+  #takeTraces(): void {
+    for (const trace of this.#traces.take(this.#schedule.now)) {
+      const request = this.#traced.get(trace.request);
+      if (request !== undefined) request.trace = stepLines(trace, false);
+      this.#traced.delete(trace.request);
+    }
+  }
+}

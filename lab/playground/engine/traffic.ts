@@ -1,0 +1,132 @@
+/** Watches the messages of one simulated network, and loses those that a story chooses. */
+import { present } from "../../../src/lib/assert.ts";
+import { ByteReader } from "../../../src/lib/bytes.ts";
+import type { Channel, Payload, Tap } from "../../sim/machines/network.ts";
+import { frameHeaderBytes } from "../../sim/modules/net.ts";
+import { type MessageView, processNames } from "../protocol.ts";
+import { keepNewest } from "./newest.ts";
+
+export interface Description extends Pick<MessageView, "label" | "topic"> {
+  /** Marks the messages at which stories aim their faults. `order` and `reply` pass between front-end and leader. */
+  readonly role?: "order" | "reply" | "invalidation";
+}
+
+export interface SentFrame extends Pick<MessageView, "from" | "to"> {
+  readonly kind: number;
+  readonly body: ByteReader;
+}
+
+export const routine = (label: string): Description => ({ label, topic: "routine" });
+
+export interface Message {
+  view: MessageView;
+  readonly roles: readonly Description["role"][];
+  readonly channel: Channel;
+  readonly payload: Payload;
+}
+
+/** Beyond this number, routine messages that wait at a cut are no longer shown, and then the oldest others. */
+const inFlightMax = 80;
+const arrivedMax = 20;
+
+const endpoint = ({ name }: Channel["from"]): MessageView["from"] =>
+  processNames.find((each) => each === name) ?? "buyers";
+
+export class Traffic implements Tap {
+  readonly #describe: (frame: SentFrame) => Description;
+  readonly #inFlight = new Map<() => void, Message>();
+  /** Routine messages have their own list, so that they do not displace the others. */
+  readonly #arrived = { routine: [] as MessageView[], other: [] as MessageView[] };
+  readonly #broken = new WeakSet<Channel>();
+  #lastId = 0;
+  /** The number of messages that were sent and are not routine. */
+  notableCount = 0;
+  /** The HTTP request that the front-end has read last. Unknown after a pause, which can reorder requests. */
+  lastRequest: object | undefined;
+
+  constructor(describe: (frame: SentFrame) => Description) {
+    this.#describe = describe;
+  }
+
+  get inFlight(): readonly Message[] {
+    return [...this.#inFlight.values()];
+  }
+
+  view(): readonly MessageView[] {
+    const arrived = Object.values(this.#arrived).flat();
+    return [...arrived, ...this.inFlight.map(({ view }) => view)].sort((a, b) => a.id - b.id);
+  }
+
+  /** Loses all data on the channel, now and later. TCP never loses one message and then delivers the next. */
+  breakChannel(channel: Channel): void {
+    this.#broken.add(channel);
+    for (const message of this.#inFlight.values())
+      if (message.channel === channel) message.view = { ...message.view, isLost: true };
+  }
+
+  sent(channel: Channel, payload: Payload, deliver: () => void): () => void {
+    const message = this.#newMessage(channel, payload);
+    if (message.view.topic !== "routine") this.notableCount++;
+    const arrive = (): void => {
+      const isBroken = this.#broken.has(channel);
+      const view = { ...message.view, isLost: isBroken || !channel.to.isRunning };
+      if (this.#inFlight.delete(arrive))
+        keepNewest(this.#arrived[view.topic === "routine" ? "routine" : "other"], view, arrivedMax);
+      if (payload.kind === "http" && view.from === "buyers")
+        this.lastRequest = channel.to.isPaused ? undefined : payload.request;
+      if (!isBroken) deliver();
+    };
+    if (this.#inFlight.set(arrive, message).size > inFlightMax) this.#hideOne();
+    return arrive;
+  }
+
+  departed(arrive: () => void, arrivesMs: number): void {
+    const message = this.#inFlight.get(arrive);
+    if (message !== undefined)
+      message.view = { ...message.view, sentMs: message.channel.from.schedule.now, arrivesMs };
+  }
+
+  #hideOne(): void {
+    const all = [...this.#inFlight];
+    const hidden =
+      all.find(([, { view }]) => view.topic === "routine" && view.arrivesMs === undefined) ?? all[0];
+    if (hidden !== undefined) this.#inFlight.delete(hidden[0]);
+  }
+
+  #newMessage(channel: Channel, payload: Payload): Message {
+    const ends = { from: endpoint(channel.from), to: endpoint(channel.to) };
+    const parts =
+      payload.kind === "http"
+        ? [describeHttp(payload)]
+        : framesIn(payload.bytes).map((frame) => this.#describe({ ...frame, ...ends }));
+    // One write can contain several frames. The most important ones name the message.
+    const withRole = parts.filter(({ role }) => role !== undefined);
+    const main =
+      withRole[0] ?? parts.find((part) => part.topic !== "routine") ?? present(parts[0], "a frame");
+    const label = [...new Set([main, ...withRole].map((part) => part.label))].join(" + ");
+    const { topic } = main;
+    const times = { sentMs: channel.from.schedule.now, arrivesMs: undefined };
+    const view = { id: ++this.#lastId, ...ends, label, topic, ...times, isLost: this.#broken.has(channel) };
+    return { view, roles: parts.map(({ role }) => role), channel, payload };
+  }
+}
+
+function describeHttp({ request, status }: Extract<Payload, { kind: "http" }>): Description {
+  const isRead = request.method === "GET";
+  const topic = isRead ? "read" : "order";
+  if (status === undefined) return { label: isRead ? "look up" : "buy", topic };
+  if (status === 200) return { label: isRead ? "stock" : "confirmed", topic };
+  return { label: status < 500 ? "refused" : "error", topic };
+}
+
+/** A frame has the length of its body in four bytes, its kind in one byte, and its body. */
+function framesIn(bytes: Uint8Array): readonly Pick<SentFrame, "kind" | "body">[] {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const frames = [];
+  for (let at = 0; at < bytes.length; ) {
+    const start = at + frameHeaderBytes;
+    at = start + view.getUint32(at, true);
+    frames.push({ kind: view.getUint8(start - 1), body: new ByteReader(bytes, start, at) });
+  }
+  return frames;
+}

@@ -1,0 +1,14 @@
+/** Wraps src/processes/frontend/cache/leased-reads.ts, so that the playground can show a front-end's cache and lease. */
+import { LeasedReads as Unwatched } from "../../../src/processes/frontend/cache/leased-reads.ts";
+import type { Machine } from "../machines/machine.ts";
+import { currentMachine } from "./clock.ts";
+
+/** The cache and the lease of the front-end that started last on each machine. */
+export const leasedReadsAt = new WeakMap<Machine, Pick<Unwatched<unknown, unknown>, "cache" | "holds">>();
+
+export class LeasedReads extends Unwatched<unknown, unknown> {
+  constructor(...parameters: ConstructorParameters<typeof Unwatched<unknown, unknown>>) {
+    super(...parameters);
+    leasedReadsAt.set(currentMachine(), this);
+  }
+}
