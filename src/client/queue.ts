@@ -6,7 +6,7 @@ import type { Requester } from "./requester.ts";
 import type { QueueRequest, QueueResult, WaitOptions, WaitResult } from "./sale-types.ts";
 
 /** Bounds of the pause between two requests, whatever the service says. */
-const pauseMs = { min: 100, max: 60_000 } as const;
+const pauseMs = { min: 100, max: 600_000 } as const;
 
 export function salePath(name: string): string {
   return `/-/sales/${encodeURIComponent(name)}`;

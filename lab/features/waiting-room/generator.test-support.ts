@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import type { sales } from "../../../src/app/features.ts";
 import type { CommandOf } from "../../../src/app/schema.ts";
-import { position } from "../../../src/lib/units.ts";
+import { position, ticks } from "../../../src/lib/units.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 
 const name = fc.constantFrom("drop", "Drop", "late");
@@ -29,8 +29,8 @@ const change: fc.Arbitrary<CommandOf<"change-sale">> = fc
   .map(([id, sale, state]) => ({ kind: "change-sale", id, name: sale, state }));
 
 const admit: fc.Arbitrary<CommandOf<"admit">> = fc
-  .tuple(fc.nat(2 ** 30), fc.nat(3), fc.boolean())
-  .map(([below, count, hasQueue]) => ({
+  .tuple(fc.nat(2 ** 30), fc.nat(3), fc.boolean(), fc.nat(40))
+  .map(([below, count, hasQueue, until]) => ({
     kind: "admit",
     // Sales are named by their positions, which the generator does not know.
     steps: Array.from({ length: 60 }, (_, i) => ({
@@ -39,6 +39,7 @@ const admit: fc.Arbitrary<CommandOf<"admit">> = fc
       count,
       hasQueue,
       frontends: [7],
+      ...(count === 1 && { barriers: [{ rank: 2 * below, until: ticks(until) }] }),
     })),
   }));
 

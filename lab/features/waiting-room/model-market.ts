@@ -1,6 +1,7 @@
 /** Replays a recording position by position, and shows the state of the scarce goods to the judges of each feature. */
 import { addedLines, demandOf, goods, saleStocks, takesFrom, unitsOf } from "./model-goods.ts";
 import type {
+  Barrier,
   Call,
   FeedChange,
   Line,
@@ -23,6 +24,7 @@ export interface Sale {
   readonly id: number;
   opensAt: number;
   readonly waves: Wave[];
+  readonly barriers: Barrier[];
   shown: ShownSale;
   hasQueue: boolean;
 }
@@ -105,15 +107,17 @@ export class Market {
     return isClaim ? addedLines(hold.lines, this.holds.get(hold.id)?.lines) : [];
   }
 
-  /** A threshold may come too late, when its sale is paused or has ended. */
+  /** A threshold may come too late, when its sale is paused, has ended or has a barrier. */
   applyCommand({ isTick, thresholds = [], atMs, time }: LoggedCommand): void {
     const { sale, tick } = this;
     if (isTick) this.ticksMs.push(atMs);
     const threshold = thresholds.find((each) => each.sale === sale?.id);
     if (sale === undefined || threshold === undefined) return;
-    const { below, hasQueue } = threshold;
+    const { below, hasQueue, barriers = [] } = threshold;
+    const isBarred = sale.barriers.some(({ rank, until }) => rank < below && tick < until);
+    sale.barriers.push(...barriers);
     sale.hasQueue = hasQueue;
-    const isAdmitting = sale.shown.status !== "paused" && time >= sale.opensAt;
+    const isAdmitting = sale.shown.status !== "paused" && time >= sale.opensAt && !isBarred;
     if (isAdmitting && below > (sale.waves.at(-1)?.below ?? 0)) sale.waves.push({ below, tick, atMs });
   }
 
@@ -149,6 +153,7 @@ export class Market {
       id,
       opensAt: Date.parse(opensAt),
       waves: [],
+      barriers: [],
       shown,
       hasQueue: true,
     };

@@ -2,7 +2,7 @@
  * Judges what buyers were told in a queue: by the published seed, and by the thresholds that the log had by then.
  *
  * Every rank follows from the seed. Buyers are admitted in the order of their ranks, and a rank changes only after a missed
- * admission.
+ * admission. Nobody's turn comes during a long pause.
  */
 import { createHmac, hash } from "node:crypto";
 import type { Judge, Market, Sale } from "./model-market.ts";
@@ -13,6 +13,7 @@ export const queueSituations = [
   "a buyer drew a place before the opening",
   "a buyer came after the opening",
   "a buyer missed their admission",
+  "a buyer's turn came after a long pause",
   "a buyer was told that a sale is sold out",
   "a ticket of another sale was brought to a queue",
 ] as const;
@@ -38,6 +39,7 @@ export function queueJudge(market: Market, recording: Recording, reached: Reache
           if (brought !== undefined && brought.sale !== name)
             reached("a ticket of another sale was brought to a queue");
           checkVisit(market, sale, visit, brought?.sale === name ? brought : undefined, reached);
+          checkPause(sale, visit, reached);
           const lot = lotOf(seed, visit.asked.customer);
           demand(
             (visit.data?.rank ?? lot) % lots === lot,
@@ -92,6 +94,18 @@ function checkVisit(
   const missedMs = market.ticksMs[tick + sale.shown.admissionSeconds] ?? Number.POSITIVE_INFINITY;
   demand(missedMs <= end && rank > had, "a buyer lost their place", brought, visit, sale);
   reached("a buyer missed their admission");
+}
+
+/**
+ * A pause of more than a quarter of an admission ends before the buyer's turn. Before the opening it ends before everybody's
+ * turn, because it would otherwise reveal the lot.
+ */
+function checkPause(sale: Sale, visit: Visit, reached: Reached): void {
+  const { rank = 0, retryIn = 0 } = visit.data ?? {};
+  const turn = sale.waves.find(({ below }) => rank < below);
+  if (turn === undefined || retryIn <= sale.shown.admissionSeconds / 4) return;
+  demand(visit.start + 1_000 * retryIn <= turn.atMs, "a buyer's turn came during a long pause", visit, turn);
+  reached("a buyer's turn came after a long pause");
 }
 
 /** Who comes before the opening is in the draw. Later buyers follow in the order of their arrival. */

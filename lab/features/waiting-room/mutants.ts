@@ -48,7 +48,7 @@ export const mutants: MutantTable = ofScarceGoods({
     rule: "a place is in the ticket, so a front-end need not remember its buyer",
     file: "api/routes/waiting-room/room.ts",
     from: "equalHash(ticket.sale, sale.nonce) ?",
-    to: "equalHash(ticket.sale, sale.nonce) && this.#present.has(lot) ?",
+    to: "equalHash(ticket.sale, sale.nonce) && this.#present.get(lot) ?",
   },
   "late-buyers-in-the-draw": {
     rule: "buyers who come after the opening follow in the order of their arrival",
@@ -73,6 +73,18 @@ export const mutants: MutantTable = ofScarceGoods({
     file: "features/waiting-room/pace.ts",
     from: "ticks - watch.reportedSince <= reportTicks(sale) && ",
     to: "",
+  },
+  "pause-by-a-barrier-behind": {
+    rule: "a long pause ends before the buyer's turn can come",
+    file: "features/waiting-room/barriers.ts",
+    from: "barrier.rank <= rank",
+    to: "true",
+  },
+  "barriers-replaced": {
+    rule: "a barrier stands until it expires, also if the queue could move faster",
+    file: "features/waiting-room/barriers.ts",
+    from: "[...barriers, ...added]",
+    to: "[...added]",
   },
   "admit-proposed-twice": {
     rule: "the waiting room adds at most one command a tick",

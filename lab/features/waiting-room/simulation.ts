@@ -6,6 +6,7 @@
  * their holds in the journal. Wall clocks are corrected regularly, so that sales open. And the usual shoppers act less often,
  * which keeps the cost of a history.
  */
+import type { barrierRules } from "../../../src/features/waiting-room/barriers.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
 import type { ItemDefinition } from "../../../src/market/definition/definition.ts";
 import type { Participant, Scene, Simulation } from "../../sim/market/simulated-feature.ts";
@@ -51,6 +52,17 @@ export const sells = (seed: number): boolean =>
   !hasDates(seed) &&
   seededRandom(seed ^ sellingSalt)() < sellingShare;
 
+/** In some histories a dozen buyers get the long pauses of a crowd, and the stock would let the queue outrun them. */
+const isCrowded = (seed: number): boolean => seed % 3 === 0;
+const crowdRules: typeof barrierRules.first = {
+  barrierTicksMax: 20,
+  barrierEveryTicks: 1,
+  farPollsPerTick: 0.2,
+  earlyPollsPerTick: 0.5,
+  unbarredPerUnit: 0,
+  unbarredPerTick: 0.3,
+};
+
 const items = Object.entries(goods).map(
   ([name, { quantity, uses, product, maxPerCustomer }]): ItemDefinition => {
     const limited = maxPerCustomer === undefined ? {} : { terms: { maxPerCustomer } };
@@ -74,7 +86,7 @@ export const simulation: Simulation<Situation> = {
   situations,
   items: (seed) => (sells(seed) ? items : []),
   frontendSettings: (seed) => (sells(seed) ? { localToken: operatorToken } : {}),
-  rules: (seed) => (sells(seed) ? { endedHoldTicks } : {}),
+  rules: (seed) => (sells(seed) ? { endedHoldTicks, ...(isCrowded(seed) && crowdRules) } : {}),
   join: (scene) => (sells(scene.seed) ? new Selling(scene) : {}),
 };
 

@@ -2,7 +2,7 @@
 import { type Admission, arrivalMax, lotBits } from "../orders/admission.ts";
 
 /** The lot's highest bits, which count for the rank. Buyers of equal rank are admitted together. */
-const rankedBits = 28;
+export const rankedBits = 28;
 export const lotDigits = lotBits / 4;
 
 export const rankOf = ({ arrival, lot }: Pick<Admission, "arrival" | "lot">): number =>

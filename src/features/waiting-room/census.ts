@@ -4,6 +4,7 @@
  */
 import { firstWhere } from "../../lib/binary-search.ts";
 import { boolean, type Described, integer, list, record, varint } from "../../lib/codec.ts";
+import { rankedBits } from "./admission.ts";
 
 /** Ranks that are listed below the threshold, from it on, and in the sample. */
 const listedMax = { admitted: 10_000, waiting: 4_000, sample: 1_000 } as const;
@@ -19,39 +20,50 @@ export const census = record("a census", {
 });
 export type Census = Described<typeof census>;
 
-const ascending = (ranks: Iterable<number>): number[] => [...Float64Array.from(ranks).sort()];
+const ascending = (ranks: readonly number[]): number[] => Array.from(new Float64Array(ranks).sort());
 
 /** How many of the ascending ranks are lower. */
 export const countBelow = (ranks: readonly number[], rank: number): number =>
   firstWhere(0, ranks.length, (i) => (ranks[i] as number) >= rank);
 
-function sampleOf(waiting: readonly number[], least: number): Pick<Census, "sample" | "level"> {
-  const level = Math.max(least, Math.ceil(Math.log2(waiting.length / listedMax.sample)));
-  const step = 2 ** level;
-  const sample = waiting.filter((rank) => rank % step === 0);
-  return sample.length > listedMax.sample
-    ? sampleOf(sample, level + 1)
-    : { sample: ascending(sample), level };
-}
+/** Ranks in any order. NaN is skipped. A room passes a million of them twice a second, so they are scanned and never sorted. */
+type Ranks = ArrayLike<number>;
 
-/** The lowest `count` ranks, without sorting all. */
-function lowest(ranks: readonly number[], count: number): number[] {
-  let kept: number[] = [];
-  let bound = Number.POSITIVE_INFINITY;
-  for (const rank of ranks) {
-    if (rank >= bound || kept.push(rank) < 2 * count) continue;
-    kept = ascending(kept).slice(0, count);
-    bound = kept.at(-1) as number;
+/** Samples the ranks from `from` on, at the level `least` or at the lowest one above it that fits. */
+function sampleOf(ranks: Ranks, from: number, least: number): Pick<Census, "sample" | "level"> {
+  let sample: number[] = [];
+  let level = least;
+  let mask = (1 << level) - 1;
+  for (let i = ranks.length - 1; i >= 0; i--) {
+    const rank = ranks[i] as number;
+    if ((rank & mask) !== 0 || !(rank >= from)) continue;
+    sample.push(rank);
+    while (sample.length > listedMax.sample && level < rankedBits) {
+      const step = 2 ** ++level;
+      sample = sample.filter((each) => each % step === 0);
+      mask = (1 << level) - 1;
+    }
   }
-  return ascending(kept).slice(0, count);
+  return { sample: ascending(sample).slice(0, listedMax.sample), level };
 }
 
-/** `ranks`: of the buyers who are present, in any order. */
-export function takeCensus(ranks: readonly number[], threshold: number): Census {
-  const waiting = ranks.filter((rank) => rank >= threshold);
-  const admitted = ascending(ranks.filter((rank) => rank < threshold)).slice(-listedMax.admitted);
-  const near = [...admitted, ...lowest(waiting, listedMax.waiting)];
-  return { near, isCut: waiting.length > listedMax.waiting, ...sampleOf(waiting, 0) };
+function ranksUpTo(ranks: Ranks, bound: number): number[] {
+  const found: number[] = [];
+  for (let i = ranks.length - 1; i >= 0; i--)
+    if ((ranks[i] as number) <= bound) found.push(ranks[i] as number);
+  return ascending(found);
+}
+
+/** `ranks`: of the buyers who are present. */
+export function takeCensus(ranks: Ranks, threshold: number): Census {
+  const { sample, level } = sampleOf(ranks, threshold, 0);
+  // The sample tells where the list will end. If it underestimates that, the list is shorter, but has no gaps.
+  const bound = sample[Math.ceil((1.5 * listedMax.waiting) / 2 ** level) + 8];
+  const lowest = ranksUpTo(ranks, bound ?? Number.POSITIVE_INFINITY);
+  const first = countBelow(lowest, threshold);
+  const end = first + listedMax.waiting;
+  const near = lowest.slice(Math.max(0, first - listedMax.admitted), end);
+  return { near, isCut: bound !== undefined || lowest.length > end, sample, level };
 }
 
 /** The union, as far as every part is complete, from the rank `from` on. */
@@ -74,7 +86,23 @@ export function mergeCensuses(parts: readonly Census[], from: number, threshold:
     (rank) => rank >= threshold,
   );
   const level = Math.max(0, ...parts.map((part) => part.level));
-  return { near: near.near, isCut: near.isCut || Number.isFinite(end), ...sampleOf(sampled, level) };
+  return {
+    near: near.near,
+    isCut: near.isCut || Number.isFinite(end),
+    ...sampleOf(sampled, threshold, level),
+  };
+}
+
+/** The rank that has about `ahead` waiting buyers before it, if the queue is that long. */
+export function rankAt(
+  { near, isCut, sample, level }: Census,
+  threshold: number,
+  ahead: number,
+): number | undefined {
+  const index = countBelow(near, threshold) + ahead;
+  if (index < near.length || !isCut) return near[index];
+  const unlisted = countBelow(sample, Math.max(threshold, (near.at(-1) ?? 0) + 1));
+  return sample[unlisted + Math.floor((index - near.length) / 2 ** level)];
 }
 
 /** How many buyers wait ahead of the rank: exactly near the threshold, and estimated behind that. */

@@ -5,7 +5,7 @@
  * Each front-end remembers who has asked lately (api/routes/waiting-room/room.ts), and reports their ranks to the leader (census.ts). A buyer who
  * stops asking counts as gone, but keeps their place. The leader passes as many present buyers as there are free units, less
  * the admitted buyers who may still take some. With `unitsPerBuyer`, it keeps that many units for each (promised-units.ts).
- * Its threshold travels in the log entry of its tick.
+ * Its threshold travels in the log entry of its tick, and so do the barriers that allow long pauses (barriers.ts).
  */
 
 import { constant, list, optional, varint } from "../../lib/codec.ts";
@@ -24,6 +24,7 @@ import { correctionsSince, integritySince, salesSince } from "../../market/versi
 import { partialTick } from "../holds/tables.ts";
 import { defaultsOf } from "../items/item-defaults.ts";
 import { unknownProduct } from "../items/products.ts";
+import { barredFrom, barrierRules, withBarriers } from "./barriers.ts";
 import { salesTaken } from "./gate.ts";
 import { nextSteps, step } from "./pace.ts";
 import { issueAdmission, issuedTable } from "./presale.ts";
@@ -218,6 +219,8 @@ const admit = (unitsAwaited: UnitsAwaited) =>
     ...common,
     kind: "admit",
     code: 102,
+    since: ({ steps }) =>
+      steps.some(({ barriers }) => barriers !== undefined) ? correctionsSince : salesSince,
     from: "leader",
     body: { steps: list(step, 1, saleLimits.running, "a number of sales") },
     propose(market) {
@@ -230,10 +233,11 @@ const admit = (unitsAwaited: UnitsAwaited) =>
     changes: [],
     decide(transaction, { steps }) {
       const { market } = transaction;
-      for (const { sale: id, below, count, hasQueue, frontends } of steps) {
+      for (const { sale: id, below, count, hasQueue, frontends, barriers = [] } of steps) {
         const sale = rowsOf(market, salesTable).get(id);
         if (sale === undefined || sale.state === "ended") continue;
-        const rises = sale.state === "running" && market.time >= sale.opensAt && below > thresholdOf(sale);
+        const isAdmitting = sale.state === "running" && market.time >= sale.opensAt;
+        const rises = isAdmitting && below > thresholdOf(sale) && below <= barredFrom(sale, market.ticks);
         const expires = ticks(market.ticks + sale.admissionSeconds + partialTick);
         // Of the waves that have expired, the last one tells who has missed their admission.
         const first = Math.max(
@@ -245,15 +249,22 @@ const admit = (unitsAwaited: UnitsAwaited) =>
           ...(sale.unitsPerBuyer && { waveCounts: [...(sale.waveCounts?.slice(first) ?? []), count] }),
           admitted: sale.admitted + count,
         };
-        putRow(transaction, salesTable, { ...sale, ...raised, hasQueue, frontends });
+        putRow(transaction, salesTable, {
+          ...withBarriers(sale, barriers, market.ticks),
+          ...raised,
+          hasQueue,
+          frontends,
+        });
       }
     },
     describe: ({ steps }) =>
       steps
-        .map(({ sale, below, count, hasQueue, frontends }) =>
-          count > 0
-            ? `sale ${sale}: admit ${count}, ranks below ${below}`
-            : `sale ${sale}: ${hasQueue ? "a queue" : "no queue"}, front-ends reporting: ${frontends.length}`,
+        .map(
+          ({ sale, below, count, hasQueue, frontends, barriers }) =>
+            (count > 0
+              ? `sale ${sale}: admit ${count}, ranks below ${below}`
+              : `sale ${sale}: ${hasQueue ? "a queue" : "no queue"}, front-ends reporting: ${frontends.length}`) +
+            (barriers === undefined ? "" : `, barriers: ${barriers.length}`),
         )
         .join("; "),
   });
@@ -262,6 +273,7 @@ const admit = (unitsAwaited: UnitsAwaited) =>
 export const waitingRoom = (unitsAwaited: UnitsAwaited) =>
   ({
     name: "sales",
+    rules: barrierRules,
     tables: [salesTable, usesTable, issuedTable],
     commands: [create, change, admit(unitsAwaited), reschedule, issueAdmission],
     queries: saleQueries,

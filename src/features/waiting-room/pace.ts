@@ -2,15 +2,17 @@
  * The leader decides how many buyers to let in, from the free stock and from the front-ends' reports. The reports are not
  * on the log, so a new leader starts without them. Only the resulting threshold is.
  */
-import { boolean, type Described, record, varint } from "../../lib/codec.ts";
+import { boolean, type Described, extendedRecord, record, varint } from "../../lib/codec.ts";
 import { hintsOf, indexOf, type Market } from "../../market/state/market.ts";
 import { commandPosition } from "../../market/values/field-codecs.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
+import { barredFrom, planBarriers, shortPauseMax } from "./barriers.ts";
 import { type Census, countBelow, mergeCensuses } from "./census.ts";
 import { openAdmissions } from "./presale.ts";
 import { promisedUnits } from "./promised-units.ts";
 import { stockOf, type UnitsAwaited, unitsOnSale } from "./stock.ts";
 import {
+  barriersField,
   factsOf,
   frontendIds,
   missedBelow,
@@ -21,7 +23,6 @@ import {
   usesTable,
 } from "./tables.ts";
 
-const admittedPerTickMax = 2_000;
 /** Admitted buyers who have taken nothing yet. */
 const shoppersMax = 5_000;
 /** The share of admitted buyers who buy is estimated as if so many more had all bought. */
@@ -29,27 +30,28 @@ const assumedBuyers = 5;
 /** Front-ends report twice a tick. */
 const freshTicks = 2;
 
-/** The longest time, in seconds, after which a buyer is told to ask again. Most of an admission is left after it. */
-export const longestPause = ({ admissionSeconds }: SaleRow): number => Math.min(30, admissionSeconds / 4);
+/** By then, the buyers of a front-end that has died have asked at another, or are behind a barrier. */
+const reportTicks = (sale: SaleRow): number => shortPauseMax(sale) + 5;
 
-/** By then, the buyers of a front-end that has died have asked at another. */
-const reportTicks = (sale: SaleRow): number => longestPause(sale) + 5;
-
-export const step = record("a step of a sale", {
-  sale: commandPosition,
-  /** The new threshold, and how many buyers it passes. */
-  below: varint(),
-  count: varint(),
-  hasQueue: boolean,
-  frontends: frontendIds,
-});
+export const step = extendedRecord(
+  record("a step of a sale", {
+    sale: commandPosition,
+    /** The new threshold, and how many buyers it passes. */
+    below: varint(),
+    count: varint(),
+    hasQueue: boolean,
+    frontends: frontendIds,
+  }),
+  1,
+  barriersField,
+);
 type Step = Described<typeof step>;
 
 /** What the leader knows about one sale. Times are in ticks. */
 interface Watch {
   /** By the front-end's id. */
   readonly reports: Map<number, { readonly tick: number; readonly census: Census }>;
-  /** Who waits. It is kept until the next report or tick, because anybody may ask for it. */
+  /** Who waits. It is kept until the next tick, because anybody may ask for it. A report of a short queue renews it sooner. */
   queue: Census | undefined;
   /** Since when this replica has led, and since when reports have come, both without a break. */
   ledSince: number;
@@ -77,7 +79,7 @@ export function noteReport(market: Market, sale: SaleRow, frontend: number, cens
   const watch = watchOf(market, sale);
   if (watch.reports.size >= saleLimits.frontends && !watch.reports.has(frontend)) return;
   watch.reports.set(frontend, { tick: market.ticks, census });
-  watch.queue = undefined;
+  if (!census.isCut) watch.queue = undefined;
 }
 
 /** All buyers whom a front-end has seen lately, from the rank `from` on. */
@@ -143,11 +145,13 @@ function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): St
     ticks - watch.reportedSince <= reportTicks(sale) && sale.frontends.some((id) => !watch.reports.has(id));
   const isDeserted = reports.length === 0 && ticks - watch.ledSince > reportTicks(sale);
   const threshold = thresholdOf(sale);
-  const { near } = censusOf(watch, sale, missedBelow(sale, ticks));
+  const census = censusOf(watch, sale, missedBelow(sale, ticks));
+  const { near } = census;
   const first = countBelow(near, threshold);
   const used = indexOf(market, usesTable).bySale.get(sale.id)?.ranks;
   const shoppers = near.slice(0, first).filter((rank) => used?.has(rank) !== true).length;
-  const waiting = near.slice(first);
+  const barred = barredFrom(sale, ticks);
+  const waiting = near.slice(first, countBelow(near, barred));
   const isOpen = time >= sale.opensAt;
   const admits = isOpen && sale.state === "running" && hasFreshReport && !isIncomplete && waiting.length > 0;
   if (!admits) watch.idleSince = ticks;
@@ -163,26 +167,28 @@ function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): St
       unitsPerBuyer === undefined
         ? shoppersWanted(market, sale, watch, shoppers) - expected
         : buyersFitting(unitsOnSale(market, sale), expected, unitsPerBuyer);
-  const count = Math.max(0, Math.min(wanted, countSettled(market, sale, waiting), admittedPerTickMax));
+  const count = Math.max(
+    0,
+    Math.min(wanted, countSettled(market, sale, waiting), saleLimits.admittedPerTick),
+  );
   const { available, held } = stockOf(market, sale);
   const isShort =
     (isIncomplete && !isDeserted && sale.hasQueue) ||
     waiting.length > 0 ||
+    // Buyers behind a barrier may be in no report, because their front-end has died.
+    Number.isFinite(barred) ||
     (expected > 0 && available - unitsAwaited(market, sale) < expected);
   const hasQueue = !isOpen || (isShort && available + held > 0);
   const reporting = reports
     .flatMap(([id, { census }]) => (census.near.length > 0 ? [id] : []))
     .sort((a, b) => a - b);
   const frontends = isIncomplete ? sale.frontends : reporting;
-  if (count === 0 && hasQueue === sale.hasQueue && frontends.join() === sale.frontends.join())
-    return undefined;
-  return {
-    sale: sale.id,
-    below: count === 0 ? threshold : (waiting[count - 1] as number) + 1,
-    count,
-    hasQueue,
-    frontends,
-  };
+  const below = count === 0 ? threshold : (waiting[count - 1] as number) + 1;
+  const next = { sale: sale.id, below, count, hasQueue, frontends };
+  const barriers = planBarriers(market, sale, census, below);
+  if (barriers.length > 0) return { ...next, barriers };
+  const isUnchanged = count === 0 && hasQueue === sale.hasQueue && frontends.join() === sale.frontends.join();
+  return isUnchanged ? undefined : next;
 }
 
 /** Called at every tick while this replica leads. */

@@ -30,6 +30,7 @@ export const saleLimits = {
   admissionSecondsMin: 10,
   admissionSecondsMax: 900,
   unitsPerBuyerMax: 1_000_000,
+  admittedPerTick: 2_000,
   /** Front-ends whose reports count. */
   frontends: 256,
   /** Used admissions of all running sales. */
@@ -82,6 +83,13 @@ export type SaleFacts = Described<typeof saleFactsRow>;
 
 export const frontendIds = list(varint(), 0, saleLimits.frontends, "a number of front-ends");
 
+/** Nobody from `rank` on is admitted before the tick `until` (barriers.ts). */
+const barrier = record("a barrier", { rank: varint(), until: varint<Ticks>() });
+export type Barrier = Described<typeof barrier>;
+
+/** A sale's barriers ascend by rank and by tick. */
+export const barriersField = { barriers: optional(16, list(barrier, 1)) };
+
 /** What front-ends know of a sale. */
 const saleFields = {
   ...saleFacts,
@@ -93,7 +101,10 @@ const saleFields = {
   frontends: frontendIds,
 };
 
-export const viewedSale = extendedRecord(record("a sale", saleFields), 1, optionalFields);
+export const viewedSale = extendedRecord(record("a sale", saleFields), 1, {
+  ...optionalFields,
+  ...barriersField,
+});
 
 /** From these rules on, a sale that a restore has paused is stored as `suspended`. Clients see `paused`. */
 const suspendedSince = 9;
@@ -108,6 +119,7 @@ const saleRow = extendedRecord(
     ...optionalFields,
     /** Only with `unitsPerBuyer`: how many buyers each of the waves has admitted. */
     waveCounts: optional(4, list(varint(), 1)),
+    ...barriersField,
   },
 );
 export type SaleRow = Described<typeof saleRow>;
@@ -161,9 +173,10 @@ export const salesTable = table({
     issued: ["presales", "sale", "issued"],
     unitsPerBuyer: ["sale_limits", "sale", "units_per_buyer"],
     waveCounts: ["sale_wave_counts", "sale", "counts"],
+    barriers: ["sale_barriers", "sale", "barriers"],
   },
   index: (rows) => new SaleIndex(rows),
-  weight: ({ items, waves }) => 1 + (items.length + waves.length) / 10,
+  weight: ({ items, waves, barriers = [] }) => 1 + (items.length + waves.length + barriers.length) / 10,
   // Admissions that were used after the backup are open again, and the operator may have ended the sale since.
   restored: (sale, { rules }): SaleRow =>
     sale.state === "running" ? { ...sale, state: rules < suspendedSince ? "paused" : "suspended" } : sale,
@@ -230,7 +243,14 @@ export const usesTable = table({
 
 export function factsOf(
   market: Market,
-  { waves: _waves, waveCounts: _counts, hasQueue: _hasQueue, frontends: _frontends, ...facts }: SaleRow,
+  {
+    waves: _waves,
+    waveCounts: _counts,
+    barriers: _barriers,
+    hasQueue: _hasQueue,
+    frontends: _frontends,
+    ...facts
+  }: SaleRow,
 ): SaleFacts {
   const state = facts.state === "suspended" ? "paused" : facts.state;
   const items = linkRules.of(market).protectsLinks

@@ -4,8 +4,10 @@ import { test } from "node:test";
 import { sales } from "../../../app/features.ts";
 import { goods, inSession, named, openShop } from "../../../app/fixture.test-support.ts";
 import { apply, proposedWithTick, schema } from "../../../app/schema.ts";
-import { thresholdOf } from "../../../features/waiting-room/tables.ts";
+import type { barrierRules } from "../../../features/waiting-room/barriers.ts";
+import { findSale, thresholdOf } from "../../../features/waiting-room/tables.ts";
 import { seededRandom } from "../../../lib/random.ts";
+import { ticks } from "../../../lib/units.ts";
 import { StoredRowCache } from "../../../market/state/stored-rows.ts";
 import { IdempotencyKeys } from "../../http/writes/idempotency-keys.ts";
 import { Room } from "./room.ts";
@@ -35,6 +37,9 @@ interface Habits {
   readonly burstMs?: number;
   /** So many admitted buyers do not want the last unit. */
   readonly declining?: number;
+  readonly rules?: Partial<typeof barrierRules.first>;
+  /** The buyers' client shortens longer pauses to so many seconds. */
+  readonly pauseMax?: number;
 }
 
 function play({
@@ -48,9 +53,13 @@ function play({
   burstMs,
   declining = 0,
   backlogMs = 0,
+  rules,
+  pauseMax = Number.POSITIVE_INFINITY,
 }: Habits) {
   const { maxQuantity: _, restock: __, ...definition } = goods;
   const { market } = openShop({ ...definition, items: [{ name: "Rare", priceMinor: 1, quantity: units }] });
+  market.rules = { ...market.rules, ...rules };
+  const pauses: number[] = [];
   const [stored, random] = [new StoredRowCache(schema), seededRandom(7)];
   let [nowMs, sequence, declined] = [0, 0, 0];
   const run = (...commands: Parameters<typeof apply>[1]["commands"]) =>
@@ -100,6 +109,8 @@ function play({
     if (rooms.length === 0) return nowMs + 10_000 * random();
     const room = rooms[Math.floor(random() * rooms.length)] as Room;
     const { status, retryIn, rank = 0, place = 0, ...answer } = room.visit(buyer.name, ticket, nowMs);
+    assert.notEqual(status, "missed");
+    pauses.push(retryIn);
     Object.assign(buyer, {
       ticket: answer.ticket,
       rank,
@@ -107,7 +118,7 @@ function play({
       isAdmitted: status === "admitted",
     });
     if (buyer.isAdmitted) return buyer.leaves ? Number.POSITIVE_INFINITY : nowMs + choosingMs;
-    return nowMs + 1_000 * retryIn + Math.min(backlogMs, 0.6 * (nowMs + 1_000 * retryIn));
+    return nowMs + 1_000 * Math.min(pauseMax, retryIn) + Math.min(backlogMs, 0.6 * (nowMs + 1_000 * retryIn));
   };
   let commands = 0;
   for (; winners.length < units || nowMs < opensAfterMs + choosingMs * 2; nowMs += 500) {
@@ -119,7 +130,7 @@ function play({
     }
     if (nowMs === outageMs[0] && nowMs > 0) rooms = [];
     if (nowMs === outageMs[1] && nowMs > 0) rooms = [new Room(keys, ask(), nowMs)];
-    for (const room of rooms) room.update(ask(room), nowMs);
+    for (const room of rooms) room.update(ask(room), nowMs, nowMs);
     if (nowMs % 1_000 === 0)
       commands = Math.max(commands, run({ kind: "tick" }, ...proposedWithTick(market)).length - 1);
   }
@@ -130,7 +141,7 @@ function play({
   );
   const view = ask().sale;
   const admitted = crowd.filter(({ rank }) => rank > 0 && rank < thresholdOf(view)).length;
-  return { crowd, skipped, admitted, seconds: (nowMs - opensAfterMs) / 1_000 };
+  return { crowd, winners, pauses, skipped, admitted, seconds: (nowMs - opensAfterMs) / 1_000 };
 }
 
 test("buyers who all stay are admitted in the order of their ranks, one for each unit, and learn their places", () => {
@@ -176,6 +187,54 @@ test("buyers who come in one second of an open sale are all counted before any i
 test("ever more buyers are admitted for a last unit that few want", () => {
   const { seconds } = play({ buyers: 300, units: 100, declining: 100 });
   assert.ok(seconds < 660, `${seconds} s`);
+});
+
+/** A few hundred buyers get the pauses of a large crowd. The barriers ignore the stock, as if it had come after them. */
+const crowded = { barrierTicksMax: 300, farPollsPerTick: 0.5, unbarredPerUnit: 0, unbarredPerTick: 0.5 };
+
+test("long pauses change nobody's turn, also if processes die or a client asks sooner", () => {
+  // They come just before the leader plans barriers, and too late to be admitted before that.
+  const sale = { buyers: 300, units: 240, burstMs: 8_000 };
+  const namesOf = ({ winners }: ReturnType<typeof play>) => winners.map(({ name }) => name).sort();
+  const expected = namesOf(play(sale));
+  const events: Partial<Habits>[] = [
+    {},
+    { hostDiesMs: 30_000 },
+    { hostDiesMs: 30_000, outageMs: [30_000, 32_000] },
+    { pauseMax: 60 },
+  ];
+  for (const event of events) {
+    const played = play({ ...sale, rules: crowded, ...event });
+    assert.ok(
+      played.pauses.some((pause) => pause > 150),
+      "some pauses are longer than an admission",
+    );
+    assert.deepEqual([namesOf(played), played.admitted], [expected, 240], JSON.stringify(event));
+  }
+});
+
+test("a crowd that pauses through the opening is back before anybody is admitted", () => {
+  const rules = { barrierEveryTicks: 2, earlyPollsPerTick: 0.5 };
+  const { pauses, admitted, skipped, seconds } = play({ buyers: 300, units: 100, rules, hostDiesMs: 9_000 });
+  assert.ok(pauses.some((pause) => pause > 150) && seconds < 620, `${seconds} s`);
+  assert.deepEqual([admitted, skipped.length], [100, 0]);
+});
+
+test("a step that was decided before a barrier does not pass it, and no later barrier lifts it", () => {
+  const shop = openShop();
+  const { market } = shop;
+  const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
+  shop.run([{ kind: "create-sale", id: inSession(0), ...sale }]);
+  const step = { sale: market.position, count: 1, frontends: [], hasQueue: true };
+  const admit = (below: number, rank: number) => {
+    shop.run([
+      { kind: "admit", steps: [{ ...step, below, barriers: [{ rank, until: ticks(market.ticks + 1) }] }] },
+    ]);
+    return thresholdOf(findSale(market, "drop") ?? assert.fail());
+  };
+  assert.deepEqual([admit(1, 5), admit(6, 9), admit(6, 9), admit(5, 9)], [1, 1, 1, 5]);
+  shop.run([{ kind: "tick" }]);
+  assert.equal(admit(20, 30), 20);
 });
 
 test("a sale that is sold out lets go of its waiting list although a front-end's reports are missing", () => {

@@ -78,7 +78,7 @@ export class Rooms implements Background {
       let found: Found = rows === undefined ? "unavailable" : "unknown";
       if (view !== undefined) {
         found = room?.view.sale.id === view.sale.id ? room : new Room(idempotencyKeys, view, now());
-        found.update(view, now());
+        found.update(view, sentMs, now());
       }
       if (rows !== undefined)
         slot.room = typeof found === "object" && view?.sale.state !== "ended" ? found : undefined;
