@@ -29,7 +29,7 @@ export const barrierRules = ruleSet(
     /** Beyond those, they let so many buyers pass in a tick, for each front-end. */
     unbarredPerTick: 100,
   },
-  { [correctionsSince]: { barrierTicksMax: 600 } },
+  { [correctionsSince]: { barrierTicksMax: saleLimits.barrierTicks } },
 );
 
 /** The longest pause, in seconds, that needs no barrier. Most of an admission is left after it. */

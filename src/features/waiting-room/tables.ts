@@ -10,7 +10,7 @@ import {
   record,
   varint,
 } from "../../lib/codec.ts";
-import type { ItemId, Ticks } from "../../lib/units.ts";
+import { ticks as asTicks, type ItemId, type Ticks } from "../../lib/units.ts";
 import { productName } from "../../market/items/item-links.ts";
 import { type Item, indexOf, itemWithId, type Market, rowsOf } from "../../market/state/market.ts";
 import { type TableIndex, table } from "../../market/tables/table.ts";
@@ -31,6 +31,8 @@ export const saleLimits = {
   admissionSecondsMax: 900,
   unitsPerBuyerMax: 1_000_000,
   admittedPerTick: 2_000,
+  /** How long a barrier may last. Every pause of a buyer is shorter. */
+  barrierTicks: 600,
   /** Front-ends whose reports count. */
   frontends: 256,
   /** Used admissions of all running sales. */
@@ -177,9 +179,15 @@ export const salesTable = table({
   },
   index: (rows) => new SaleIndex(rows),
   weight: ({ items, waves, barriers = [] }) => 1 + (items.length + waves.length + barriers.length) / 10,
-  // Admissions that were used after the backup are open again, and the operator may have ended the sale since.
-  restored: (sale, { rules }): SaleRow =>
-    sale.state === "running" ? { ...sale, state: rules < suspendedSince ? "paused" : "suspended" } : sale,
+  restored: (sale, { rules, ticks }): SaleRow => ({
+    ...sale,
+    // Admissions that were used after the backup are open again, and the operator may have ended the sale since.
+    ...(sale.state === "running" && { state: rules < suspendedSince ? "paused" : "suspended" }),
+    // Buyers may be pausing behind barriers that were added after the backup.
+    ...(sale.barriers?.some(({ until }) => until > ticks) && {
+      barriers: [{ rank: 0, until: asTicks(ticks + saleLimits.barrierTicks) }],
+    }),
+  }),
 });
 
 /** The running sale of this name, or else the newest that has ended. */
