@@ -177,7 +177,7 @@ export class BazaarClient {
     return await this.#api.change("POST", `/orders/${number}/return`, wish, key, reply.returnedOrder);
   }
 
-  /** Record that units were shipped, by default all that are left. Requires the scope `checkout` or `fulfill`; see `PackingOrder`. */
+  /** Record that units were shipped, by default all that are left. Requires the scope `checkout`. */
   async fulfillOrder(
     number: number,
     wish: O.FulfillmentWish = {},
@@ -186,7 +186,7 @@ export class BazaarClient {
     return await this.#api.change("POST", `/orders/${number}/fulfillments`, wish, key, reply.fulfilledOrder);
   }
 
-  /** Undo a fulfilment that was recorded by mistake. Requires the scope `checkout` or `fulfill`. */
+  /** Undo a fulfilment that was recorded by mistake. Requires the scope `checkout`. */
   async cancelFulfillment(
     number: number,
     which: O.FulfillmentCancellation,
@@ -201,7 +201,7 @@ export class BazaarClient {
     );
   }
 
-  /** Correct a fulfilment's tracking text, or remove it with `null`. Requires the scope `checkout` or `fulfill`. */
+  /** Correct a fulfilment's tracking text, or remove it with `null`. Requires the scope `checkout`. */
   async changeTracking(
     number: number,
     change: O.TrackingChange,
@@ -216,6 +216,36 @@ export class BazaarClient {
     page: { readonly after?: string; readonly limit?: number } = {},
   ): Promise<O.PackingOrdersPage> {
     return reply.ordersToShip(await this.#api.readCurrent("/to-ship", { ...page }));
+  }
+
+  /** Like `fulfillOrder`, but the order has no amounts, so the scope `fulfill` is enough. */
+  async shipParcel(
+    number: number,
+    wish: O.FulfillmentWish = {},
+    key = this.#api.newKey(),
+  ): Promise<O.ParcelResult> {
+    const path = `/to-ship/${number}/fulfillments`;
+    return await this.#api.change("POST", path, wish, key, reply.shippedParcel);
+  }
+
+  /** Like `cancelFulfillment`, but the order has no amounts, so the scope `fulfill` is enough. */
+  async cancelParcel(
+    number: number,
+    which: O.FulfillmentCancellation,
+    key = this.#api.newKey(),
+  ): Promise<O.ParcelChangeResult> {
+    const path = `/to-ship/${number}/fulfillments/cancel`;
+    return await this.#api.change("POST", path, which, key, reply.changedParcel);
+  }
+
+  /** Like `changeTracking`, but the order has no amounts, so the scope `fulfill` is enough. */
+  async changeParcelTracking(
+    number: number,
+    change: O.TrackingChange,
+    key = this.#api.newKey(),
+  ): Promise<O.ParcelChangeResult> {
+    const path = `/to-ship/${number}/fulfillments/tracking`;
+    return await this.#api.change("POST", path, change, key, reply.changedParcel);
   }
 
   /** Record the parcels of a table (docs/shipping.md). It can be repeated. Requires the scope `checkout` or `fulfill`. */

@@ -23,7 +23,7 @@ export type FulfillmentWish = Api["NewFulfillment"];
 
 export type FulfillmentCancellation = Pick<Fulfillment, "id"> & Pick<FulfillmentWish, "note">;
 
-/** An order without amounts. For a key with the scope `fulfill` alone, the `order` of a result has only these fields. */
+/** An order without amounts, as packers see it. */
 export type PackingOrder = Api["PackingOrder"];
 
 export interface PackingOrdersPage {
@@ -51,11 +51,13 @@ export interface ExchangeWish extends Omit<Api["NewExchange"], "lines" | "ticket
 }
 
 /** `order` shows the state after the change. */
-type Changed<Kind> = ({ readonly kind: Kind; readonly order: Order } | Refused) & Concluded;
+type Changed<Kind, Shown = Order> = ({ readonly kind: Kind; readonly order: Shown } | Refused) & Concluded;
 
 export type FulfillmentResult = Changed<"fulfilled">;
 export type RefundResult = Changed<"refunded">;
 export type OrderChangeResult = Changed<"changed">;
+export type ParcelResult = Changed<"fulfilled", PackingOrder>;
+export type ParcelChangeResult = Changed<"changed", PackingOrder>;
 
 /** What a new item has unless it says otherwise. */
 export type ItemDefaults = Api["ItemDefaults"];

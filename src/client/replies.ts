@@ -42,11 +42,7 @@ import { parsePackingOrder, parseSaleWarning } from "./parsers.generated.ts";
 import { dataOf, lookup, pageOf, result } from "./results.ts";
 import type { WaitingListEntryResult } from "./sale-types.ts";
 import type { FinalReply } from "./sender.ts";
-import type { ChangesPage, ItemResult, Order } from "./types.ts";
-
-/** See `PackingOrder`. */
-const parseShippedOrder = (data: unknown): Order =>
-  "parts" in Object(data) ? (parsePackingOrder(data) as unknown as Order) : parseOrder(data);
+import type { ChangesPage, ItemResult } from "./types.ts";
 
 export const changedItem = result("changed", "item", parseItem);
 export const placed = result("placed", "order", parseOrder);
@@ -60,9 +56,11 @@ export const addedLocation = result("added", "location", parseLocation);
 export const transferredTransfer = result("transferred", "transfer", parseTransfer);
 export const cancelledOrder = result("cancelled", "order", parseOrder);
 export const returnedOrder = result("returned", "order", parseOrder);
-export const fulfilledOrder = result("fulfilled", "order", parseShippedOrder);
+export const fulfilledOrder = result("fulfilled", "order", parseOrder);
 export const refundedOrder = result("refunded", "order", parseOrder);
-export const changedOrder = result("changed", "order", parseShippedOrder);
+export const changedOrder = result("changed", "order", parseOrder);
+export const shippedParcel = result("fulfilled", "order", parsePackingOrder);
+export const changedParcel = result("changed", "order", parsePackingOrder);
 export const changedDefaults = result("changed", "defaults", parseItemDefaults);
 export const releasedHold = result("released", "hold", parseHold);
 export const joinedEntry = result("joined", "entry", parseEntry);

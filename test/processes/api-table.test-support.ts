@@ -304,6 +304,15 @@ export function apiTable(definition: MarketDefinition, isStandalone = false): re
     ofMissingOrder("POST", "/fulfillments/tracking", { id: 1, tracking: null }),
     rowsOf("GET /to-ship")("no orders", "/to-ship?after=99999", shows([])),
     rowsOf("GET /to-ship/{number}")("a missing order", "/to-ship/99999", refuses(404, "order-not-found")),
+    ...Object.entries({ "": {}, "/cancel": { id: 1 }, "/tracking": { id: 1, tracking: null } }).map(
+      ([path, body]) =>
+        rowsOf(`POST /to-ship/{number}/fulfillments${path}`)(
+          "a missing order",
+          `/to-ship/99999/fulfillments${path}`,
+          refuses(404, "order-not-found"),
+          { body },
+        ),
+    ),
     rowsOf("POST /to-ship/import")("no table", "/to-ship/import", refuses(422, "file-refused"), { body: {} }),
     ofMissingOrder("POST", "/exchange", {
       return: [{ line: 0, quantity: 1 }],

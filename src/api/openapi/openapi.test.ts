@@ -125,7 +125,7 @@ describe("the API's description", () => {
         const given = example(schema, "", "FishCo");
         const body = typeof given === "string" ? given : JSON.stringify(given);
         const hold = path.startsWith("/holds/{") ? (await world.post("/holds", fish)).body.data.id : "";
-        const order = path.startsWith("/orders/") ? (await world.post("/orders", fish)).body.data.number : 0;
+        const order = path.includes("{number}") ? (await world.post("/orders", fish)).body.data.number : 0;
         if (path.includes("/fulfillments/")) await world.post(`/orders/${order}/fulfillments`, {}, local);
         if (path.includes("/refunds/")) await world.post(`/orders/${order}/cancel`, {}, local);
         const id = path.startsWith("/keys/") ? `${(await addKey(world, "read")).id}` : hold;

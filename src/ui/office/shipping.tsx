@@ -23,7 +23,7 @@ export function useLocationField(unnamed: string): JSX.Element | false {
 
 export function Fulfillments({ order }: { readonly order: Order }): JSX.Element {
   const { request, may } = useOffice();
-  const path = `orders/${order.number}/fulfillments`;
+  const path = `to-ship/${order.number}/fulfillments`;
   const locationField = useLocationField("Where the units are booked");
   const open = unshipped(order);
   const fulfill = async ({ tracking, location, ...values }: Values): Promise<string> => {

@@ -105,7 +105,7 @@ function OpenOrders(): JSX.Element {
     for (const order of left) {
       const lines = unshipped(order).map(({ line, quantity }) => ({ line, quantity }));
       const location = values.location === "" ? locationOf(order) : values.location;
-      await request("POST", `orders/${order.number}/fulfillments`, { lines, location }).catch(
+      await request("POST", `to-ship/${order.number}/fulfillments`, { lines, location }).catch(
         ({ message }: Error) => {
           throw new Error(`${plural(left.size, "order")} left, beginning with #${order.number}: ${message}`);
         },

@@ -48,7 +48,7 @@ export interface Caller {
 export const isPublic = (caller: Caller): boolean => caller.lacks(staff) !== undefined;
 
 /** Whether it is a key that may ship, and may not see the amounts of orders. */
-export const isPacker = (caller: Caller): boolean =>
+const isPacker = (caller: Caller): boolean =>
   caller.lacks(amountReaders) !== undefined && caller.lacks(packers) === undefined;
 
 export function audienceOf(caller: Caller): Audience {

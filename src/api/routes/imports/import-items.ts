@@ -15,13 +15,13 @@ import type { Query } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import {
   type HttpExchange,
-  isLastReplySent,
   respondData,
   respondProblem,
   withPosition,
 } from "../../http/exchange/http-exchange.ts";
 import type { ErrorKind } from "../../http/exchange/problem.ts";
 import { type Problem, problem, readTimedOut, unsupported } from "../../http/exchange/problem.ts";
+import { answerFailure } from "../../http/handler-failure.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { freshnessAt } from "../../http/reads/read-services.ts";
 import type { Call } from "../../http/route.ts";
@@ -39,6 +39,7 @@ import { openItemFile } from "../../spreadsheets/item-file.ts";
 import { receiveFile } from "./file-body.ts";
 import { ImportLocations } from "./import-locations.ts";
 import { ImportPlan } from "./import-plan.ts";
+import { ImportSlot } from "./import-slot.ts";
 import { submitImport } from "./import-submission.ts";
 import { importSummary } from "./import-summary.ts";
 import { importLimits } from "./limits.ts";
@@ -81,46 +82,29 @@ export const fileRefused: ErrorKind = {
   facts: { problemCount: integer, problems: array(reply({ problem: string }, { line: integer, headings })) },
 };
 
-const busy = problem(
-  { reason: "import-in-progress", status: 409 },
-  "Another import is in progress at this front-end. Nothing happened; try again in a few seconds.",
-);
-
-const failed = problem(
-  "internal",
-  "The import failed because of an error in Bazaar, which its log describes. Import the file again with dryRun=true to see what is still to be changed.",
-);
+const afterFailure = "Import the file again with dryRun=true to see what is still to be changed.";
 
 export class ItemImports {
   readonly #context: RouteContext;
-  #isBusy = false;
+  readonly #slot = new ImportSlot();
 
   constructor(context: RouteContext) {
     this.#context = context;
   }
 
-  import({ exchange, query: options }: Call<undefined, ImportOptions>): void {
+  import(call: Call<undefined, ImportOptions>): void {
+    const { exchange, query: options } = call;
     const early =
       options.note === undefined
         ? undefined
         : unsupported(this.#context.replicas.rules, accessSince, "notes");
     if (early !== undefined) return respondProblem(exchange, early);
-    if (this.#isBusy) return respondProblem(exchange, busy);
-    this.#isBusy = true;
-    exchange.request.socket.setTimeout(importLimits.replyMs);
-    void this.#import(exchange, options)
-      .catch((error: unknown) => this.#fail(exchange, error))
-      .finally(() => {
-        this.#isBusy = false;
-      });
-    return undefined;
-  }
-
-  /** Files have surprises that nobody has thought of. One must not end the process, which serves others. */
-  #fail(exchange: HttpExchange, error: unknown): void {
-    const message = `an import failed: ${error instanceof Error ? error.stack : String(error)}`;
-    this.#context.emit({ kind: "warning", message });
-    if (!isLastReplySent(exchange)) respondProblem(exchange, failed);
+    return this.#slot.run(exchange, () => {
+      exchange.request.socket.setTimeout(importLimits.replyMs);
+      return this.#import(exchange, options).catch((error: unknown) =>
+        answerFailure(call, error, "import", afterFailure),
+      );
+    });
   }
 
   async #import(exchange: HttpExchange, options: ImportOptions): Promise<void> {

@@ -1,8 +1,6 @@
 /** Shipping over HTTP. */
 
-import { packingOrder } from "../../../market/changes/packing-order.ts";
 import type { OrderHistory } from "../../../market/tables/rows.ts";
-import { isPacker, operators } from "../../http/exchange/caller.ts";
 import { describeValue } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { type AnyCall, noteField, route, submit } from "../../http/route.ts";
@@ -27,29 +25,45 @@ const newFulfillment = object("a fulfillment", {
   ...noteField,
 });
 
-const onParcel = { ...onOrder, allow: operators("checkout", "fulfill") };
-const forPackers = "A key with neither `read` nor `checkout` gets a `PackingOrder`, which has no amounts.";
+const fulfillmentBody = annotate(newFulfillment, {
+  title: "NewFulfillment",
+  examples: [{ tracking: "DHL 0034" }],
+});
 
-function answering({ context, exchange }: AnyCall, note: string | undefined) {
-  const order = (history: OrderHistory): string => JSON.stringify(packingOrder(history));
-  return { note, ...(isPacker(exchange.caller) && { renderer: { ...context.renderer, order } }) };
+const trackingBody = annotate(
+  object("a change of tracking", { id: integerIn(1), tracking: nullable(text), ...noteField }),
+  {
+    title: "TrackingChange",
+    examples: [{ id: 1, tracking: "DHL 0035" }],
+  },
+);
+
+interface OrderView extends Pick<typeof onOrder, "allow" | "reply"> {
+  /** Writes the order as JSON. By default the whole order is shown. */
+  readonly show?: (history: OrderHistory) => string;
 }
 
-export const api = featureApi({
-  routes: [
-    route("POST /orders/:number/fulfillments", {
+/** Packers must not see amounts. They get these routes under a path of their own, so that each route has one type of reply. */
+export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view }: OrderView) {
+  const onParcel = { ...onOrder, ...view };
+  const answering = ({ context }: AnyCall, note: string | undefined) => ({
+    note,
+    ...(show && { renderer: { ...context.renderer, order: show } }),
+  });
+  return [
+    route(`POST ${root}/:number/fulfillments`, {
       ...onParcel,
-      summary: `Ship all or some units of an order. They are no longer committed, and no longer on hand. ${forPackers}`,
-      body: annotate(newFulfillment, { title: "NewFulfillment", examples: [{ tracking: "DHL 0034" }] }),
+      summary: "Ship all or some units of an order. They are no longer committed, and no longer on hand.",
+      body: fulfillmentBody,
       changes: { commands: ["fulfill"], counter },
       handle(call) {
         const { note, ...shipped } = call.body;
         submit(call, { kind: "fulfill", order: call.parameter, ...shipped }, answering(call, note));
       },
     }),
-    route("POST /orders/:number/fulfillments/cancel", {
+    route(`POST ${root}/:number/fulfillments/cancel`, {
       ...onParcel,
-      summary: `Undo a fulfillment that was recorded by mistake. Its units are committed again. ${forPackers}`,
+      summary: "Undo a fulfillment that was recorded by mistake. Its units are committed again.",
       body: annotate(object("a cancellation of a fulfillment", { id: integerIn(1), ...noteField }), {
         examples: [{ id: 1 }],
       }),
@@ -63,16 +77,10 @@ export const api = featureApi({
         );
       },
     }),
-    route("POST /orders/:number/fulfillments/tracking", {
+    route(`POST ${root}/:number/fulfillments/tracking`, {
       ...onParcel,
-      summary: `Correct the tracking text of a fulfillment, or remove it with null. ${forPackers}`,
-      body: annotate(
-        object("a change of tracking", { id: integerIn(1), tracking: nullable(text), ...noteField }),
-        {
-          title: "TrackingChange",
-          examples: [{ id: 1, tracking: "DHL 0035" }],
-        },
-      ),
+      summary: "Correct the tracking text of a fulfillment, or remove it with null.",
+      body: trackingBody,
       changes: { commands: ["change-tracking"], counter },
       handle(call) {
         const { note, id, tracking } = call.body;
@@ -80,7 +88,11 @@ export const api = featureApi({
         submit(call, { kind: "change-tracking", ...change }, answering(call, note));
       },
     }),
-  ],
+  ];
+}
+
+export const api = featureApi({
+  routes: fulfillmentRoutes("/orders", onOrder),
   changes: { "units-rebooked": {} },
   refusals: {
     "not-at-location": {

@@ -1,6 +1,7 @@
-/** What packers read and upload. No reply has amounts. */
+/** What packers read, record and upload. No reply has amounts. */
 
 import type { OrderNumber } from "../../../lib/units.ts";
+import { packingOrder } from "../../../market/changes/packing-order.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { correctionsSince, integritySince } from "../../../market/versions.ts";
@@ -16,6 +17,7 @@ import { listLimits } from "../../http/exchange/limits.ts";
 import { type Problem, problem, readTimedOut } from "../../http/exchange/problem.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { answerFailure } from "../../http/handler-failure.ts";
 import { ConcurrencyLimiter } from "../../http/reads/concurrency-limiter.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
 import { type Call, route } from "../../http/route.ts";
@@ -34,6 +36,8 @@ import {
 } from "../../http/schemas/replies.ts";
 import { digits, limit, parameter, toggle } from "../../http/schemas/url.ts";
 import { fileRefused } from "../imports/import-items.ts";
+import { ImportSlot } from "../imports/import-slot.ts";
+import { fulfillmentRoutes } from "../orders/fulfillments-api.ts";
 import { openOrders, Picker } from "../orders/open-orders.ts";
 import { orderDetails, orderInPath } from "../orders/schemas.ts";
 import { importParcels } from "./import-parcels.ts";
@@ -77,27 +81,18 @@ const importReply = named(
   }),
 );
 
-const busy = problem(
-  { reason: "import-in-progress", status: 409 },
-  "Another table of parcels is being imported. Nothing happened; try again in a few seconds.",
-);
 const interrupted = problem(
   "outcome-unknown",
   "No answer came in time, so only some parcels may be recorded. Import the file again: none is recorded twice.",
 );
-const failed = problem(
-  "internal",
-  "The request failed because of an error in Bazaar, which its log describes. It can be repeated safely.",
-);
 
 /** Answers a request whose handler has thrown. */
 const onFailure =
-  ({ context, exchange }: Call, timedOut: Problem) =>
+  (call: Call, timedOut: Problem) =>
   (error: unknown): void => {
-    const isTimeout = error instanceof TableUnavailable;
-    if (!isTimeout)
-      context.emit({ kind: "warning", message: `a packer's request failed: ${(error as Error).stack}` });
-    if (!isLastReplySent(exchange)) respondProblem(exchange, isTimeout ? timedOut : failed);
+    if (!(error instanceof TableUnavailable))
+      answerFailure(call, error, "request", "It can be repeated safely.");
+    else if (!isLastReplySent(call.exchange)) respondProblem(call.exchange, timedOut);
   };
 
 async function listOrders({
@@ -135,7 +130,7 @@ async function showOrder({ context, exchange, parameter: number }: Call<OrderNum
 
 function start({ changeMonitor }: RouteContext) {
   const lists = new ConcurrencyLimiter(listLimits, changeMonitor);
-  return { lists, isImporting: false, tick: (nowMs: number) => lists.tick(nowMs) };
+  return { lists, imports: new ImportSlot(), tick: (nowMs: number) => lists.tick(nowMs) };
 }
 type Packing = ReturnType<typeof start>;
 
@@ -171,15 +166,13 @@ export const api = featureApi({
       unreadBody: { "text/csv": annotate(string, { examples: ["order,tracking\n0,DHL 0034\n"] }) },
       reply: data(importReply),
       errors: [fileRefused, "import-in-progress", "outcome-unknown", "internal"],
-      handle(call, packing: Packing) {
-        if (packing.isImporting) return respondProblem(call.exchange, busy);
-        packing.isImporting = true;
-        return void importParcels(call)
-          .catch(onFailure(call, interrupted))
-          .finally(() => {
-            packing.isImporting = false;
-          });
-      },
+      handle: (call, { imports }: Packing) =>
+        imports.run(call.exchange, () => importParcels(call).catch(onFailure(call, interrupted))),
+    }),
+    ...fulfillmentRoutes("/to-ship", {
+      allow: operators("checkout", "fulfill"),
+      reply: data(packingReply),
+      show: (history) => JSON.stringify(packingOrder(history)),
     }),
   ],
 });

@@ -34,7 +34,7 @@ test("a packer", async (t) => {
   await t.test("ships, and sees no amounts, also in a repeated reply", async () => {
     const ship = () =>
       ok(
-        "POST /orders/0/fulfillments",
+        "POST /to-ship/0/fulfillments",
         { lines: [{ line: 0, quantity: 1 }] },
         { ...packer, "idempotency-key": "a" },
       );
@@ -42,9 +42,9 @@ test("a packer", async (t) => {
     const seen = [
       await ship(),
       await ship(),
-      await client.changeTracking(0, { id: 1, tracking: "DHL 1" }),
-      await client.fulfillOrder(1),
-      await client.cancelFulfillment(1, { id: 1 }),
+      await client.changeParcelTracking(0, { id: 1, tracking: "DHL 1" }),
+      await client.shipParcel(1),
+      await client.cancelParcel(1, { id: 1 }),
       await read("/to-ship"),
       await read("/to-ship/0"),
     ];
@@ -57,6 +57,7 @@ test("a packer", async (t) => {
       JSON.stringify([await read("/stocks/LP"), await read("/stocks")]),
       /volume|unitsSold/,
     );
+    await refused("forbidden", "POST /orders/0/fulfillments", {}, packer);
     await refused("order-not-found", "GET /to-ship/2", undefined, packer);
     await refused("malformed", `GET ${table}&payments=true`, undefined, packer);
     await refused("forbidden", "GET /orders?format=csv&shipping=false", undefined, packer);
@@ -111,7 +112,7 @@ test("a packer", async (t) => {
         partial: [3],
         problems,
       });
-    await client.changeTracking(3, { id: 1, tracking: "0043" });
+    await client.changeParcelTracking(3, { id: 1, tracking: "0043" });
     assert.partialDeepStrictEqual(await client.importParcels(file), {
       shipped: 0,
       unchanged: 1,
