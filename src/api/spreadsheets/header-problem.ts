@@ -3,7 +3,7 @@ import { isCurrency } from "../../market/definition/currency.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { FileProblem } from "./cells/file-problem.ts";
 import { mayMean } from "./cells/numbers.ts";
-import { listHeadings } from "./columns/column-choice.ts";
+import { isCountHeading, listHeadings } from "./columns/column-choice.ts";
 import { remarksOf } from "./columns/heading-meaning.ts";
 import { itemColumns, numberColumns } from "./columns/item-columns.ts";
 import { columnFlag, type NamedColumns } from "./columns/named-columns.ts";
@@ -18,6 +18,12 @@ export function headerProblem(
     return {
       line,
       problem: `No column has the items' names or skus. Name it "name" or "sku", or choose one of ${listHeadings(headings)} with ${columnFlag("name")} or ${columnFlag("sku")}.`,
+    };
+  if (columns.has("exported") && isCountHeading(headings[columns.get("quantity") ?? -1]))
+    return {
+      line,
+      problem:
+        'An export is read as edits of what can be bought, but this one has a count of the shelf. Delete the column "as exported", and import it with --set-stock.',
     };
   if (stores.length > requestLimits.locationsMax)
     return {

@@ -20,12 +20,13 @@ import type { ItemColumn } from "./columns/item-columns.ts";
 import { columnFlag, type NamedColumns } from "./columns/named-columns.ts";
 import { type QuantityMeaning, quantityMeaning } from "./columns/quantity-meaning.ts";
 import { YesNoColumns } from "./columns/yes-no-columns.ts";
-import { dataRecords, type InTurns, visitRecords } from "./data-records.ts";
+import { dataRecords, endOfTurn, type InTurns, visitRecords } from "./data-records.ts";
 import { findDecimalMark } from "./decimal-mark.ts";
 import { cellsOf, type FileRow, joinLocations, readRows } from "./file-rows.ts";
 import type { FileSources } from "./file-sources.ts";
 import { findTable, type TableOptions } from "./found-table.ts";
 import { headerProblem } from "./header-problem.ts";
+import { storedName } from "./item-names.ts";
 import { PlainRows } from "./plain-rows.ts";
 import { rowLimitProblem } from "./row-limit.ts";
 import { ShopRows } from "./shop-rows.ts";
@@ -42,6 +43,8 @@ export interface ItemFileOptions extends TableOptions {
   /** What the user said about the file. */
   readonly decimalMark?: DecimalMark;
   readonly location?: string;
+  /** Names and products are read as these titles. The keys are in the form of `nameKey`. */
+  readonly formerTitles?: ReadonlyMap<string, string>;
 }
 
 export interface ItemFile {
@@ -62,6 +65,8 @@ export interface ItemFile {
   readonly addsLocations: boolean;
   /** Known when the rows have been read. */
   ignoredColumns(): readonly string[];
+  /** The unread headings of a plain table, any of which may tell variants apart. */
+  readonly possibleOptions: readonly string[];
   /** The quantities may mean no and yes. */
   readonly mayBeYesNo: boolean;
   /** Warnings about what was not read, although it may be meant. They are known when the rows have been read. */
@@ -90,7 +95,10 @@ export async function openItemFile(
   }
   const { bytes, encoding, sheet } = table;
   const { currency, decimals, namedColumns = new Map(), hasLocations = false } = options;
-  const records = (): InTurns<TableRecord> => dataRecords(bytes, encoding, table.header);
+  const records = (): InTurns<TableRecord> => {
+    const all = dataRecords(bytes, encoding, table.header);
+    return options.formerTitles?.size ? retitled(all, table.header, options.formerTitles) : all;
+  };
   const tooLong = await rowLimitProblem(bytes, records(), table.header, pause);
   if (tooLong !== undefined) return tooLong;
   const isLocationMeant =
@@ -133,6 +141,7 @@ export async function openItemFile(
   const columns = new Map(Array.from(header.columns, ([column, i]) => [column, headings[i] ?? ""]));
   const used = new Set([
     ...header.columns.values(),
+    ...(header.namedOption ? plainRows.layout.places : []),
     ...[...stores, ...restrictions.filter(({ read }) => read)].map(({ place }) => place),
   ]);
   const unread = sheet?.others.length ? [`These sheets were not read: ${listHeadings(sheet.others)}.`] : [];
@@ -149,6 +158,13 @@ export async function openItemFile(
     meaningAt: quantityMeanings(header, namedColumns),
     addsLocations: isLocationMeant || mayBeShelves,
     ignoredColumns: () => headings.filter((_, i) => isIgnored(i)),
+    possibleOptions:
+      header.shop || columns.has("exported") || namedColumns.has("options")
+        ? []
+        : headings.filter(
+            (heading, i) =>
+              isIgnored(i) && !plainRows.layout.places.includes(i) && !heading.endsWith("read-only"),
+          ),
     mayBeYesNo: header.mayBeYesNo && header.shop === undefined,
     get doubts() {
       return [...unread, ...header.doubts, ...yesNoColumns.warnings(isIgnored)];
@@ -162,6 +178,18 @@ export async function openItemFile(
       options.location === undefined,
     rows: () => rows,
   };
+}
+
+function* retitled(
+  records: InTurns<TableRecord>,
+  { columns, headings }: TableHeader,
+  titles: ReadonlyMap<string, string>,
+): InTurns<TableRecord> {
+  const places = [columns.get("name"), columns.get("product"), headings.map(foldHeading).indexOf("parent")];
+  const read = (cell: string, place: number): string =>
+    (places.includes(place) && titles.get(nameKey(storedName(cell)))) || cell;
+  for (const record of records)
+    yield record === endOfTurn ? record : { ...record, cells: record.cells.map(read) };
 }
 
 function quantityMeanings(

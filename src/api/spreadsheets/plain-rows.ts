@@ -12,44 +12,42 @@ import type { ColumnCells } from "./columns/item-columns.ts";
 import { fitted, optionsLabel, type RowCells, textCharactersMax } from "./columns/item-row.ts";
 import { restrictedCells } from "./columns/restrictions.ts";
 import { charactersRead, withCode } from "./item-names.ts";
-import { tableLayout, variantTable } from "./shops/described-shops.ts";
 import { optionsOf } from "./shops/row-layout.ts";
 import type { ShopRow } from "./shops/shop-format.ts";
-import { type ShopHeader, shopHeader } from "./shops/shop-header.ts";
+import type { ShopHeader } from "./shops/shop-header.ts";
 import type { TableHeader } from "./table-header.ts";
+import { type TableLayout, tableLayout } from "./table-layout.ts";
 import { tableVariant } from "./table-variant.ts";
 import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
 
 const htmlTag = /<\/(?:p|div|span|li|ul|b|i|a|strong|em|h\d|td)>|<(?:p|br ?\/?)>/i;
 
+const unreadOptions = 'The options are not read, because they are not like "XL" or "size=42; color=red".';
+
 const keyOf = (name: string): string => shortened(nameKey(oneLine(name)));
 
 export class PlainRows {
   readonly #header: TableHeader;
-  readonly #shop: ShopHeader;
+  readonly layout: TableLayout;
   /** An export says exactly what its items are. */
   readonly #isExport: boolean;
   readonly #names = new Map<string, { sku: string; readonly label: string; hasSeveralSkus: boolean }>();
   readonly #parents = new Set<string>();
   readonly #priceless = new Set<string>();
-  readonly #mayHaveVariants: boolean;
   #hasVariants = false;
 
   constructor(header: TableHeader) {
     this.#header = header;
-    this.#shop = shopHeader(variantTable, header.headings);
+    this.layout = tableLayout(header);
     this.#isExport = header.columns.has("exported");
-    const headings = [...tableLayout.parent, ...tableLayout.options.map(([, heading]) => heading)];
-    this.#mayHaveVariants =
-      !header.columns.has("product") && headings.some((heading) => this.#shop.placeOf(heading) !== undefined);
   }
 
   /** Must be called for all records before the first is read. */
   survey(record: readonly string[], { name, sku = "", price }: ColumnCells): void {
     if (name === undefined || this.#isExport || this.#names.size > requestLimits.itemsMax) return;
     const row = this.#row(record);
-    const label = optionsLabel(optionsOf(row, tableLayout));
-    const parent = row(...tableLayout.parent);
+    const label = optionsLabel(optionsOf(row, this.layout));
+    const parent = row(...this.layout.parent);
     if (parent !== "") this.#parents.add(integerId(parent));
     if (name === "") {
       this.#hasVariants ||= parent !== "" || (label !== "" && this.#names.size > 0);
@@ -67,7 +65,7 @@ export class PlainRows {
   /** If some rows make sense only as variants of others, the table is to be read as this shop's file. */
   asShop(): ShopHeader | undefined {
     const hasVariants = this.#hasVariants || [...this.#parents].some((key) => this.#priceless.has(key));
-    return hasVariants && !this.#header.columns.has("product") ? this.#shop : undefined;
+    return hasVariants && !this.#header.columns.has("product") ? this.layout.shop : undefined;
   }
 
   read(record: readonly string[], given: RowCells, note: Note): RowCells {
@@ -82,11 +80,13 @@ export class PlainRows {
         identity = { baseName: shortened(oneLine(withoutNumberSign(name))) };
         cells.name = withCode(oneLine(withoutNumberSign(name)), sku, note);
       } else cells.name = fitted(name, "name", note);
-      if (this.#mayHaveVariants) {
-        const row = this.#row(record);
+      const row = this.#row(record);
+      const options = optionsOf(row, this.layout);
+      if (options.length === 0 && row(...this.layout.optionCell) !== "") note(unreadOptions);
+      else if (this.layout.places.length > 0) {
         identity = {
           ...identity,
-          variant: tableVariant(name, optionsOf(row, tableLayout), row(...tableLayout.handle)),
+          variant: tableVariant(name, options, row(...this.layout.handle)),
         };
       }
     }
@@ -99,6 +99,6 @@ export class PlainRows {
 
   #row(record: readonly string[]): ShopRow {
     return (...headings) =>
-      record[headings.map(this.#shop.placeOf).find((place) => place !== undefined) ?? -1] ?? "";
+      record[headings.map(this.layout.shop.placeOf).find((place) => place !== undefined) ?? -1] ?? "";
   }
 }

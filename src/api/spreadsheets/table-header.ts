@@ -2,7 +2,7 @@
 
 import { type FileProblem, offeredHeadings } from "./cells/file-problem.ts";
 import { readRecords } from "./cells/table-records.ts";
-import { type ColumnChoice, chooseColumns } from "./columns/column-choice.ts";
+import { type ColumnChoice, chooseColumns, namedOptionPlace } from "./columns/column-choice.ts";
 import { headingMeanings } from "./columns/heading-meaning.ts";
 import type { ItemColumn } from "./columns/item-columns.ts";
 import { columnFlag, type NamedColumns, placesOf } from "./columns/named-columns.ts";
@@ -20,6 +20,8 @@ export interface TableHeader extends ColumnChoice {
   readonly stores: readonly (FileLocation & { readonly place: number; readonly heading: string })[];
   readonly shop: ShopHeader | undefined;
   readonly restrictions: readonly Restriction[];
+  /** The heading that the user has named as `options`, if it has the values of one option. Empty: the user has named none. */
+  readonly namedOption: string | undefined;
 }
 
 /** In the order in which they are preferred if several would do. */
@@ -74,12 +76,19 @@ export function findHeader(
   const stores = named.has("quantity") ? [] : storeColumns(headings, shop);
   const meanings = headings.map(meaningOf);
   for (const { place } of stores) meanings[place] = undefined;
-  const choice = chooseColumns({ headings, meanings, rows }, named, shop && knownPlaces(shop, named));
+  const optionPlace = shop ? undefined : namedOptionPlace({ headings, meanings, rows }, named);
+  const namedOption = named.get("options") === "" ? "" : headings[optionPlace ?? -1];
+  const others = new Map(named);
+  if (optionPlace !== undefined) {
+    others.delete("options");
+    meanings[optionPlace] = undefined;
+  }
+  const choice = chooseColumns({ headings, meanings, rows }, others, shop && knownPlaces(shop, named));
   if (typeof choice === "string") return { line, problem: choice, headings: offeredHeadings(headings) };
   const applied = shop?.format.applies?.flatMap((heading) => shop.placeOf(heading) ?? []) ?? [];
   const used = [...applied, ...choice.columns.values(), ...stores.map(({ place }) => place)];
   const restrictions = shop?.format.isInventory ? [] : findRestrictions(headings, used, named);
-  return { ...best, ...choice, stores, shop, restrictions };
+  return { ...best, ...choice, stores, shop, restrictions, namedOption };
 }
 
 /** A shop's variants are named after its own column of names. With another, the file is read as a plain table. */

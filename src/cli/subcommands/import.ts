@@ -119,6 +119,7 @@ export async function run(
   const query = new URLSearchParams({
     dryRun: String(flags["dry-run"]),
     setStock: String(flags["set-stock"]),
+    ...(flags.similar !== undefined && { similar: flags.similar }),
     ...(flags.decimal !== undefined && { decimal: flags.decimal }),
     ...(flags.encoding !== undefined && { encoding: flags.encoding }),
     ...(flags.location !== undefined && { location: flags.location }),

@@ -9,6 +9,10 @@ export const importSubcommands = {
     flags: {
       "dry-run": toggle("only show what would change, and every problem with its line"),
       "set-stock": toggle("replace the stock of existing items by the file's quantities"),
+      similar: choice(
+        ["same", "new"],
+        "whether rows that look like existing items with corrected titles are those items; default: ask",
+      ),
       decimal: choice(
         ["comma", "point"],
         "what separates the decimals of numbers, if the file does not tell",

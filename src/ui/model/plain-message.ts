@@ -40,6 +40,8 @@ const fieldNames: Readonly<Record<string, string>> = {
 /** With the labels of forms instead of the names of fields, and with local times. */
 const reworded = (message: string): string =>
   message
+    .replace("say --similar same", "choose “are the same item” above")
+    .replace("say --similar new", "choose “are new items” above")
     .replace('"restock": false', "“Write the units off”")
     .replace(/\b[a-z]+[A-Z][A-Za-z]+\b/g, (name) => fieldNames[name] ?? name)
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => new Date(time).toLocaleString());

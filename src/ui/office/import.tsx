@@ -198,6 +198,11 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
             ["", "keep it"],
             ["true", "replace it by the file's"],
           ])}
+          {setting("Rows that resemble an item", "similar", [
+            ["", "ask"],
+            ["same", "are the same item"],
+            ["new", "are new items"],
+          ])}
           {locations.length > 1 &&
             setting("Units without a location lie at", "location", [
               ["", "default"],

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { imported, refusal, warningsOf } from "./import.test-support.ts";
+import { exportOf, imported, refusal, warningsOf } from "./import.test-support.ts";
 import { spellingIndex } from "./spelling-index.ts";
 
 test("a title is found by another spelling, but not by another number, size or word", () => {
@@ -25,7 +25,7 @@ test("a title is found by another spelling, but not by another number, size or w
     assert.equal(find(title), undefined, title);
 });
 
-test("a new row is warned of if the file omits an item that is spelt almost the same", async (t) => {
+test("the import asks about a new row if the file omits an item that is spelt almost the same", async (t) => {
   const world = await worldFor(t);
   const headings = "name,color,sku,price,quantity,retired\n";
   const others = Array.from({ length: 260 }, (_, i) => `Pin ${i},,,1,1\n`).join("");
@@ -34,11 +34,45 @@ test("a new row is warned of if the file omits an item that is spelt almost the 
     `${headings}${others}Kettel,,,9,5\nPolo,gren,,9,1\nPolo,red,,9,1\nLantren,,,9,1,yes\nTaepot,,A,9,1`,
   );
   const warnings = (rows: string) => warningsOf(world, headings + rows, "?dryRun=true");
-  for (const sku of ["", "K"])
-    assert.match(await warnings(`Kettle,,${sku},8,5`), /^"Kettle" is added beside "Kettel"/);
-  assert.match(await warnings("Polo,green,,9,1"), /"Polo - green" is added beside "Polo - gren"/);
+  const answer = (rows: string) => refusal(world, headings + rows);
+  for (const row of ["Kettle,,,8,5", "Kettle,,K,8,5", "Kettal,,,9,5"])
+    assert.match(await answer(row), /"Kett.." may be "Kettel"/);
+  assert.match(await answer("Polo,green,,9,1"), /"Polo - green" may be "Polo - gren"/);
+  assert.match(await warnings("Kittel,,,30,5"), /^"Kittel" is added beside "Kettel"/);
   for (const rows of ["Kettle,,,9,5\nKettel,,,9,5", "Teapot,,B,9,5", "Lantern,,,9,1", "Polo,blue,,9,1"])
-    assert.doesNotMatch(await warnings(rows), /added beside/, rows);
+    assert.doesNotMatch(
+      JSON.stringify(await imported(world, headings + rows, "?dryRun=true")),
+      /added beside|--similar/,
+      rows,
+    );
+  for (const query of ["?similar=same", ""])
+    assert.equal((await imported(world, `${headings}Polo,green,,9,1`, query)).added, 0);
+  assert.equal((await imported(world, `${headings}Kettle,,,9,5`, "?similar=new")).added, 1);
+  assert.match(await refusal(world, `${headings}Kettl,,,9,5`, "?similar=same"), /"Kettel" or "Kettle"/);
+});
+
+test("new goods with similar titles are added without a question", async (t) => {
+  const world = await worldFor(t);
+  const file = (...rows: readonly string[]) => `name,size,price\n${rows.map((row) => `${row},9`).join("\n")}`;
+  await imported(
+    world,
+    file("Row AB,", "Part VII,", "Grade A,", "红色衬衫,", "Shirt,S", "Shirt,M", "Skirt,S"),
+  );
+  assert.equal(
+    (await imported(world, file("Row BA,", "Part VIII,", "Grade A+,", "蓝色衬衫,", "Skirt,M"))).added,
+    5,
+  );
+});
+
+test("a reworded listing of Etsy is recognised by its description and price", async (t) => {
+  const world = await worldFor(t);
+  const file = (title: string) =>
+    `TITLE,DESCRIPTION,PRICE,CURRENCY_CODE,MATERIALS,IMAGE1\n${title},Thrown by hand,9`;
+  await imported(world, file("Mug"));
+  assert.match(await refusal(world, file("Stoneware cup")), /"Stoneware cup" may be "Mug"/);
+  assert.equal((await imported(world, file("Stoneware cup"), "?similar=same")).added, 0);
+  await imported(world, (await exportOf(world)).replace("Mug", "Stoneware cup"));
+  assert.equal((await imported(world, file("Stoneware cup"))).added, 0);
 });
 
 test("a variant is recognised with its options in another form, without them, and in a respelt product", async (t) => {
@@ -47,9 +81,9 @@ test("a variant is recognised with its options in another form, without them, an
   for (const file of [
     "product,options,price\nShoe,color=red; size=42,9",
     "name,size,color,price\nShoe,42.0,red,9",
-    "name,price\nShoe,9",
-    "product,options,sku,price\nShoes,size=43; color=red,B,9",
   ])
+    assert.equal((await imported(world, file, "?dryRun=true")).added, 0, file);
+  for (const file of ["name,price\nShoe,9", "product,options,sku,price\nShoes,size=43; color=red,B,9"])
     assert.match(await warningsOf(world, file, "?dryRun=true"), /added beside "Shoe - 42 \/ red"/, file);
 });
 
@@ -57,7 +91,6 @@ test("a shop's row asks before it repeats an item whose id the market has not st
   const world = await worldFor(t);
   await imported(world, "name,size,price\nKettel,S,2\nKettel,L,3");
   const file = "Token,Item Name,Variation Name,Price\nA,Kettle,S,2\nB,Kettle,L,3";
-  assert.match(await refusal(world, file), /may be "Kettel - S".* once with the former title/);
-  for (const text of [file.replaceAll("Kettle", "Kettel"), file])
-    assert.equal((await imported(world, text)).added, 0);
+  assert.match(await refusal(world, file), /may be "Kettel - S"/);
+  for (const query of ["?similar=same", ""]) assert.equal((await imported(world, file, query)).added, 0);
 });

@@ -1,6 +1,7 @@
 /**
  * A row without a known sku or id cannot find its item once its title is corrected, and adds that item again. So new
- * rows are compared with the items that the file omits. Similar titles may be different goods, and are never merged.
+ * rows are compared with the items that the file omits. Similar titles may be different goods, so the user decides:
+ * a likely correction is a question, and any other likeness is a warning.
  */
 import { setImmediate } from "node:timers/promises";
 import type { ItemSource } from "../../../features/imports/sources.ts";
@@ -11,13 +12,12 @@ import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import type { Pair } from "../../spreadsheets/cells/pair-list.ts";
 import { integerId } from "../../spreadsheets/cells/spoiled-codes.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
-import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
-import { tableSystem } from "../../spreadsheets/table-variant.ts";
-import { hasOtherSku, productOf } from "./item-likeness.ts";
+import { type ItemFileRow, optionsLabel, variantName } from "../../spreadsheets/columns/item-row.ts";
+import { hasOtherSku, isSame, productOf } from "./item-likeness.ts";
 import { importLimits } from "./limits.ts";
 import { quoted } from "./quoted.ts";
 import type { FindItems, FindSources } from "./source-lookup.ts";
-import { spellingIndex } from "./spelling-index.ts";
+import { differInMarks, haveSameLetters, spellingIndex } from "./spelling-index.ts";
 
 const { titlesCompared, rowsPerComparison } = importLimits;
 
@@ -25,23 +25,47 @@ const incomplete: FileWarning = {
   warning: `The file adds items without a sku, and only ${titlesCompared} titles were compared for corrected spellings. If you have corrected a title, check that its item does not exist twice.`,
 };
 
-/** Whether the row's id would have found the item, had it been stored. Version 0.4 did not store all ids. */
-function lacksId({ sku, source, usesPool }: ItemFileRow, stored: ItemSource | undefined): boolean {
-  if (sku !== undefined || source === undefined || !(source.id || usesPool)) return false;
-  if (stored === undefined || stored.system === tableSystem) return true;
-  return source.former.some(
-    ({ system, variant }) => system === stored.system && variant !== "" && variant === stored.variant,
+/** What the user has said about the rows that may be existing items under corrected titles. */
+export type SimilarRows = "same" | "new";
+
+/** What a second comparison of the file needs, so that rows find the items that the first has recognised. */
+export interface Corrections {
+  /** The market's titles, by the `nameKey` of the file's. */
+  readonly titles: Map<string, string>;
+  /** Variants with their corrected options. The keys are lines, because no cell has their names. */
+  readonly items: Map<number, { readonly item: ItemRow; readonly options: readonly Pair[] | undefined }>;
+}
+
+/** A new row, and an omitted item that it resembles. */
+interface Likeness {
+  readonly row: ItemFileRow;
+  readonly item: ItemRow;
+  readonly degree: "possible" | "likely" | "certain";
+  readonly titles?: readonly [inFile: string, inMarket: string];
+  /** Whether the row would be this very variant, and not just one of its product. */
+  readonly isVariant?: boolean;
+}
+
+/** Whether the shop's handles or ids say that row and item differ. Version 0.4 did not store all ids. */
+function hasOtherId({ source, usesPool }: ItemFileRow, stored: ItemSource | undefined): boolean {
+  if (source === undefined || stored?.system !== source.stored.system) return false;
+  return !(
+    (source.id || usesPool) &&
+    source.former.some(({ variant }) => variant !== "" && variant === stored.variant)
   );
 }
 
-const question = ({ line }: ItemFileRow, item: ItemRow): FileProblem => ({
-  line,
-  problem: `The row may be ${quoted(item.name)} with a corrected title, but the market does not know that item's id. If it is, import the file once with the former title. Otherwise give the row a sku.`,
-});
+function question({ row, item, titles, isVariant }: Likeness): FileProblem {
+  const [now, before] = titles && !isVariant ? titles : [row.name ?? "", item.name];
+  return {
+    line: row.line,
+    problem: `${quoted(now)} may be ${quoted(before)} with a corrected title, so its units may count twice. If both are the same, say --similar same. If it is new, say --similar new.`,
+  };
+}
 
 const warning = ({ line, name = "" }: ItemFileRow, item: ItemRow): FileWarning => ({
   line,
-  warning: `${quoted(name)} is added beside ${quoted(item.name)}, which is spelt almost the same. If both are the same goods, units may count twice or escape their sale. Use the market's spelling, or rename the item first. If the import is done, retire one of them.`,
+  warning: `${quoted(name)} is added beside ${quoted(item.name)}, which is very similar. If both are the same goods, units may count twice or escape their sale. Use the market's spelling, or rename the item first. If the import is done, retire one of them.`,
 });
 
 /** It is the same in any order of the options, and for `42.0` as for `42`. */
@@ -55,7 +79,30 @@ export class CorrectedTitles {
   readonly #rows = new Map<string, ItemFileRow>();
   /** The new rows by their `variantKey`. A row without a product has its name there, and no options. */
   readonly #variants = new Map<string, ItemFileRow>();
+  /** The new rows by their descriptions. `null`: several rows have it. */
+  readonly #descriptions = new Map<string, ItemFileRow | null>();
+  /** The `nameKey` of each title that variants share, in the rows that have found their items, and in the market. */
+  readonly #inFile = new Set<string>();
+  readonly #inMarket = new Set<string>();
+  readonly #hasNoIds: boolean;
+  readonly #answer: SimilarRows | undefined;
   #lacksSku = false;
+  /** Filled by `check`. */
+  readonly corrections: Corrections = { titles: new Map(), items: new Map() };
+
+  /** `hasNoIds` is that of the shop's format. */
+  constructor(hasNoIds: boolean, answer: SimilarRows | undefined) {
+    this.#hasNoIds = hasNoIds;
+    this.#answer = answer;
+  }
+
+  /** Call it for each row that has found its item. */
+  addKnown({ variant, product = variant?.name, title }: ItemFileRow, item: ItemRow): void {
+    if (title && this.#hasNoIds) this.#descriptions.set(nameKey(title), null);
+    if (product === undefined) return;
+    this.#inFile.add(nameKey(product));
+    this.#inMarket.add(nameKey(productOf(item) ?? item.name));
+  }
 
   /** Call it for each row that adds an item. */
   add(row: ItemFileRow): void {
@@ -63,10 +110,12 @@ export class CorrectedTitles {
     this.#lacksSku ||= sku === undefined;
     if (this.#rows.size > titlesCompared) return;
     for (const title of [name, product]) if (title && !this.#rows.has(title)) this.#rows.set(title, row);
+    if (row.title)
+      this.#descriptions.set(nameKey(row.title), this.#descriptions.has(nameKey(row.title)) ? null : row);
     if (!product || options?.length) this.#variants.set(variantKey(product ?? name, options), row);
   }
 
-  /** Returns `undefined` if the items could not be read. Without `findSources`, it only warns. */
+  /** Returns `undefined` if the items could not be read. Without `findSources`, a shop's rows get only warnings. */
   async check(
     isInFile: (id: number) => boolean,
     find: FindItems,
@@ -76,45 +125,115 @@ export class CorrectedTitles {
     const omitted = await omittedItems(isInFile, find);
     if (omitted === undefined) return undefined;
     if (omitted.length === 0) return [];
-    const { byName, byTitle } = await this.#similarItems(omitted);
-    const ids = [...byName].flatMap(([row, item]) => (row.source ? item.id : []));
+    const likenesses = await this.#likenesses(omitted.filter((item) => !isRetired(item)));
+    const hasId = ({ row }: Likeness): boolean => row.source !== undefined && !this.#hasNoIds;
+    const ids = likenesses.filter(hasId).map(({ item }) => item.id);
     const found = findSources && ids.length > 0 ? await findSources({ ids, handles: [], products: [] }) : [];
     if (found === undefined) return undefined;
     const sources = new Map(found.map(({ item, source }) => [item, source]));
-    const doubts = Array.from(new Map([...byTitle, ...byName]), ([row, item]) => {
-      const isLikely = byName.has(row) && sources.has(item.id) && row.priceMinor === item.priceMinor;
-      return isLikely && lacksId(row, sources.get(item.id)) ? question(row, item) : warning(row, item);
-    });
+    const isLikely = (one: Likeness): boolean =>
+      one.degree !== "possible" &&
+      !(hasId(one) && (!findSources || hasOtherId(one.row, sources.get(one.item.id))));
+    const doubts = [...Map.groupBy(likenesses, ({ row }) => row)].flatMap<FileWarning | FileProblem>(
+      ([row, all]) =>
+        all.some(isLikely)
+          ? (this.#decide(all.filter(isLikely)) ?? [])
+          : all.slice(0, 1).map(({ item }) => warning(row, item)),
+    );
     const isCut = Math.max(omitted.length, this.#rows.size) > titlesCompared;
     return isCut && this.#lacksSku ? [incomplete, ...doubts] : doubts;
   }
 
-  /** `byName`: the names of row and item are similar. `byTitle`: a product or its options show the likeness. */
-  async #similarItems(
-    items: readonly ItemRow[],
-  ): Promise<Record<"byName" | "byTitle", ReadonlyMap<ItemFileRow, ItemRow>>> {
-    const respelling = spellingIndex(this.#rows.keys());
-    const [byName, byTitle] = [new Map<ItemFileRow, ItemRow>(), new Map<ItemFileRow, ItemRow>()];
-    for (const [i, item] of items.entries()) {
-      if (i % rowsPerComparison === 0) await setImmediate();
-      if (isRetired(item)) continue;
-      for (const row of this.#rowsOfVariant(item)) byTitle.set(row, item);
-      for (const title of [item.name, productOf(item)]) {
-        const similar = title && respelling(title);
-        const row = similar && this.#rows.get(similar);
-        // Skus tell items apart, but not products.
-        if (!row || (hasOtherSku(item, row) && (title === item.name || similar === row.name))) continue;
-        (title === item.name && similar === row.name ? byName : byTitle).set(row, item);
-      }
+  /** Takes the likenesses of one row. A recognised row remains a problem until the file is compared again. */
+  #decide(all: readonly Likeness[]): FileProblem | undefined {
+    const certain = all.filter(({ degree }) => degree === "certain");
+    const chosen = certain.length === 1 ? certain : all;
+    const [first] = chosen;
+    if (first === undefined || (chosen !== certain && this.#answer === "new")) return undefined;
+    const { row, item } = first;
+    const variant = chosen.find(({ isVariant }) => isVariant);
+    const family = (one: ItemRow): string => productOf(one) ?? one.name;
+    const rival = chosen.find(
+      (one) => !isSame(family(one.item), family(item)) || (one.isVariant && one.item !== variant?.item),
+    );
+    if (rival !== undefined)
+      return {
+        line: row.line,
+        problem: `${quoted(row.name ?? "")} may be ${quoted(item.name)} or ${quoted(rival.item.name)} with a corrected title. If it is one of them, use the market's spelling. If it is new, say --similar new.`,
+      };
+    if (chosen === certain || this.#answer === "same") {
+      for (const { titles } of chosen) if (titles) this.corrections.titles.set(nameKey(titles[0]), titles[1]);
+      const product = productOf(item);
+      if (product && row.product) this.corrections.titles.set(nameKey(row.product), product);
+      if (variant !== undefined)
+        this.corrections.items.set(row.line, {
+          item: variant.item,
+          options: productOf(variant.item) ? row.options : undefined,
+        });
     }
-    return { byName, byTitle };
+    return question(variant ?? first);
   }
 
-  /** The rows that have the item's product and options under another name, or only the name of its product. */
-  #rowsOfVariant(item: ItemRow): readonly ItemFileRow[] {
+  async #likenesses(items: readonly ItemRow[]): Promise<readonly Likeness[]> {
+    const respelling = spellingIndex(this.#rows.keys());
+    for (const item of items) this.#inMarket.add(nameKey(productOf(item) ?? item.name));
+    for (const [description, all] of Map.groupBy(items, ({ title = "" }) => nameKey(title)))
+      if (all.length > 1) this.#descriptions.delete(description);
+    const found: Likeness[] = [];
+    for (const [i, item] of items.entries()) {
+      if (i % rowsPerComparison === 0) await setImmediate();
+      found.push(...this.#byOptions(item), ...this.#byDescription(item));
+      for (const title of [item.name, productOf(item)]) {
+        const similar = title && respelling(title);
+        if (similar) found.push(...this.#bySpelling(item, title, similar));
+      }
+    }
+    return found;
+  }
+
+  /** `title` is the item's name or product, and `similar` that of a new row. */
+  #bySpelling(item: ItemRow, title: string, similar: string): readonly Likeness[] {
+    const row = this.#rows.get(similar);
+    // Skus tell items apart, but not products.
+    if (!row || (hasOtherSku(item, row) && (title === item.name || similar === row.name))) return [];
+    const [now, before] = [row.product ?? similar, productOf(item) ?? title];
+    const areBothKnown =
+      !isSame(now, before) && (this.#inMarket.has(nameKey(now)) || this.#inFile.has(nameKey(before)));
+    const isLikely =
+      !(areBothKnown || hasOtherSku(item, row) || differInMarks(title, similar)) &&
+      (row.priceMinor === item.priceMinor || haveSameLetters(title, similar));
+    const isVariant = row.product !== undefined && title === item.name && similar === row.name;
+    return [{ row, item, degree: isLikely ? "likely" : "possible", titles: [similar, title], isVariant }];
+  }
+
+  /** Finds a reworded title. In a table, new items often copy a description, so there it is only a hint. */
+  #byDescription(item: ItemRow): readonly Likeness[] {
+    const row = item.title && this.#descriptions.get(nameKey(item.title));
+    if (
+      !row ||
+      row.product ||
+      productOf(item) ||
+      hasOtherSku(item, row) ||
+      row.priceMinor !== item.priceMinor
+    )
+      return [];
+    return [
+      { row, item, degree: this.#hasNoIds ? "likely" : "possible", titles: [row.name ?? "", item.name] },
+    ];
+  }
+
+  /** Finds the rows that have the item's product and options under another name, or only the name of its product. */
+  #byOptions(item: ItemRow): readonly Likeness[] {
     const product = item.links?.product;
     const keys = product ? [variantKey(product.name, product.options), variantKey(product.name)] : [];
-    return keys.flatMap((key) => this.#variants.get(key) ?? []).filter((row) => !hasOtherSku(item, row));
+    const rows = keys
+      .flatMap((key) => this.#variants.get(key) ?? [])
+      .filter((row) => !hasOtherSku(item, row));
+    return rows.map((row) => {
+      const isNameless =
+        row.product && isSame(row.name, variantName(row.product, optionsLabel(row.options ?? [])));
+      return { row, item, degree: isNameless && !row.source ? "certain" : "possible", isVariant: true };
+    });
   }
 }
 

@@ -36,6 +36,7 @@ import type { ReadResult } from "../../http/services/replica-client.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import { readNamedColumns } from "../../spreadsheets/columns/named-columns.ts";
 import { openItemFile } from "../../spreadsheets/item-file.ts";
+import type { Corrections } from "./corrected-titles.ts";
 import { receiveFile } from "./file-body.ts";
 import { ImportLocations } from "./import-locations.ts";
 import { ImportPlan } from "./import-plan.ts";
@@ -49,6 +50,10 @@ import { setStockProblem } from "./stock-warnings.ts";
 export const importOptions = {
   dryRun: parameter("Only say what would happen, and list every problem.", toggle),
   setStock: parameter("Quantities replace the stock of existing items.", toggle),
+  similar: parameter(
+    "Whether rows that look like existing items with corrected titles are the `same` items, or `new` ones. By default the import asks.",
+    word("same", "new"),
+  ),
   decimal: parameter(
     "What separates the decimals of numbers, if the file does not tell.",
     word("comma", "point"),
@@ -109,12 +114,21 @@ export class ItemImports {
 
   async #import(exchange: HttpExchange, options: ImportOptions): Promise<void> {
     const bytes = await receiveFile(exchange);
-    if (bytes === undefined) return;
+    if (bytes !== undefined) await this.#importFile(exchange, bytes, options);
+  }
+
+  async #importFile(
+    exchange: HttpExchange,
+    bytes: Uint8Array,
+    options: ImportOptions,
+    earlier: readonly Corrections[] = [],
+  ): Promise<void> {
     const { currency, digits: decimals } = this.#context.renderer;
     const {
       dryRun = false,
       setStock = false,
       decimal,
+      similar,
       note,
       column: namedColumns = new Map(),
       ...others
@@ -132,6 +146,7 @@ export class ItemImports {
       currency,
       decimals,
       namedColumns,
+      formerTitles: new Map(earlier.flatMap(({ titles }) => [...titles])),
       hasLocations: locations.hasOthers,
       ...mark,
       ...others,
@@ -142,6 +157,8 @@ export class ItemImports {
     if (wrong !== undefined) return respondProblem(exchange, refusedFile([wrong], 1));
     const comparison = {
       setStock,
+      similar,
+      recognized: new Map(earlier.flatMap(({ items }) => [...items])),
       market: this.#context.config.cluster,
       maxStock: this.#context.maxQuantity,
       decimals,
@@ -156,6 +173,9 @@ export class ItemImports {
       rules >= correctionsSince ? findRelatives : undefined,
     );
     if (!isCompared) return respondProblem(exchange, readTimedOut);
+    // Without `await`, the memory of this plan is free during the next comparison.
+    if (plan.corrections && earlier.length < importLimits.repeatedComparisons)
+      return this.#importFile(exchange, bytes, options, [...earlier, plan.corrections]);
     const early = plan.hasLinks
       ? unsupported(this.#context.replicas.rules, stockSince, "products, uses and locations")
       : undefined;
@@ -259,7 +279,7 @@ export function refusedFile(problems: readonly FileProblem[], problemCount: numb
   const [first] = problems;
   const where = first?.line === undefined ? "" : `Line ${first.line}: `;
   const more = problemCount > 1 ? ` There are ${problemCount - 1} more problems.` : "";
-  const flag = /--(sheet|location)\b/.exec(first?.problem ?? "")?.[1];
+  const flag = /--(sheet|location|similar)\b/.exec(first?.problem ?? "")?.[1];
   const byHttp = first?.problem.includes("--column")
     ? " By HTTP, each --column is a parameter column=NAME=HEADING."
     : flag === undefined

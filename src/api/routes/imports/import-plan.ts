@@ -16,7 +16,7 @@ import type { FileStock, ItemFileRow, TableVariant } from "../../spreadsheets/co
 import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
 import { endOfTurn } from "../../spreadsheets/data-records.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
-import { CorrectedTitles } from "./corrected-titles.ts";
+import { CorrectedTitles, type Corrections, type SimilarRows } from "./corrected-titles.ts";
 import { ImportLinks } from "./import-links.ts";
 import { ImportLocations } from "./import-locations.ts";
 import {
@@ -26,6 +26,7 @@ import {
   compareRow,
   exponentWarning,
   type ItemDifference,
+  unreadOptionsNote,
 } from "./item-comparison.ts";
 import { importLimits } from "./limits.ts";
 import { type ListedChange, listedChange } from "./listed-change.ts";
@@ -48,7 +49,10 @@ interface PlannedRow {
   readonly source?: ItemSource | undefined;
 }
 
-type PlanOptions = Pick<ComparisonOptions, "setStock" | "market" | "maxStock" | "decimals">;
+interface PlanOptions extends Pick<ComparisonOptions, "setStock" | "market" | "maxStock" | "decimals"> {
+  readonly similar?: SimilarRows | undefined;
+  readonly recognized?: Corrections["items"] | undefined;
+}
 
 /** Each comparison reads all variants of its products. After a large product, the next one takes as many rows. */
 function rowsPerComparison({ byProduct }: Candidates): number {
@@ -81,7 +85,7 @@ export class ImportPlan {
   readonly parts: Uint8Array[] = [];
   readonly #writer = new ByteWriter(importLimits.partBytes + 1_024);
   readonly #file: ItemFile;
-  readonly #options: ComparisonOptions;
+  readonly #options: ComparisonOptions & PlanOptions;
   readonly #itemsMax: number;
   readonly #locations: ImportLocations;
   #locationsWritten = 0;
@@ -90,7 +94,7 @@ export class ImportPlan {
   readonly #waiting: PlannedRow[] = [];
   readonly #matcher: SourceMatcher;
   readonly #tableMatcher = new TableMatcher();
-  readonly #titles = new CorrectedTitles();
+  readonly #titles: CorrectedTitles;
   #rowsPerComparison: number = importLimits.rowsPerComparison;
   #findSources: FindSources | undefined;
   #findRelatives: FindRelatives | undefined;
@@ -103,6 +107,7 @@ export class ImportPlan {
   constructor(file: ItemFile, options: PlanOptions, itemsMax: number, locations = new ImportLocations()) {
     const { shop, columns, hasMereIds, mayHaveTotals, meaningAt } = file;
     this.#file = file;
+    this.#titles = new CorrectedTitles(shop?.hasNoIds === true, options.similar);
     this.#matcher = new SourceMatcher(file);
     this.#options = {
       ...{ ...options, columns: new Set(columns.keys()), hasMereIds, mayHaveTotals, aside: locations.aside },
@@ -159,6 +164,12 @@ export class ImportPlan {
     }
     if (this.#writer.length > 0) this.parts.push(this.#writer.finish());
     return true;
+  }
+
+  /** Present if new rows have turned out to be existing items. The file must then be compared again. */
+  get corrections(): Corrections | undefined {
+    const { corrections } = this.#titles;
+    return corrections.titles.size + corrections.items.size > 0 ? corrections : undefined;
   }
 
   async #checkTitles(find: FindItems): Promise<boolean> {
@@ -248,11 +259,20 @@ export class ImportPlan {
       const problem = `The file adds the location ${quoted(added.name)}, and lacks a quantity that was exported, so units may count twice. Locations cannot be renamed: restore the heading, and move units by editing both columns.`;
       return void this.#report({ line, problem });
     }
+    const { item: recognized, options } = this.#options.recognized?.get(line) ?? {};
     if (row.source !== undefined && this.#findSources !== undefined) {
       const match = this.#matcher.match(row, row.source, found);
       if (typeof match === "string") return void this.#report({ line, problem: match });
-      return match && this.#count(row, compareMatched(match.row, match.item, this.#options), match.source);
+      return (
+        match &&
+        this.#count(row, compareMatched(match.row, match.item ?? recognized, this.#options), match.source)
+      );
     }
+    if (recognized !== undefined)
+      return this.#count(
+        row,
+        compareMatched({ ...row, ...(options && { options }) }, recognized, this.#options),
+      );
     if (row.variant !== undefined) return this.#compareVariant(row, row.variant, found);
     const names = [row.coded, row.otherName === undefined ? undefined : { name: row.otherName }];
     const known = names.find((one) => one && found.items.named(one.name));
@@ -301,6 +321,9 @@ export class ImportPlan {
       const { name: product, options = [] } = compared.links.product ?? {};
       this.#titles.add({ ...row, name: compared.item.name, ...(product && { product, options }) });
     } else {
+      this.#titles.addKnown(row, compared.item);
+      const unread = unreadOptionsNote(row, compared, this.#file.possibleOptions);
+      if (unread !== undefined) this.#file.notes.add(line, unread);
       this.#warn(line, compared.warning);
       if (compared.keptStock) this.keptStocks++;
     }

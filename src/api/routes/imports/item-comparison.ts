@@ -22,6 +22,7 @@ import {
   isSpoiledCode,
   mayComeFrom,
 } from "../../spreadsheets/cells/spoiled-codes.ts";
+import { listHeadings } from "../../spreadsheets/columns/column-choice.ts";
 import { comparableText, type TextField } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
@@ -163,6 +164,21 @@ export function exponentWarning({ sku = "" }: ItemFileRow, found: FoundItems): s
     item &&
     `A spreadsheet may have made the sku ${quoted(sku)} of ${quoted(item.sku ?? "")}, which ${quoted(item.name)} keeps. If so, format the column as text, and enter the codes again.`
   );
+}
+
+/** Warns if only its name has found the item whose price or stock a row changes, although the row has further cells. */
+export function unreadOptionsNote(
+  { sku }: ItemFileRow,
+  { item, edit }: { readonly item: ItemRow; readonly edit: Edit },
+  unread: readonly string[],
+): string | undefined {
+  if (
+    unread.length === 0 ||
+    (sku && item.sku) ||
+    (edit.priceMinor ?? edit.delta ?? edit.stocks) === undefined
+  )
+    return undefined;
+  return `The row changes the item of its name, whatever it has under ${listHeadings(unread)}. If such a column tells variants apart, name it "Variant". You can also say ${columnFlag("options")}.`;
 }
 
 export const formerSkuQuestion = ({ name }: ItemRow): string =>

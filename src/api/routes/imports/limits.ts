@@ -11,6 +11,8 @@ export const importLimits = {
   keysPerQuery: 2_000,
   /** New titles, and items that the file omits, among which corrected spellings are searched. */
   titlesCompared: 20_000,
+  /** A file is compared again when corrected titles were recognised, and once more for the options of those products. */
+  repeatedComparisons: 2,
   /** Encoded rows of a part, which the market checks and carries out without a pause. */
   partBytes: 32 * 1024,
   /** Commands that carry out parts of an accepted import, sent at once. */

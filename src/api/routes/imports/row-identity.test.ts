@@ -5,15 +5,7 @@ import fc from "fast-check";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { type World, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { shopNames } from "../../spreadsheets/shops/shop-header.ts";
-import {
-  allItems,
-  exportOf,
-  type Item,
-  imported,
-  refusal,
-  setStock,
-  warningsOf,
-} from "./import.test-support.ts";
+import { allItems, exportOf, type Item, imported, refusal, setStock } from "./import.test-support.ts";
 import { type FileFormat, fileFormats, type Variant, writeFile } from "./shop-files.test-support.ts";
 
 const sizes = ["S", "M", "L", "XL"] as const;
@@ -66,30 +58,20 @@ async function runHistory(
       .filter((row) => rankOf(row) !== null)
       .sort((a, b) => Number(rankOf(a)) - Number(rankOf(b)));
     if (rows.length === 0) rows = [last];
-    if (edit === "title" && format.hasNoIds && !last.sku) {
-      // Nothing identifies the item, so the import can only warn. The shop then takes its correction back.
-      const warnings = await warningsOf(world, writeFile(format, rows), "?dryRun=true");
-      for (const variant of edited) variant.title = variant.title.replace("Kettle", "Kettel");
-      assert.equal(
-        warnings.includes(`added beside "${last.title}`),
-        rows.some((row) => edited.includes(row)),
-        warnings,
-      );
-    }
     const before = await items();
-    const send = (): Promise<string> => {
+    const send = (query = ""): Promise<string> => {
       for (const row of rows) row.units = 2 + i;
-      return refusal(world, writeFile(format, rows), setStock);
+      return refusal(world, writeFile(format, rows), setStock + query);
     };
     let answer = await send();
     if (isAdded && /may be a new variant/.test(answer)) {
       rows = [...new Set([...rows, ...edited])];
       answer = await send();
     }
-    // Etsy has no ids, and its listings may share a sku.
-    if (format.name === "etsy" && /"Kettel.* another title/.test(answer)) {
+    if (format.hasNoIds && rows.some(({ sku, title }) => sku === "" && title.startsWith("Kettle"))) {
+      assert.match(answer, /"Kettle.* may be "Kettel.*--similar same.*--similar new/);
       assert.deepEqual(await items(), before);
-      return;
+      answer = await send("&similar=same");
     }
     assert.equal(answer, "none", writeFile(format, rows));
     const after = await items();

@@ -82,6 +82,26 @@ export const fileFormats: readonly FileFormat[] = [
     hasNoIds: true,
   },
   {
+    name: "table",
+    headings: "name,sku,price,counted",
+    row: "$title,$sku,$id,$units",
+    hasNoVariants: true,
+    hasNoIds: true,
+  },
+  {
+    name: "table",
+    headings: "Nombre,Talla,sku,Precio,Cantidad",
+    row: "$title,$size,$sku,$id,$units",
+    hasNoIds: true,
+  },
+  {
+    name: "table",
+    headings: "name,options,sku,price,quantity",
+    row: "$title,size=$size,$sku,$id,$units",
+    single: "$title,,$sku,$id,$units",
+    hasNoIds: true,
+  },
+  {
     name: "shopify-inventory",
     headings: "Handle,Title,Option1 Value,SKU,Location,Available",
     row: "h$product,$title,$size,$sku,Dock,$units",

@@ -168,7 +168,8 @@ export class SourceMatcher {
     );
   }
 
-  #bySku({ sku }: ItemFileRow, source: RowSource, found: Candidates): Answer {
+  #bySku(row: ItemFileRow, source: RowSource, found: Candidates): Answer {
+    const { sku } = row;
     if (sku === undefined || isSpoiledCode(sku) || this.#file.sources?.isRepeated(sku)) return undefined;
     const item = found.items.withSku(sku);
     const before = item && sourceOf(item, source, found);
@@ -177,6 +178,7 @@ export class SourceMatcher {
     const { plain, stored, handle } = source;
     const keepsTitle = isSame(item.name, plain.name) || isSame(productOf(item), plain.product);
     if (handle === undefined || before.handle === stored.handle || keepsTitle) return item;
+    if (this.#file.shop?.hasNoIds && isCorrection(row, source, item)) return item;
     return `The sku ${quoted(sku)} belongs to ${quoted(item.name)}, which has another handle and another title. If the row is about that item, rename the item to ${quoted(plain.name)} first. Otherwise change or empty the row's sku.`;
   }
 
@@ -185,6 +187,9 @@ export class SourceMatcher {
     if (item === undefined || this.#matchedIds.has(item.id)) return undefined;
     const before = sourceOf(item, source, found);
     if (before === undefined) return item;
+    // The item was renamed in the market as well.
+    if (this.#file.shop?.hasNoIds && before.handle !== source.stored.handle)
+      return this.#file.sources?.has(before) ? undefined : item;
     // A variant with an id of its own may get a new one, or be exported without its product.
     const isRelated = before.handle === source.stored.handle || before.variant === source.stored.variant;
     return source.handle === undefined && isRelated && !this.#file.sources?.has(before) ? item : undefined;

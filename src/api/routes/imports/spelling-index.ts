@@ -58,6 +58,21 @@ function isRespelling(a: Spelling, b: Spelling): boolean {
 /** Whether one title may be a correction of the other's spelling. */
 export const isSimilar = (a: string, b: string): boolean => isRespelling(spellingOf(a), spellingOf(b));
 
+/** These tell goods apart by one character: `AB` and `BA`, `VII` and `VIII`, `A+` and `A`, and ideographs. */
+const marks = /(?<!\p{L})(?:\p{Lu}{2}|[IVX]{2,})(?!\p{L})|[+#\p{Script=Han}\p{Script=Hangul}]/gu;
+
+/** Of two similar titles: whether they differ in a way that suggests different goods. */
+export const differInMarks = (a: string, b: string): boolean =>
+  `${a.toUpperCase().match(marks)}` !== `${b.toUpperCase().match(marks)}`;
+
+/** Of two similar titles: whether letters were only swapped, doubled or accented. That seldom makes another word. */
+export function haveSameLetters(a: string, b: string): boolean {
+  const [first = "", second = ""] = [a, b].map((title) => wordsOf(title).join(""));
+  const sorted = (text: string): string => [...text].sort().join("");
+  const undoubled = (text: string): string => text.replace(/(.)\1+/gu, "$1");
+  return sorted(first) === sorted(second) || undoubled(first) === undoubled(second);
+}
+
 /** The titles must be distinct. The returned function never finds the title that it is given. */
 export function spellingIndex(titles: Iterable<string>): (title: string) => string | undefined {
   const spellings = Array.from(titles, spellingOf);

@@ -19,7 +19,15 @@ test("a true count changes nothing, whether its column has the available units o
   const { world, count, sheet } = await shelf(t);
   for (const heading of ["Available", "Qty available", "Stock disponible", "available @ default"])
     assert.equal(await count(`sku,${heading}\nM,7`), 7, heading);
-  for (const heading of ["quantity", "On hand", "Bestand", "on hand @ default"])
+  for (const heading of [
+    "quantity",
+    "On hand",
+    "Bestand",
+    "counted",
+    "Gezählt",
+    "counted @ default",
+    "on hand @ default",
+  ])
     assert.equal(await count(`sku,${heading}\nM,10`), 7, heading);
   assert.equal(await count(sheet, "&column=quantity=on hand read-only"), 7);
   assert.match(await warningsOf(world, "sku,stock\nM,7", setStock), /read as the units on hand/);
@@ -39,6 +47,15 @@ for (const [heading, path] of [
     assert.equal(await count(counted(10).replaceAll("quantity", "on hand")), 7);
     assert.equal(await count(counted(6)), 6);
   });
+
+test("a column `counted` is never passed over, unless it has no numbers", async (t) => {
+  const { world, count } = await shelf(t);
+  assert.match(await refusal(world, "sku,quantity,counted\nM,10,9", setStock), /Both "quantity".* "counted"/);
+  assert.equal(await count("sku,expected,counted\nM,10,9"), 6);
+  for (const cell of ["", "x", "2027-03-01"]) assert.equal(await count(`sku,stock,counted\nM,10,${cell}`), 7);
+  const sheet = (await exportOf(world)).replace("quantity", "counted");
+  assert.match(await refusal(world, sheet, setStock), /Delete the column "as exported"/);
+});
 
 test("a count that is written into a whole export does not offer the committed units again", async (t) => {
   const { world } = await shelf(t);

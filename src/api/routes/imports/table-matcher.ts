@@ -62,6 +62,16 @@ export class TableMatcher {
     if (row.isPool && variants.length > 0 && !isRetired(item))
       return `The row may be about ${quoted(item.name)}, or be the stock that its variants share. Give the variants quantities, or delete their rows.`;
     this.#matchedIds.add(item.id);
+    // The item got the sku in its name while its column of options was not read. It stays without a product.
+    if (
+      bySku &&
+      !productOf(item) &&
+      !search.family.has(item) &&
+      isSame(item.name, withCode(variant.name, row.sku ?? ""))
+    ) {
+      const { product: _product, options: _options, ...others } = row;
+      return { row: { ...others, name: item.name } };
+    }
     const isRelative = search.family.has(item);
     const isKnown =
       isRelative || [variant.name, names.name, row.coded?.name].some((name) => isSame(name, item.name));

@@ -1,6 +1,6 @@
 /** Decides which heading of a table is which column. Where two may be the same column, it asks. */
 import { foldHeading, type HeadingMeaning, matches } from "./heading-meaning.ts";
-import { type ItemColumn, itemColumns } from "./item-columns.ts";
+import { countHeadings, type ItemColumn, itemColumns } from "./item-columns.ts";
 import { columnFlag, columnKey, type NamedColumns, placesOf } from "./named-columns.ts";
 
 export interface TableStart {
@@ -99,6 +99,14 @@ export function chooseColumns(
   };
 }
 
+/** The place of the column that the user has named as `options`, if it has values such as `XL` instead of pairs. */
+export function namedOptionPlace({ headings, rows }: TableStart, named: NamedColumns): number | undefined {
+  const place = namedPlace("options", named.get("options") ?? "", headings);
+  if (typeof place === "string" || named.get("product")) return undefined;
+  const cells = filledCells(place, rows);
+  return cells.length > 0 && !cells.some((cell) => cell.includes("=")) ? place : undefined;
+}
+
 const saysSku = (heading = ""): boolean => /\bsku\b/.test(foldHeading(heading));
 
 function yieldingIdPlace({ headings, meanings }: TableStart): number | undefined {
@@ -156,9 +164,13 @@ function bothMayBe(column: ItemColumn, places: readonly number[], headings: read
   return `Both ${both} may be the ${itemColumns[column][0]}. Choose with ${flags.join(" or ")}, or delete the other.`;
 }
 
-function mostCertain(places: readonly number[], { meanings }: TableStart): readonly number[] {
+export const isCountHeading = (heading = ""): boolean => countHeadings.includes(foldHeading(heading));
+
+/** A count never yields to another heading, which may be over the quantities that were expected. */
+function mostCertain(places: readonly number[], { headings, meanings }: TableStart): readonly number[] {
   const ranked = matches.map((match) => places.filter((i) => meanings[i]?.match === match));
-  return ranked.find((some) => some.length > 0) ?? [];
+  const best = ranked.find((some) => some.length > 0) ?? [];
+  return places.filter((i) => best.includes(i) || isCountHeading(headings[i]));
 }
 
 const salePrice = /sales? ?price/;
@@ -198,6 +210,13 @@ function yesNo(place: number, { headings, rows }: TableStart): "yes" | "perhaps"
   const isQuestion = heading.includes("?");
   const cells = filledCells(place, rows);
   if (cells.length > 0 && cells.every((cell) => /^(?:y|n|yes|no)$/i.test(cell))) return "yes";
+  // A count sheet may instead say there whether, when or by whom an item was counted.
+  if (
+    isCountHeading(heading) &&
+    cells.length > 0 &&
+    cells.every((cell) => /^\D*$|\d[-/.]\d\d?[-/.]\d/.test(cell))
+  )
+    return "yes";
   if (!isQuestion && !availability.test(foldHeading(heading))) return "no";
   if (cells.some((cell) => /\d/.test(cell) && !/^[01](?:[.,]0{1,2})?$/.test(cell))) return "no";
   if (isQuestion || (cells.length > 0 && cells.every((cell) => /^\p{L}/u.test(cell)))) return "yes";

@@ -23,6 +23,9 @@ export type ColumnCells = Partial<Record<ItemColumn, string>>;
 
 export const numberColumns = ["price", "priceMinor", "quantity", "maxPerOrder", "maxPerCustomer"] as const;
 
+/** The headings under which a count sheet has the units that were found on the shelf. */
+export const countHeadings: readonly string[] = ["counted", "physical count", "gezählt"];
+
 /** All are in the form of `foldHeading`. The first name of each column is its own, which exports write. */
 export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...string[]]>> = {
   name: [
@@ -106,6 +109,7 @@ export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...strin
   ],
   quantity: [
     "quantity",
+    ...countHeadings,
     ...[
       "qty",
       "stock",

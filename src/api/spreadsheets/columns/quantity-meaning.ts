@@ -12,7 +12,7 @@ export type QuantityMeaning = "onHand" | "available" | "exported";
 /** An export has these columns if an item requires shipping. */
 export const shelfHeadings = ["committed read-only", "on hand read-only"] as const;
 
-const saysOnHand = /[oi]n ?hand|physical|counted/;
+const saysOnHand = /[oi]n ?hand|physical|counted|gezählt/;
 const saysAvailable = /avail|sellable|salable|\bfree\b|lieferbar|verfügbar|dispon[ií]|beschikbaar/;
 
 /** `heading` is that of a column of quantities, without the name of its store. */

@@ -13,6 +13,6 @@ export function storeHeading({ name, sells }: FileLocation): string {
 
 export function storeOf(heading: string): FileLocation | undefined {
   const [, aside, name] =
-    /^(?:quantity|available|on[ _]?hand|(not[ _]for[ _]sale))[ _]?@[ _]?(.+)$/is.exec(heading) ?? [];
+    /^(?:quantity|available|counted|on[ _]?hand|(not[ _]for[ _]sale))[ _]?@[ _]?(.+)$/is.exec(heading) ?? [];
   return name === undefined ? undefined : { name: restoreFormulas(name), ...(aside && { sells: false }) };
 }

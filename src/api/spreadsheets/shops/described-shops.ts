@@ -8,7 +8,9 @@ import type { ItemColumn } from "../columns/item-columns.ts";
 import { LayoutReader, type RowLayout } from "./row-layout.ts";
 import { type ShopFormat, shippingOfType } from "./shop-format.ts";
 
-interface ShopDescription extends RowLayout, Pick<ShopFormat, "name" | "signs" | "columns" | "translations"> {
+interface ShopDescription
+  extends RowLayout,
+    Pick<ShopFormat, "name" | "signs" | "columns" | "translations" | "hasNoIds"> {
   /** Captures the store in the heading of its quantities. */
   readonly stores?: RegExp;
   /** The part of a heading that does not count. */
@@ -17,7 +19,7 @@ interface ShopDescription extends RowLayout, Pick<ShopFormat, "name" | "signs" |
   readonly dropped?: Readonly<Partial<Record<ItemColumn, RegExp>>>;
 }
 
-function formatOf(description: ShopDescription): ShopFormat {
+export function formatOf(description: ShopDescription): ShopFormat {
   const { tracking = [], stores, remark, dropped = {} } = description;
   return {
     ...description,
@@ -35,14 +37,18 @@ function formatOf(description: ShopDescription): ShopFormat {
 }
 
 /** `#` stands for each number. */
-const numbered = (name: string, value: string, numbers = [..."123456"]): NonNullable<RowLayout["options"]> =>
-  numbers.map((n) => [name.replace("#", n), value.replace("#", n)]);
+export const numbered = (
+  name: string,
+  value: string,
+  numbers = [..."123456"],
+): NonNullable<RowLayout["options"]> => numbers.map((n) => [name.replace("#", n), value.replace("#", n)]);
 
 const bundle = "it is a bundle or lists a part of one";
 
 const descriptions: readonly ShopDescription[] = [
   {
     name: "etsy",
+    hasNoIds: true,
     signs: ["Title", "Currency code", "Materials", "Image1"],
     columns: { name: ["Title"], title: ["Description"] },
     // A listing with variations has a list of skus.
@@ -160,27 +166,3 @@ const descriptions: readonly ShopDescription[] = [
 ];
 
 export const describedShops: readonly ShopFormat[] = descriptions.map(formatOf);
-
-/** How tables of unknown origin list variants. */
-export const tableLayout = {
-  handle: ["Handle"],
-  parent: ["Parent", "Parent SKU", "Parent ID"],
-  options: [
-    ...numbered("Option # Name", "Option # Value", [..."123"]),
-    ...numbered("Option Name #", "Option Value #", [..."123"]),
-    ...[
-      "Variant",
-      "Variation",
-      "Size",
-      "Color",
-      "Colour",
-      "Variante",
-      "Größe",
-      "Farbe",
-      "Taille",
-      "Couleur",
-    ].map((heading) => ["", heading] as const),
-  ],
-} as const satisfies RowLayout;
-
-export const variantTable: ShopFormat = formatOf({ name: "table", signs: [], columns: {}, ...tableLayout });

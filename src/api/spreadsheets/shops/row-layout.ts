@@ -4,7 +4,7 @@ import { foldName } from "../../../market/values/names.ts";
 import type { Note } from "../cells/file-notes.ts";
 import { oneLine } from "../cells/fitted-text.ts";
 import { decimalMarkIn, readNumber, undecorated } from "../cells/numbers.ts";
-import type { Pair } from "../cells/pair-list.ts";
+import { type Pair, readPairs } from "../cells/pair-list.ts";
 import { integerId } from "../cells/spoiled-codes.ts";
 import { no } from "../cells/yes-no.ts";
 import { nameKey } from "../columns/exported-item.ts";
@@ -29,6 +29,8 @@ export interface RowLayout {
   readonly options?: readonly (readonly [name: string, value: string])[];
   /** A cell with all options. The pattern captures each name and value. */
   readonly optionList?: Condition;
+  /** A cell with further options, such as `size=42; color=red` or `XL`. */
+  readonly optionCell?: readonly string[];
   /** What a variant costs more than its product. */
   readonly surcharge?: string;
   /** Says no or `none` if stock is not counted, and `product` if the variants share one. */
@@ -57,12 +59,19 @@ export function optionsOf(row: ShopRow, layout: RowLayout, names: readonly strin
       ([, name = "", value = ""]) => ({ name, value }),
     );
   }
-  return (layout.options ?? []).flatMap(([name, heading], i) => {
+  const options = (layout.options ?? []).flatMap(([name, heading], i) => {
     // A colour may follow its code: `#ffffff:white`.
     const value = row(heading).replace(/^(?:#\w+|rgb\(.*?\)):/i, "");
     if (/^(?:default (?:title|option value))?$/i.test(value)) return [];
     return [{ name: (name && row(name)) || names[i] || heading, value }];
   });
+  return [...options, ...optionsIn(row(...(layout.optionCell ?? [])).slice(0, 1_000))];
+}
+
+/** A list, or a text of more than two words, is taken for a description and not for an option. */
+function optionsIn(cell: string): readonly Pair[] {
+  if (cell.includes("=")) return readPairs(cell).filter(({ name, value }) => name !== "" && value !== "");
+  return /^[^\s,;|]+(?:\s[^\s,;|]+)?$/.test(cell) ? [{ name: "Option", value: cell }] : [];
 }
 
 /** If either number is unclear, the result is a text that the import refuses. */

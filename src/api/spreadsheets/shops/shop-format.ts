@@ -63,6 +63,8 @@ export interface ShopFormat {
   readonly applies?: readonly string[];
   /** Each item has an id that no other shop uses, and products have none. */
   readonly hasTokens?: true;
+  /** A row has neither a handle nor an id, so its title stands for them. */
+  readonly hasNoIds?: true;
   /** The file has only stocks, of items that exist. */
   readonly isInventory?: true;
   /** The file's stores have all units of the shop, also those that another file has put at `default`. */

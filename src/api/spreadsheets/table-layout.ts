@@ -1,0 +1,62 @@
+/** How tables of unknown origin list variants. */
+import { formatOf, numbered } from "./shops/described-shops.ts";
+import type { RowLayout } from "./shops/row-layout.ts";
+import { type ShopHeader, shopHeader } from "./shops/shop-header.ts";
+import type { TableHeader } from "./table-header.ts";
+
+const headed = (...lines: readonly string[]) =>
+  lines
+    .join(" ")
+    .split(" ")
+    .map((heading) => ["", heading] as const);
+
+/** Their order is that of the options in a variant's name. */
+const usualOptions = [
+  ...numbered("Option # Name", "Option # Value", [..."123"]),
+  ...numbered("Option Name #", "Option Value #", [..."123"]),
+  ...headed("Variant Variation Size Color Colour Variante Größe Farbe Taille Couleur"),
+];
+
+/** Size and colour in more languages. `--column options=` leaves them out. */
+const otherOptions = headed(
+  "Talla Tamaño Taglia Misura Tamanho Maat Grösse Groesse Pointure Storlek Størrelse Koko Rozmiar Velikost",
+  "Méret Mărime Beden Ukuran Μέγεθος Размер Розмір サイズ 尺码 사이즈",
+  "Colore Cor Kleur Färg Farve Farge Väri Kolor Barva Szín Culoare Renk Warna Χρώμα Цвет Колір カラー 颜色 색상",
+);
+
+const table = {
+  name: "table",
+  signs: [],
+  columns: {},
+  handle: ["Handle"],
+  parent: ["Parent", "Parent SKU", "Parent ID"],
+};
+
+export interface TableLayout extends RowLayout {
+  readonly handle: readonly string[];
+  readonly parent: readonly string[];
+  readonly optionCell: readonly string[];
+  readonly shop: ShopHeader;
+  /** The places of the columns that tell variants apart. */
+  readonly places: readonly number[];
+}
+
+export function tableLayout({ headings, columns, namedOption }: TableHeader): TableLayout {
+  const { placeOf } = shopHeader(formatOf(table), headings);
+  const isFree = (heading: string): boolean => ![undefined, ...columns.values()].includes(placeOf(heading));
+  const options = [
+    ...usualOptions.filter(([, heading]) => placeOf(heading) !== undefined),
+    ...otherOptions.filter(([, heading]) => namedOption !== "" && isFree(heading)),
+  ];
+  if (namedOption && !options.some(([, heading]) => placeOf(heading) === placeOf(namedOption)))
+    options.push(["", namedOption]);
+  const optionCell =
+    namedOption === undefined && !columns.has("product") ? ["Options", "Option"].filter(isFree) : [];
+  const layout = { ...table, options, optionCell };
+  const read = columns.has("product") ? [] : [...table.parent, ...options.flat(), ...optionCell];
+  return {
+    ...layout,
+    shop: shopHeader(formatOf(layout), headings),
+    places: read.filter(Boolean).flatMap((heading) => placeOf(heading) ?? []),
+  };
+}
