@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { exportOf, imported, refusal, warningsOf } from "./import.test-support.ts";
+import { allItems, exportOf, imported, refusal, warningsOf } from "./import.test-support.ts";
 import { spellingIndex } from "./spelling-index.ts";
 
 test("a title is found by another spelling, but not by another number, size or word", () => {
@@ -35,8 +35,8 @@ test("the import asks about a new row if the file omits an item that is spelt al
   );
   const warnings = (rows: string) => warningsOf(world, headings + rows, "?dryRun=true");
   const answer = (rows: string) => refusal(world, headings + rows);
-  for (const row of ["Kettle,,,8,5", "Kettle,,K,8,5", "Kettal,,,9,5"])
-    assert.match(await answer(row), /"Kett.." may be "Kettel"/);
+  for (const row of ["Kettle,,,8,5", "Kettle,,K,8,5", "Kettal,,,9,5", "Kett-el,,,8,5"])
+    assert.match(await answer(row), /"Kett.*" may be "Kettel"/);
   assert.match(await answer("Polo,green,,9,1"), /"Polo - green" may be "Polo - gren"/);
   assert.match(await warnings("Kittel,,,30,5"), /^"Kittel" is added beside "Kettel"/);
   for (const rows of ["Kettle,,,9,5\nKettel,,,9,5", "Teapot,,B,9,5", "Lantern,,,9,1", "Polo,blue,,9,1"])
@@ -49,6 +49,14 @@ test("the import asks about a new row if the file omits an item that is spelt al
     assert.equal((await imported(world, `${headings}Polo,green,,9,1`, query)).added, 0);
   assert.equal((await imported(world, `${headings}Kettle,,,9,5`, "?similar=new")).added, 1);
   assert.match(await refusal(world, `${headings}Kettl,,,9,5`, "?similar=same"), /"Kettel" or "Kettle"/);
+});
+
+test("under a corrected title, a new size joins the product that the market has", async (t) => {
+  const world = await worldFor(t);
+  await imported(world, "name,size,price\nCalender,S,5\nCalender,M,6");
+  const file = "name,size,price\nCalendar,XL,9\nCalendar,M,6";
+  assert.partialDeepStrictEqual(await imported(world, file, "?similar=same"), { added: 1, changed: 0 });
+  assert.equal((await allItems(world)).at(-1)?.product, "Calender");
 });
 
 test("new goods with similar titles are added without a question", async (t) => {

@@ -63,6 +63,7 @@ const marks = /(?<!\p{L})(?:\p{Lu}{2}|[IVX]{2,})(?!\p{L})|[+#\p{Script=Han}\p{Sc
 
 /** Of two similar titles: whether they differ in a way that suggests different goods. */
 export const differInMarks = (a: string, b: string): boolean =>
+  wordsOf(a).length === wordsOf(b).length &&
   `${a.toUpperCase().match(marks)}` !== `${b.toUpperCase().match(marks)}`;
 
 /** Of two similar titles: whether letters were only swapped, doubled or accented. That seldom makes another word. */
