@@ -15,7 +15,7 @@ import { mount } from "../../sim/modules/replica-disk.ts";
 import type { CacheView, EntryView, ProcessName, StockView } from "../protocol.ts";
 import { BazaarFrames } from "./bazaar-frames.ts";
 import { logViewer } from "./bazaar-log.ts";
-import type { Implementation, Narrate, Processes } from "./implementation.ts";
+import type { Implementation, Narrate, Processes, Statuses } from "./implementation.ts";
 import { addressOf, market, replicaNames, roleOf } from "./shop.ts";
 import type { Description, SentFrame } from "./traffic.ts";
 
@@ -108,9 +108,9 @@ export class Bazaar implements Implementation {
   }
 
   /** A leader that was paused or cut off may not know of its successor, so the newest term decides. */
-  leader(): ProcessName | undefined {
+  leader(statuses: Statuses): ProcessName | undefined {
     const leaders = replicaNames
-      .map((name) => ({ name, term: 0, ...this.#processes[name].running?.status() }))
+      .map((name) => ({ name, term: 0, ...statuses.get(name) }))
       .filter(({ state }) => state === "leader");
     return leaders.sort((a, b) => b.term - a.term)[0]?.name;
   }

@@ -1,5 +1,10 @@
 /** The interface behind which Bazaar and the published protocol differ. system.ts does all that they share. */
-import type { ProcessEvent, ProcessHost, RunningProcess } from "../../../src/protocol/process.ts";
+import type {
+  ProcessEvent,
+  ProcessHost,
+  ProcessStatus,
+  RunningProcess,
+} from "../../../src/protocol/process.ts";
 import type { SimProcess } from "../../sim/world/process.ts";
 import type { CacheView, EntryView, ProcessName, StockView } from "../protocol.ts";
 import type { Description, SentFrame } from "./traffic.ts";
@@ -8,6 +13,9 @@ import type { Description, SentFrame } from "./traffic.ts";
 export type Narrate = (sentence: string, topic?: "cache") => void;
 
 export type Processes = Readonly<Record<ProcessName, SimProcess>>;
+
+/** What the running processes have reported last. */
+export type Statuses = ReadonlyMap<ProcessName, ProcessStatus>;
 
 /** The number of entries that are shown of each log. */
 export const entriesMax = 8;
@@ -27,7 +35,7 @@ export interface Implementation {
   describe(frame: SentFrame): Description;
   emitted?(name: ProcessName, event: ProcessEvent): void;
 
-  leader(): ProcessName | undefined;
+  leader(statuses: Statuses): ProcessName | undefined;
   cache(): CacheView;
   entries(name: ProcessName): readonly EntryView[];
   stock(): readonly StockView[];

@@ -7,7 +7,7 @@ import { startCourseCatalog, startCourseFrontend, startCourseOrder } from "../..
 import { simulatedCluster as cluster } from "../../sim/modules/net.ts";
 import { removeTextFile, textAt } from "../../sim/modules/text-files.ts";
 import type { CacheView, EntryView, ProcessName, StockView } from "../protocol.ts";
-import { entriesMax, type Implementation, type Narrate, type Processes } from "./implementation.ts";
+import { entriesMax, type Implementation, type Narrate, type Statuses } from "./implementation.ts";
 import { PublishedFrames } from "./published-frames.ts";
 import { addressOf, market, replicaNames, roleOf } from "./shop.ts";
 import type { Description, SentFrame } from "./traffic.ts";
@@ -16,14 +16,12 @@ const logFile = (name: ProcessName): string => `/${name}/orders.log`;
 
 export class Published implements Implementation {
   readonly engine = "course";
-  readonly #processes: Processes;
   readonly #frames: PublishedFrames;
   /** The entries of each log, and the text from which they were read. */
   readonly #logs = new Map<ProcessName, { readonly text: string; readonly entries: readonly EntryView[] }>();
   #cached: FrontEnd["cached"] = new Map();
 
-  constructor(processes: Processes, narrate: Narrate) {
-    this.#processes = processes;
+  constructor(narrate: Narrate) {
     this.#frames = new PublishedFrames(narrate);
   }
 
@@ -56,8 +54,8 @@ export class Published implements Implementation {
     return this.#frames.describe(frame);
   }
 
-  leader(): ProcessName | undefined {
-    const id = this.#processes["frontend-1"].running?.status().leader;
+  leader(statuses: Statuses): ProcessName | undefined {
+    const id = statuses.get("frontend-1")?.leader;
     return replicaNames.find((name) => addressOf(name).id === id);
   }
 

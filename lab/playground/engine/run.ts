@@ -33,7 +33,7 @@ export class Run {
     this.#record = record;
     this.#systems = {
       bazaar: new System(record.seed, (processes, narrate) => new Bazaar(processes, narrate)),
-      published: new System(record.seed, (processes, narrate) => new Published(processes, narrate)),
+      published: new System(record.seed, (_, narrate) => new Published(narrate)),
     };
   }
 

@@ -20,7 +20,7 @@ interface Part {
 
 function newPart(name: SystemName, system: System): Part {
   const sentences = new Set<string>();
-  const leader = present(system.implementation.leader(), "a leader at the start");
+  const leader = present(system.leader, "a leader at the start");
   const scene: Scene = { system, leader, say: (sentence) => void sentences.add(sentence) };
   return { name, scene, captions: [], sentences, script: undefined };
 }

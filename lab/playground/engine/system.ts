@@ -1,6 +1,6 @@
 /** One of the two systems in a simulated world of its own. This class supervises its processes and carries out actions. */
 import { unreachable } from "../../../src/lib/assert.ts";
-import type { ClusterStatus } from "../../../src/protocol/process.ts";
+import type { ClusterStatus, ProcessStatus } from "../../../src/protocol/process.ts";
 import { describeProcesses, type ProcessEvents, SimProcess } from "../../sim/world/process.ts";
 import { World } from "../../sim/world/world.ts";
 import { type Action, type ProcessName, processNames, type SystemView, type Target } from "../protocol.ts";
@@ -29,6 +29,7 @@ export class System {
   readonly #world: World;
   readonly #timeline: Timeline;
   readonly #highestPosition = { value: 0 };
+  readonly #statuses = new Map<ProcessName, ProcessStatus>();
   readonly #starts = new Map<ProcessName, number>();
 
   constructor(seed: number, implement: (processes: Processes, narrate: Narrate) => Implementation) {
@@ -40,7 +41,10 @@ export class System {
     ) as Processes;
     this.implementation = implement(this.processes, narrate);
     this.buyers = new Buyers(schedule, narrate, this.implementation.doubled);
-    this.traffic = new Traffic((frame) => this.implementation.describe(frame));
+    this.traffic = new Traffic(
+      (frame) => this.implementation.describe(frame),
+      (name) => this.#askStatus(name),
+    );
     this.#timeline = new Timeline(
       schedule,
       () => this.traffic.lastRequest && this.buyers.pending.get(this.traffic.lastRequest),
@@ -53,9 +57,13 @@ export class System {
     return this.#world.schedule.now;
   }
 
+  get leader(): ProcessName | undefined {
+    return this.implementation.leader(this.#statuses);
+  }
+
   /** Resolves when the system is ready for orders. */
   async start(): Promise<void> {
-    this.enter();
+    this.#world.enter();
     await this.implementation.format?.();
     for (const name of processNames) this.#start(name);
     const all = Object.values(this.processes);
@@ -65,24 +73,19 @@ export class System {
     this.#timeline.events.length = 0;
   }
 
-  /** Makes this system's world the active one. */
-  enter(): void {
-    this.#world.enter();
-  }
-
   close(): void {
     this.#world.leave();
   }
 
   /** Time is added in integer microseconds, so that the result does not depend on the size of the steps. */
   advance(us: number): Promise<void> {
-    this.enter();
+    this.#world.enter();
     return this.#world.schedule.run((Math.round(this.nowMs * 1_000) + us) / 1_000);
   }
 
   /** An action that does not apply, such as killing the leader while there is none, does nothing. */
   act(action: Exclude<Action, { kind: "next-step" }>): void {
-    this.enter();
+    this.#world.enter();
     switch (action.kind) {
       case "look-up":
         return void this.buyers.lookUp(action.item);
@@ -106,7 +109,7 @@ export class System {
   }
 
   #resolve(target: Target): ProcessName | undefined {
-    return target === "leader" ? this.implementation.leader() : target;
+    return target === "leader" ? this.leader : target;
   }
 
   #actOn(name: ProcessName, kind: ProcessAction): void {
@@ -152,6 +155,7 @@ export class System {
   }
 
   #exited(name: ProcessName): void {
+    this.#statuses.delete(name);
     this.implementation.exited?.(name);
     this.#timeline.exited(name);
   }
@@ -178,6 +182,7 @@ export class System {
       highestPosition: this.#highestPosition,
       emitted: (_, event) => {
         this.#timeline.add(name, event);
+        this.#askStatus(name);
         this.implementation.emitted?.(name, event);
       },
       died: (_, error) => {
@@ -196,12 +201,24 @@ export class System {
       const startedMs = this.nowMs;
       const running = await this.implementation.start(name, host);
       this.#timeline.add(name, { kind: "process-ready", tookMs: Math.round(this.nowMs - startedMs) });
+      this.#askStatus(name);
       return running;
     });
   }
 
+  /**
+   * A replica flushes its store when it is asked for its status. If a view asked, the page's frame rate would change the
+   * run. So a process is asked within the simulation, whenever something has happened to it.
+   */
+  #askStatus(name: ProcessName): void {
+    const process = this.processes[name];
+    if (process.machine.isPaused) return;
+    this.#world.schedule.runOn(process.machine, 0, "input", () => {
+      if (process.running !== undefined) this.#statuses.set(name, process.running.status());
+    });
+  }
+
   view(): SystemView {
-    this.enter();
     const { implementation, buyers } = this;
     const cluster = this.#status();
     return {
@@ -224,7 +241,7 @@ export class System {
 
   #status(): ClusterStatus {
     const processes = processNames.map((name) => this.#statusOf(name));
-    const leader = this.implementation.leader() ?? null;
+    const leader = this.leader ?? null;
     const term = processes.find(({ name }) => name === leader)?.term ?? 0;
     const cuts = processNames.flatMap((from) =>
       processNames.filter((to) => this.#isCut(from, to)).map((to) => ({ from, to })),
@@ -242,9 +259,9 @@ export class System {
   }
 
   #statusOf(name: ProcessName): ClusterStatus["processes"][number] {
-    const { machine, running, isReady } = this.processes[name];
+    const { machine, isReady } = this.processes[name];
     const { id, host, port } = addressOf(name);
-    const { hashes: _, rssBytes: __, ...status } = running?.status() ?? { rssBytes: 0 };
+    const { hashes: _, rssBytes: __, ...status } = this.#statuses.get(name) ?? { rssBytes: 0 };
     const phase = isReady ? "ready" : machine.isRunning ? "starting" : "down";
     return {
       ...status,

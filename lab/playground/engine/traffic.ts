@@ -3,7 +3,7 @@ import { present } from "../../../src/lib/assert.ts";
 import { ByteReader } from "../../../src/lib/bytes.ts";
 import type { Channel, Payload, Tap } from "../../sim/machines/network.ts";
 import { frameHeaderBytes } from "../../sim/modules/net.ts";
-import { type MessageView, processNames } from "../protocol.ts";
+import { type MessageView, type ProcessName, processNames } from "../protocol.ts";
 import { keepNewest } from "./newest.ts";
 
 export interface Description extends Pick<MessageView, "label" | "topic"> {
@@ -34,6 +34,7 @@ const endpoint = ({ name }: Channel["from"]): MessageView["from"] =>
 
 export class Traffic implements Tap {
   readonly #describe: (frame: SentFrame) => Description;
+  readonly #onActivity: (name: ProcessName) => void;
   readonly #inFlight = new Map<() => void, Message>();
   /** Routine messages have their own list, so that they do not displace the others. */
   readonly #arrived = { routine: [] as MessageView[], other: [] as MessageView[] };
@@ -44,7 +45,9 @@ export class Traffic implements Tap {
   /** The HTTP request that the front-end has read last. Unknown after a pause, which can reorder requests. */
   lastRequest: object | undefined;
 
-  constructor(describe: (frame: SentFrame) => Description) {
+  /** `onActivity` is called when a process receives a message, or sends one that is not routine. */
+  constructor(describe: (frame: SentFrame) => Description, onActivity: (name: ProcessName) => void) {
+    this.#onActivity = onActivity;
     this.#describe = describe;
   }
 
@@ -66,7 +69,10 @@ export class Traffic implements Tap {
 
   sent(channel: Channel, payload: Payload, deliver: () => void): () => void {
     const message = this.#newMessage(channel, payload);
-    if (message.view.topic !== "routine") this.notableCount++;
+    if (message.view.topic !== "routine") {
+      this.notableCount++;
+      if (message.view.from !== "buyers") this.#onActivity(message.view.from);
+    }
     const arrive = (): void => {
       const isBroken = this.#broken.has(channel);
       const view = { ...message.view, isLost: isBroken || !channel.to.isRunning };
@@ -74,7 +80,9 @@ export class Traffic implements Tap {
         keepNewest(this.#arrived[view.topic === "routine" ? "routine" : "other"], view, arrivedMax);
       if (payload.kind === "http" && view.from === "buyers")
         this.lastRequest = channel.to.isPaused ? undefined : payload.request;
-      if (!isBroken) deliver();
+      if (isBroken) return;
+      deliver();
+      if (view.to !== "buyers") this.#onActivity(view.to);
     };
     if (this.#inFlight.set(arrive, message).size > inFlightMax) this.#hideOne();
     return arrive;

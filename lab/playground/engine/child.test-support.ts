@@ -1,0 +1,8 @@
+/** The playground in a child process, which stands in for the browser's worker. It is started with lab/sim/hooks.ts. */
+import type { Request } from "../protocol.ts";
+import { Playground } from "./playground.ts";
+
+const playground = new Playground("test");
+process.on("message", (request: Request) => {
+  void playground.handle(request).then((response) => process.send?.(response));
+});
