@@ -65,12 +65,16 @@ export interface Ticket extends Omit<Admission, "lot"> {
   readonly text: string;
 }
 
+/** Nearly all tickets are of the same sale, so its nonce is parsed once. */
+let lastNonce = { text: "", sale: parseHash("") };
+
 /** Undefined if the market has not issued it. */
 export function readTicket(keys: Keys, text: string): Ticket | undefined {
   const end = text.lastIndexOf(".");
   if (!isSameSignature(text.slice(end + 1), signatureOf(keys, text.slice(0, end)))) return undefined;
   const [nonce = "", arrival = "", encoded = ""] = text.split(".");
-  const sale = parseHash(nonce);
+  if (nonce !== lastNonce.text) lastNonce = { text: nonce, sale: parseHash(nonce) };
+  const { sale } = lastNonce;
   return (
     sale && { sale, arrival: Number(arrival), customer: Buffer.from(encoded, "base64url").toString(), text }
   );

@@ -25,6 +25,9 @@ export interface Slot extends LruNode<Slot> {
   idleSinceMs: number;
 }
 
+/** Beyond this, the address whose connection was spared longest ago is forgotten. */
+const knownAddressesMax = 10_000;
+
 interface IdleSlots {
   readonly list: LruList<Slot>;
   count: number;
@@ -37,6 +40,7 @@ export class ClientConnections {
   /** It includes connections that have not completed a handshake or the head of a request. */
   readonly #ordinary: IdleSlots = { list: new LruList(), count: 0 };
   readonly #spared: IdleSlots = { list: new LruList(), count: 0 };
+  readonly #knownAddresses = new Set<string | undefined>();
   #open = 0;
   #evictions = 0;
   #refusals = 0;
@@ -89,6 +93,20 @@ export class ClientConnections {
     this.markIdle(slot);
     socket.on("close", () => this.#free(slot));
     return slot;
+  }
+
+  /** See `Peer.spare`. */
+  spare(slot: Slot): void {
+    if (slot.isSpared) return;
+    slot.isSpared = true;
+    const [known, address] = [this.#knownAddresses, slot.socket?.remoteAddress];
+    known.delete(address);
+    if (known.add(address).size > knownAddressesMax) known.delete(known.values().next().value);
+  }
+
+  /** Whether a connection from the same address was spared. Nothing else tells clients apart before a TLS handshake. */
+  isKnown({ remoteAddress }: Socket): boolean {
+    return this.#knownAddresses.has(remoteAddress);
   }
 
   /** The connection is not closed for another until `markIdle`. */

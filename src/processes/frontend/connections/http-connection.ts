@@ -104,7 +104,7 @@ export class HttpConnection implements Peer {
   }
 
   spare(): void {
-    if (this.#host.slot !== undefined) this.#host.slot.isSpared = true;
+    if (this.#host.slot !== undefined) this.#host.connections.spare(this.#host.slot);
   }
 
   release(): void {
@@ -220,20 +220,23 @@ export class HttpConnection implements Peer {
     if (!this.isIdle) return false;
     this.#direct = head;
     this.#reportUse();
-    if (isPoll(head)) this.#host.polls.add(() => this.#answer(head, chunk));
-    else this.#answer(head, chunk);
+    if (isPoll(head)) this.#host.polls.add(() => this.#answer(head, chunk, this.#sendAfterSlice));
+    else this.#answer(head, chunk, this.#sendDirectly);
     return true;
   }
 
   /** Answers directly if that is possible, and otherwise through Node's server. */
-  #answer(head: RequestHead, chunk: Buffer): void {
+  #answer(head: RequestHead, chunk: Buffer, send: SendReply): void {
     if (this.#socket.destroyed) return;
     const body = chunk.subarray(head.headBytes);
-    if (this.#missingBytes === 0 && this.#host.answerDirectly?.(head, body, this.#sendDirectly, this)) return;
+    if (this.#missingBytes === 0 && this.#host.answerDirectly?.(head, body, send, this)) return;
     this.#direct = undefined;
     if (this.#socket.isPaused()) this.#socket.resume();
     this.#passOn(chunk);
   }
+
+  readonly #sendAfterSlice: SendReply = (head, body, encoding) =>
+    this.#host.polls.reply(() => this.#sendDirectly(head, body, encoding));
 
   readonly #sendDirectly: SendReply = (head, body, encoding) => {
     const socket = this.#socket;
@@ -296,7 +299,9 @@ export class HttpConnection implements Peer {
     const lingers = this.#state.kind === "rejected" || this.#incomplete !== undefined;
     this.#state = { kind: "ended" };
     if (!lingers) {
-      socket.destroySoon();
+      // A crowd ends a connection with most polls, so the system call that closes only the sending side is saved.
+      if (this.#isReleased && socket.writableLength === 0) socket.destroy();
+      else socket.destroySoon();
       return;
     }
     socket.end().resume();

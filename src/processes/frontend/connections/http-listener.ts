@@ -63,7 +63,7 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   const open = new Set<HttpConnection>();
   /** The connections that Node's server knows, by their streams. One beyond the limit is not served. */
   const attached = new Map<Duplex, { readonly connection: HttpConnection; readonly isServed: boolean }>();
-  const polls = new PollQueue(now);
+  const polls = new PollQueue(now, connections.max);
   let draining = false;
   let keepsAlive = true;
 
@@ -115,11 +115,22 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
     socket.on("close", () => open.delete(connection)).resume();
   };
   const handshakes = options.tls && new TlsHandshakes(options.tls);
+  const speakTls = (tls: TlsHandshakes, socket: Socket, slot: Slot): void => {
+    const begin = tls.prepare(socket, (secured) => speakHttp(secured, slot));
+    if (connections.isKnown(socket)) return begin();
+    // This client waits for the front-end, so it is not idle.
+    connections.markBusy(slot);
+    return polls.addHandshake(() => {
+      connections.markIdle(slot);
+      begin();
+    });
+  };
   const accept = (socket: Socket): void => {
+    polls.noteAccepted();
     const slot = connections.add(socket);
     if (socket.destroyed) return;
     if (!handshakes?.isNeededFor(socket)) speakHttp(socket, slot);
-    else if (slot !== undefined) handshakes.begin(socket, (secured) => speakHttp(secured, slot));
+    else if (slot !== undefined) speakTls(handshakes, socket, slot);
     // A client whose handshake fails has sent no request, so it needs no 503 to know that nothing was done.
     else socket.destroy();
   };

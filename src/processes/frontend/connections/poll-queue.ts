@@ -1,50 +1,117 @@
 /**
- * Lets all other work go before the polls of waiting buyers. Polls are answered at the end of a turn of the event loop, and
- * only for a short time. The turns therefore stay short however many polls wait. That also keeps the kernel's accept queue
- * moving, from which Node takes one connection in each turn. A connection has at most one poll here, which bounds the queue.
+ * Lets all other work go before the polls of waiting buyers, and before the TLS handshakes of unknown clients. These are
+ * served in a short slice at the end of a turn of the event loop, so the turns stay short however many wait.
+ *
+ * Node takes one connection from the kernel's accept queue in each turn, and that queue has no priorities. Slices are therefore
+ * put off while connections arrive: the crowd then waits here, where a checkout can pass it.
  */
 import type { RequestHead } from "./request-head.ts";
 
-/** Polls get half as long as the rest of the turn took, within these bounds, so that a busy checkout cannot starve them. */
-const sliceMs = { min: 0.25, max: 10 } as const;
+/** Polls get half as long as other work took since the last slice, within these bounds, so that it cannot starve them. */
+const sliceMs = { min: 1, minWhileAccepting: 0.25, max: 10 } as const;
+/** New connections put off a slice for at most so many turns. */
+const postponedTurnsMax = 32;
+/** While this share of all possible connections waits here, further ones are left to wait in the kernel. */
+const waitingShare = 1 / 4;
 
 /** Whether it is a request to a sale's queue, or the preflight of one. */
 export const isPoll = ({ url }: RequestHead): boolean => url.endsWith("/queue") && url.includes("/sales/");
 
-export class PollQueue {
-  readonly #now: () => number;
-  /** The oldest poll is the last of `#older`, or else the first of `#newer`. */
-  #older: (() => void)[] = [];
-  #newer: (() => void)[] = [];
-  /** When the next slice was scheduled. Undefined: no poll waits. */
-  #scheduledMs: number | undefined;
+type Task = () => void;
 
-  constructor(now: () => number) {
-    this.#now = now;
+class Tasks {
+  /** The oldest task is the last of `#older`, or else the first of `#newer`. */
+  #older: Task[] = [];
+  #newer: Task[] = [];
+
+  get size(): number {
+    return this.#older.length + this.#newer.length;
   }
 
-  add(answer: () => void): void {
-    this.#newer.push(answer);
-    if (this.#scheduledMs === undefined) this.#schedule();
+  add(task: Task): void {
+    this.#newer.push(task);
+  }
+
+  runOldest(): void {
+    if (this.#older.length === 0) [this.#older, this.#newer] = [this.#newer.reverse(), this.#older];
+    this.#older.pop()?.();
+  }
+}
+
+export class PollQueue {
+  readonly #now: () => number;
+  readonly #waitingMax: number;
+  /** A connection has at most one poll here, which bounds their number. */
+  readonly #polls = new Tasks();
+  readonly #handshakes = new Tasks();
+  /** The replies of the running slice. Undefined between slices. */
+  #writes: Task[] | undefined;
+  /** When the next slice was scheduled. Undefined: nothing waits. */
+  #scheduledMs: number | undefined;
+  /** Whether a connection has arrived in this turn. */
+  #hasAccepted = false;
+  #postponedTurns = 0;
+
+  constructor(now: () => number, connectionsMax: number) {
+    this.#now = now;
+    this.#waitingMax = waitingShare * connectionsMax;
+  }
+
+  noteAccepted(): void {
+    this.#hasAccepted = true;
+  }
+
+  add(answer: Task): void {
+    this.#polls.add(answer);
+    this.#schedule();
+  }
+
+  /** Each slice begins one handshake, which costs about as much as all its polls. */
+  addHandshake(begin: Task): void {
+    this.#handshakes.add(begin);
+    if (this.#handshakes.size > this.#waitingMax) this.#handshakes.runOldest();
+    this.#schedule();
+  }
+
+  /** Calls `write` after the running slice, or at once. Polls and system calls are both faster if they do not alternate. */
+  reply(write: Task): void {
+    if (this.#writes === undefined) write();
+    else this.#writes.push(write);
+  }
+
+  get #waiting(): number {
+    return this.#polls.size + this.#handshakes.size;
   }
 
   #schedule(): void {
+    if (this.#scheduledMs !== undefined || this.#waiting === 0) return;
     this.#scheduledMs = this.#now();
-    setImmediate(this.#runSlice);
+    setImmediate(this.#endTurn);
   }
 
-  readonly #runSlice = (): void => {
+  readonly #endTurn = (): void => {
+    const hasAccepted = this.#hasAccepted;
+    this.#hasAccepted = false;
+    if (hasAccepted && this.#postponedTurns++ < postponedTurnsMax && this.#waiting < this.#waitingMax) {
+      setImmediate(this.#endTurn);
+      return;
+    }
     const nowMs = this.#now();
-    const shareMs = (nowMs - (this.#scheduledMs ?? nowMs)) / 2;
-    const untilMs = nowMs + Math.min(sliceMs.max, Math.max(sliceMs.min, shareMs));
-    do {
-      if (this.#older.length === 0) [this.#older, this.#newer] = [this.#newer.reverse(), this.#older];
-      this.#older.pop()?.();
-      if (this.#older.length + this.#newer.length === 0) {
-        this.#scheduledMs = undefined;
-        return;
-      }
-    } while (this.#now() < untilMs);
+    const waitedMs = nowMs - (this.#scheduledMs ?? nowMs);
+    const leastMs = this.#postponedTurns === 0 ? sliceMs.min : sliceMs.minWhileAccepting;
+    this.#runSlice(nowMs + Math.min(sliceMs.max, Math.max(leastMs, waitedMs / 2)));
+    this.#postponedTurns = 0;
+    this.#scheduledMs = undefined;
     this.#schedule();
   };
+
+  #runSlice(untilMs: number): void {
+    const writes: Task[] = [];
+    this.#writes = writes;
+    do this.#polls.runOldest();
+    while (this.#polls.size > 0 && this.#now() < untilMs);
+    this.#writes = undefined;
+    for (const write of writes) write();
+    this.#handshakes.runOldest();
+  }
 }

@@ -37,6 +37,7 @@ async function serve(t: TestContext, limits?: Parameters<typeof listenerFor>[2])
       tls: { plainPort: 0, certificate: () => current.certificate },
       answer: (request, response) => response.end(`node ${request.socket.remoteAddress}`),
       answerDirectly: ({ url }, _body, send, peer) => {
+        if (url === "/spare") peer.spare?.();
         const body = `direct ${peer.remoteAddress}`;
         if (url === "/direct") send(`HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n`, body, "latin1");
         return url === "/direct";
@@ -120,6 +121,33 @@ test("at the limit, an unfinished handshake and an idle connection make room", {
     assert.equal(await bodyOf(await secured(), "/direct"), `direct ${host}`);
     await evicted;
   }
+});
+
+/** Only Linux has further loopback addresses without configuration. */
+const onLinux = { skip: skip || (process.platform !== "linux" && "needs Linux") };
+
+test("the handshake of a known address overtakes a crowd's, and all succeed", onLinux, async (t) => {
+  const { port, secured } = await serve(t);
+  await bodyOf(await secured(), "/spare");
+  let finished = 0;
+  const crowd = Array.from({ length: 40 }, () =>
+    secured(connect({ port, host, localAddress: "127.0.0.2" })).then(() => finished++),
+  );
+  await secured();
+  assert.ok(finished < 20, `${finished} handshakes went first`);
+  await Promise.all(crowd);
+});
+
+test("clients that leave before their handshake begins free their connections", { skip }, async (t) => {
+  const { port, secured, opened } = await serve(t, { handshakeTimeoutMs: 600_000 });
+  for (let i = 0; i < 30; i++) {
+    const socket = connect(port, host, () =>
+      i % 3 === 0 ? socket.resetAndDestroy() : socket.end(i % 3 === 1 ? "" : "\x16\x03"),
+    );
+    void closed(socket);
+  }
+  await secured();
+  await opened(1);
 });
 
 test("plain HTTP ends a connection, before the handshake and after it", { skip }, async (t) => {

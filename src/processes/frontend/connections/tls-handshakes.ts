@@ -41,11 +41,12 @@ export class TlsHandshakes {
     return socket.localPort !== this.#options.plainPort;
   }
 
-  /** `secured` gets the connection if its handshake succeeds in time. Otherwise it is closed. */
-  begin(socket: Socket, secured: (socket: Socket) => void): void {
-    const certificate = this.#options.certificate();
-    if (certificate !== this.#certificate) this.#server.setSecureContext(certificate);
-    this.#certificate = certificate;
+  /**
+   * Returns the function that begins the handshake, and its time limit. `secured` gets the connection if the handshake
+   * succeeds. Otherwise the connection is closed.
+   */
+  prepare(socket: Socket, secured: (socket: Socket) => void): () => void {
+    socket.on("error", () => socket.destroy());
     // A client that closes its sending side cannot finish the handshake.
     socket.allowHalfOpen = false;
     this.#sockets.add(socket);
@@ -55,6 +56,14 @@ export class TlsHandshakes {
       this.#sockets.delete(socket);
       if (this.#secured.get(endpoints) === secured) this.#secured.delete(endpoints);
     });
+    return () => this.#begin(socket);
+  }
+
+  #begin(socket: Socket): void {
+    if (!socket.writable) return;
+    const certificate = this.#options.certificate();
+    if (certificate !== this.#certificate) this.#server.setSecureContext(certificate);
+    this.#certificate = certificate;
     this.#server.emit("connection", socket);
   }
 
