@@ -2,13 +2,13 @@
  * A program that plays a growing crowd of browsers on loopback. Each joins the queue after a preflight, obeys `retryIn`, and
  * keeps its connection until the market closes it. Every TLS handshake is a full one.
  *
- * It first finds how fast buyers can join, and says when that is done. From then on, new buyers join whenever the crowd's new
- * connections stay below a share of that rate, and no request waits for another's reply. Its second message is the result.
+ * New buyers join as fast as the market answers them, and those who wait return on time, whatever is unanswered. The program's first
+ * message ends the warm-up, and its second is the result.
  */
 import { connect, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls, createSecureContext } from "node:tls";
-import { buyerToken } from "./buyer-token.ts";
+import { buyerToken } from "../lab/harness/buyer-token.ts";
 import { pollRequest, preflight } from "./page-requests.ts";
 
 export interface CrowdOptions {
@@ -24,6 +24,8 @@ export interface CrowdResult {
   /** Those who got every answer in time. */
   readonly buyers: number;
   readonly polls: number;
+  /** The polls a second that the final crowd sends if nobody joins. It follows from the last `retryIn` of each buyer. */
+  readonly demand: number;
   /** How many were opened. */
   readonly connections: number;
   /** Buyers who got an error, or an answer so late that a front-end may count them as gone. */
@@ -34,14 +36,16 @@ const buyersMax = 1_000_000;
 const inFlightMax = 2_000;
 /** While so many requests are unanswered, nobody joins. */
 const joiningMax = 32;
-const loadShare = 0.8;
-const calibrationMs = 3_000;
+const warmUpMs = 3_000;
 const lateMs = 3_000;
 const tickMs = 5;
 
 interface Buyer {
   readonly token: string;
+  readonly number: number;
   ticket: string | undefined;
+  /** This buyer's part of `CrowdResult.demand`. */
+  demand: number;
   socket: Socket | undefined;
   dueMs: number;
   awaits: "preflight" | "poll" | undefined;
@@ -49,23 +53,34 @@ interface Buyer {
 
 const { port, secret, ca, seconds } = JSON.parse(process.argv[2] ?? "") as CrowdOptions;
 const secureContext = ca === undefined ? undefined : createSecureContext({ ca });
-const address = { host: "127.0.0.1", port };
-const counts = { buyers: 0, polls: 0, connections: 0, errors: 0 };
+const buffer = Buffer.alloc(16_384);
+const counts = { buyers: 0, polls: 0, demand: 0, connections: 0, errors: 0 };
 const dueByTick = new Map<number, Buyer[]>();
 let [nextTick, inFlight] = [0, 0];
 
 function open(buyer: Buyer): Socket {
   counts.connections++;
-  const socket = secureContext
-    ? connectTls({ ...address, secureContext, servername: "localhost" })
-    : connect(address);
+  let isUsed = false;
   // On loopback, a short reply arrives in one piece.
-  socket.on("data", (chunk: Buffer) => received(buyer, chunk.toString("latin1")));
+  const callback = (bytes: number): boolean => {
+    isUsed = true;
+    received(buyer, buffer.toString("latin1", 0, bytes));
+    return true;
+  };
+  // Each buyer has a loopback address of their own. One address would run out of ports.
+  const localAddress = `127.${1 + (buyer.number >> 16)}.${(buyer.number >> 8) & 255}.${buyer.number & 255}`;
+  const options = { host: "127.0.0.1", port, localAddress, onread: { buffer, callback } };
+  const socket = secureContext
+    ? connectTls({ ...options, secureContext, servername: "localhost" })
+    : connect(options);
   socket.on("error", () => undefined);
   return socket.on("close", () => {
     if (buyer.socket !== socket) return;
     buyer.socket = undefined;
-    if (buyer.awaits !== undefined) received(buyer, "");
+    if (buyer.awaits === undefined) return;
+    // A browser repeats a request that has crossed the close of a kept connection.
+    if (isUsed) send(buyer, buyer.awaits);
+    else received(buyer, "");
   });
 }
 
@@ -95,7 +110,9 @@ function received(buyer: Buyer, reply: string): void {
   const { data } = JSON.parse(reply.slice(reply.indexOf("\r\n\r\n"))) as {
     data: { ticket: string; retryIn: number };
   };
-  buyer.ticket ??= data.ticket;
+  buyer.ticket = data.ticket;
+  counts.demand += 1 / data.retryIn - buyer.demand;
+  buyer.demand = 1 / data.retryIn;
   buyer.dueMs = performance.now() + 1_000 * data.retryIn;
   const tick = Math.ceil(buyer.dueMs / tickMs);
   if (dueByTick.get(tick)?.push(buyer) === undefined) dueByTick.set(tick, [buyer]);
@@ -110,8 +127,7 @@ function visit(buyer: Buyer): void {
   send(buyer, buyer.ticket === undefined ? "preflight" : "poll");
 }
 
-/** Resolves to the connections that it opened in a millisecond. */
-async function play(durationMs: number, connectionsPerMs: number): Promise<number> {
+async function play(durationMs: number): Promise<void> {
   const beganMs = performance.now();
   Object.assign(counts, { polls: 0, connections: 0 });
   for (let nowMs = beganMs; nowMs < beganMs + durationMs; nowMs = performance.now()) {
@@ -119,23 +135,25 @@ async function play(durationMs: number, connectionsPerMs: number): Promise<numbe
       dueByTick.get(nextTick)?.forEach(visit);
       dueByTick.delete(nextTick);
     }
-    while (
-      inFlight < joiningMax &&
-      counts.connections < (nowMs - beganMs) * connectionsPerMs &&
-      counts.buyers < buyersMax
-    ) {
-      const token = buyerToken(secret, `browser-${counts.buyers++}`, Date.now() + 3_600_000);
-      visit({ token, ticket: undefined, socket: undefined, dueMs: nowMs, awaits: undefined });
+    while (inFlight < joiningMax && counts.buyers < buyersMax) {
+      const number = counts.buyers++;
+      const token = buyerToken(secret, `browser-${number}`, Date.now() + 3_600_000);
+      visit({
+        token,
+        number,
+        ticket: undefined,
+        demand: 0,
+        socket: undefined,
+        dueMs: nowMs,
+        awaits: undefined,
+      });
     }
     await sleep(1);
   }
-  return counts.connections / durationMs;
 }
 
 process.once("disconnect", () => process.exit(0));
-// The first pass compiles the code on both sides.
-await play(calibrationMs, Number.POSITIVE_INFINITY);
-const fullRate = await play(calibrationMs, Number.POSITIVE_INFINITY);
-process.send?.({ isCalibrated: true });
-await play(1_000 * seconds, loadShare * fullRate);
+await play(warmUpMs);
+process.send?.({ isWarm: true });
+await play(1_000 * seconds);
 process.send?.({ ...counts, buyers: counts.buyers - counts.errors - inFlight } satisfies CrowdResult);

@@ -93,7 +93,7 @@ export const headline: readonly HeadlineRow[] = [
   {
     name: "waiting-tls",
     title: "the same with TLS",
-    work: "browser-polls",
+    work: "browser-polls-tls",
     system: queue.tls.name,
     peer: queue.baseOrdered.name,
     peerWork: "busy-orders",

@@ -9,8 +9,8 @@ export interface Measured {
   readonly p99Ms?: number;
   /** Requests that were refused or not answered. */
   readonly errors: number;
-  /** How many buyers waited in the end, and how many connections they opened during `seconds`. */
-  readonly crowd?: { readonly buyers: number; readonly connections: number };
+  /** How many buyers waited in the end, the polls a second that they need, and how many connections they opened during `seconds`. */
+  readonly crowd?: { readonly buyers: number; readonly demand: number; readonly connections: number };
 }
 
 /** What the processes with one task used. */

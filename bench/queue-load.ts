@@ -7,13 +7,13 @@ import https from "node:https";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { buyerToken } from "../lab/harness/buyer-token.ts";
 import type { MarketOptions } from "../lab/harness/market.ts";
 import { IdempotencyKeys } from "../src/api/http/writes/idempotency-keys.ts";
 import { issueTicket, readTicket } from "../src/api/routes/waiting-room/ticket.ts";
 import { present } from "../src/lib/assert.ts";
 import { readSecret } from "../src/processes/supervisor/data-directory/data-directory.ts";
 import type { CrowdOptions, CrowdResult } from "./browsers.ts";
-import { buyerToken } from "./buyer-token.ts";
 import { pollRequest, queuePath } from "./page-requests.ts";
 import { startProgram } from "./program.ts";
 import { bazaar, type Server, type System } from "./servers.ts";
@@ -113,7 +113,10 @@ end`;
   return await scripted(script, 64, 1)(server, seconds);
 };
 
-/** A buyer holds a unit over a new connection, and the shop confirms over a kept one. Resolves to the times of both. */
+/**
+ * A buyer holds a unit over a new connection, and the shop confirms over a kept one. Resolves to the times of both.
+ * The buyer has the shop's address, which the front-end knows as it knows that of an admitted buyer.
+ */
 async function checkOut(server: Server, secret: string): Promise<readonly number[]> {
   const token = buyerToken(secret, randomUUID(), Date.now() + tokenLifeMs);
   const beganMs = performance.now();
@@ -136,14 +139,20 @@ export const crowd: Work["measure"] = async (server, seconds) => {
         .then(() => checkOut(server, secret))
         .catch(() => []),
     );
-    const { polls: operations, buyers, connections, errors } = (await browsers.reply()) as CrowdResult;
+    const {
+      polls: operations,
+      buyers,
+      demand,
+      connections,
+      errors,
+    } = (await browsers.reply()) as CrowdResult;
     const times = (await Promise.all(checkouts)).flat().sort((a, b) => a - b);
     const at = (share: number): number => times[Math.floor(share * times.length)] ?? Number.NaN;
     const failed = checkouts.length - times.length / 2;
     return {
       operations,
       seconds,
-      crowd: { buyers, connections },
+      crowd: { buyers, demand, connections },
       p50Ms: at(0.5),
       p99Ms: at(0.99),
       errors: errors + failed,

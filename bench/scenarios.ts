@@ -152,8 +152,15 @@ export const groups: readonly Group[] = [
       {
         name: "browser-polls",
         title: "polls; latencies of checkout",
-        systems: [queue.closed.name, queue.tls.name],
-        times: 40,
+        systems: [queue.closed.name],
+        times: 90,
+        measure: crowd,
+      },
+      {
+        name: "browser-polls-tls",
+        title: "the same with TLS",
+        systems: [queue.tls.name],
+        times: 30,
         measure: crowd,
       },
     ],

@@ -3,7 +3,7 @@
  * `wrk` has to build each one, and does so with one `string.format`, because it shares the processors with the server.
  */
 import { randomInt } from "node:crypto";
-import { buyerToken } from "./buyer-token.ts";
+import { buyerToken } from "../lab/harness/buyer-token.ts";
 import { customerCount, shopItemCount, shopOrigin } from "./workload.ts";
 import { scripted, type Work } from "./works.ts";
 

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import { buyerOf, isSameSecret } from "../buyer-token.ts";
+import { buyerOf, isSameSecret } from "../../lab/harness/buyer-token.ts";
 import type { Started } from "../servers.ts";
 import { shopOrigin } from "../workload.ts";
 import { options } from "./options.ts";
