@@ -11,9 +11,11 @@ export interface Call {
   readonly path: string;
   readonly token: string;
   readonly body: object;
-  /** A question to the queue. These have connections of their own, so that no hold waits behind them. */
+  /** The customer whose browser sends it. Default: the shop's server does. */
+  readonly browser?: string | undefined;
+  /** A question to the queue. No other request waits behind these. */
   readonly isPoll?: true;
-  /** Counted from 0, and around. Default: each in turn, or the least busy one, as behind a load balancer. */
+  /** Counted from 0, and around. Default: each in turn. */
   readonly frontend?: number | undefined;
 }
 
@@ -25,8 +27,16 @@ export interface Refusal {
 
 export type Reply<Data> = { readonly data: Data; readonly error?: undefined } | { readonly error: Refusal };
 
-/** For each front-end. With few, a busy machine answers fewer requests, because each waits for the scheduler. */
-const connections = { polls: 128, others: 128 } as const;
+export interface ConnectionCounts {
+  readonly opened: number;
+  /** The most that were open to one front-end at once. */
+  readonly peak: number;
+  /** Those that a front-end answered with 503, because it had too many. */
+  readonly refused: number;
+}
+
+/** How many connections the shop's server keeps to a front-end, at most. */
+const shopConnections = 16;
 /** A slow machine may need long for a failover. */
 export const deadlineMs = 120_000;
 
@@ -44,39 +54,45 @@ function requestText({ path, token, body, isPoll }: Call): string {
   return `${head}content-type: application/json\r\ncontent-length: ${Buffer.byteLength(json)}\r\n\r\n${json}`;
 }
 
-/** The index of the pool with the shortest backlog; among equals, `preferred`. */
-const leastBusy = (pools: readonly ConnectionPool[], preferred: number): number =>
-  pools.reduce((best, { backlog }, i) => (backlog < (pools[best]?.backlog ?? 0) ? i : best), preferred);
-
 export class BuyerApi {
   readonly sleep: Sleep;
   readonly counts = { requests: 0, repeated: 0 };
   readonly #signal: AbortSignal;
-  readonly #pools: Readonly<Record<keyof typeof connections, readonly ConnectionPool[]>>;
+  readonly #pools: readonly ConnectionPool[];
+  #refused = 0;
 
-  /** `urls`: of the front-ends. `signal` closes the connections, and makes all calls reject. */
-  constructor(urls: readonly string[], signal: AbortSignal) {
-    const pools = (size: number): ConnectionPool[] => urls.map((url) => new ConnectionPool(url, size));
-    this.#pools = { polls: pools(connections.polls), others: pools(connections.others) };
+  /** `urls`: of the front-ends. `connectionsMax`: to each. `signal` closes the connections, and makes all calls reject. */
+  constructor(urls: readonly string[], connectionsMax: number, signal: AbortSignal) {
+    this.#pools = urls.map((url) => new ConnectionPool(url, connectionsMax));
     this.#signal = signal;
     this.sleep = sharedSleep(signal);
     signal.addEventListener("abort", () => {
-      for (const pool of Object.values(this.#pools).flat()) pool.close();
+      for (const pool of this.#pools) pool.close();
     });
+  }
+
+  get connections(): ConnectionCounts {
+    return {
+      opened: this.#pools.reduce((sum, { counts }) => sum + counts.opened, 0),
+      peak: Math.max(...this.#pools.map(({ counts }) => counts.peak)),
+      refused: this.#refused,
+    };
   }
 
   /** Rejects if there is no final reply in time. */
   async call<Data>(call: Call): Promise<Reply<Data>> {
-    const pools = call.isPoll ? this.#pools.polls : this.#pools.others;
+    const client = call.browser ?? `shop ${this.counts.requests % shopConnections}`;
     const text = requestText(call);
-    const first = call.frontend ?? leastBusy(pools, this.counts.requests % pools.length);
+    const first = call.frontend ?? this.counts.requests;
     let firstFailureMs: number | undefined;
     this.counts.requests++;
     for (let attempts = 1; ; attempts++) {
       this.#signal.throwIfAborted();
-      const outcome = await (pools[(first + attempts - 1) % pools.length] as ConnectionPool).send(text);
+      const pool = this.#pools[(first + attempts - 1) % this.#pools.length] as ConnectionPool;
+      const outcome = await pool.send(client, text, call.isPoll === true);
       if (outcome.kind === "answered" && retryCause(outcome, true) === undefined)
         return JSON.parse(outcome.body) as Reply<Data>;
+      if (outcome.kind === "answered" && outcome.body.includes("Too many connections")) this.#refused++;
       firstFailureMs ??= performance.now();
       if (performance.now() - firstFailureMs > deadlineMs) {
         const last = outcome.kind === "lost" ? outcome.cause.message : outcome.body;

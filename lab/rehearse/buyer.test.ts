@@ -19,6 +19,7 @@ test("buyers want from one unit up to the greatest wish, and take fewer if no mo
     shop: { checkOut: async () => "bought" },
     tally: new Tally(),
     items: ["LP"],
+    key: "bzk_1_secret",
     opensMs: 0,
     leadMs: 0,
     wantsMax: 3,

@@ -1,8 +1,8 @@
 /** One buyer of a rehearsal, who does what the queue says: waits, holds units when admitted, and pays. */
 
 import type { QueueState as Place } from "../../src/client/sale-types.ts";
-import { signBuyerToken } from "../../src/client/sign-buyer-token.ts";
 import type { Hold } from "../../src/client/types.ts";
+import { buyerToken } from "../harness/buyer-token.ts";
 import { type BuyerApi, type Reply, refusalFailure } from "./buyer-api.ts";
 import type { Role } from "./roles.ts";
 import type { Shop } from "./shop.ts";
@@ -38,7 +38,7 @@ export interface Tricks {
   readonly afterHold: () => Promise<void>;
 }
 
-const daySeconds = 86_400;
+const dayMs = 86_400_000;
 
 export class Buyer {
   readonly role: Role;
@@ -46,7 +46,7 @@ export class Buyer {
   /** Each ticket, and whether it is from before the opening. */
   readonly tickets = new Map<string, boolean>();
   readonly #stage: Stage;
-  #token: string;
+  #token = "";
   #ticket: string | undefined;
   #sinceMs = 0;
   #wasAdmitted = false;
@@ -55,7 +55,6 @@ export class Buyer {
   constructor(stage: Stage, role: Role) {
     this.#stage = stage;
     this.role = role;
-    this.#token = stage.key;
     this.story = {
       customer: role.customer,
       kind: role.kind,
@@ -68,16 +67,11 @@ export class Buyer {
   }
 
   async visit(tricks?: Tricks): Promise<void> {
-    const { api, shop, key, tally, opensMs, leadMs, hasBuyerTokens } = this.#stage;
+    const { api, shop, key, tally, opensMs, leadMs } = this.#stage;
     const arrivesMs = opensMs + this.role.arrives * leadMs;
     this.#sinceMs = Math.max(opensMs, arrivesMs);
     await api.sleep(arrivesMs - Date.now());
-    if (hasBuyerTokens)
-      this.#token = await signBuyerToken({
-        secret: key,
-        customer: this.role.customer,
-        expiresIn: daySeconds,
-      });
+    this.#token = buyerToken(key, this.role.customer, Date.now() + dayMs);
     const early = await tricks?.onArrival();
     // Later tickets have later places.
     [this.#ticket] = this.tickets.keys();
@@ -109,6 +103,7 @@ export class Buyer {
         : place.status === "admitted" && (await this.#admitted(place));
       if (result) return result;
       dueMs = Date.now() + 1_000 * place.retryIn;
+      tally.longestPause = Math.max(tally.longestPause, place.retryIn);
       if (dueMs > leavesMs) return "left-waiting";
       await (tricks === undefined ? api.sleep(1_000 * place.retryIn) : tricks.wait(1_000 * place.retryIn));
     }
@@ -176,13 +171,14 @@ export class Buyer {
     return error.reason === "item-available" ? undefined : "sold-out";
   }
 
-  ask(ticket: string | undefined, frontend?: number): Promise<Reply<Place>> {
+  ask(ticket: string | undefined, frontend = this.role.number): Promise<Reply<Place>> {
     const { api, sale } = this.#stage;
     const body = { customer: this.role.customer, ticket };
     return api.call<Place>({
       path: `sales/${sale}/queue`,
       token: this.#token,
       body,
+      browser: this.role.customer,
       isPoll: true,
       frontend,
     });
@@ -203,9 +199,12 @@ export class Buyer {
 
   /** `choice`: the item's index, counted around. */
   hold(ticket: string | undefined, choice = 0, quantity = 1): Promise<Reply<Hold>> {
-    const { api, items, holdSeconds } = this.#stage;
+    const { api, key, items, holdSeconds, hasBuyerTokens } = this.#stage;
     const name = items[choice % items.length];
     const body = { name, quantity, customer: this.role.customer, expiresIn: holdSeconds, ticket };
-    return api.call<Hold>({ path: "holds", token: this.#token, body });
+    const sender = hasBuyerTokens
+      ? { token: this.#token, browser: this.role.customer, frontend: this.role.number }
+      : { token: key };
+    return api.call<Hold>({ path: "holds", body, ...sender });
   }
 }

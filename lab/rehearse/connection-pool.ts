@@ -1,16 +1,16 @@
 /**
- * Keep-alive connections to one front-end, which many buyers share. It costs a fraction of the processor time of Node's
- * HTTP client, which would otherwise be slower than the market. A connection has one request at a time, as a browser's has.
+ * The connections to one front-end. Like a browser, each client has its own, keeps it until the front-end closes it, and then
+ * opens another. This costs a fraction of the processor time of Node's HTTP client, which would be slower than the market.
  */
 import { connect, type Socket } from "node:net";
 import { type AttemptOutcome, answered } from "../../src/client/transport.ts";
 import { replySplitter } from "../harness/reply-splitter.ts";
 
 interface Pending {
+  readonly client: string;
   /** The whole HTTP request. */
   readonly text: string;
   readonly done: (outcome: AttemptOutcome) => void;
-  next?: Pending;
 }
 
 interface Connection {
@@ -20,19 +20,21 @@ interface Connection {
 
 /** A front-end answers every request sooner. */
 const silenceMs = 30_000;
+/** With more requests in flight, polls wait here. Otherwise this process would read replies late. */
+const inFlightMax = 256;
 
 const lost = (cause: Error): AttemptOutcome => ({ kind: "lost", definite: false, silent: false, cause });
 
 export class ConnectionPool {
-  /** Requests that wait for a connection. */
-  backlog = 0;
+  /** How many connections were opened, and the most that were open at once. */
+  readonly counts = { opened: 0, peak: 0 };
   readonly #url: URL;
   readonly #connectionsMax: number;
   readonly #open = new Set<Connection>();
-  readonly #idle = new Set<Connection>();
-  /** The backlog, as a linked list. Each buyer has at most a few requests in it. */
-  #first: Pending | undefined;
-  #last: Pending | undefined;
+  /** By client. The first has been idle longest, and is closed if another client needs its file descriptor. */
+  readonly #idle = new Map<string, Connection>();
+  /** Oldest first. Each buyer has at most a few requests here. */
+  readonly #backlog = { polls: new Set<Pending>(), others: new Set<Pending>() };
 
   constructor(url: string, connectionsMax: number) {
     this.#url = new URL(url);
@@ -40,60 +42,66 @@ export class ConnectionPool {
   }
 
   /** Sends a request once. Never rejects. */
-  send(text: string): Promise<AttemptOutcome> {
+  send(client: string, text: string, isPoll: boolean): Promise<AttemptOutcome> {
     return new Promise((done) => {
-      const pending = { text, done };
-      if (this.#last === undefined) this.#first = pending;
-      else this.#last.next = pending;
-      this.#last = pending;
-      this.backlog++;
-      this.#sendFirst();
+      this.#backlog[isPoll ? "polls" : "others"].add({ client, text, done });
+      this.#sendNext();
     });
   }
 
   /** The outcome of every request that is not answered yet is `lost`. */
   close(): void {
-    for (let each = this.#first; each !== undefined; each = each.next) each.done(lost(new Error("closed")));
-    this.#first = undefined;
-    this.#last = undefined;
+    const outcome = lost(new Error("closed"));
+    for (const backlog of Object.values(this.#backlog)) {
+      for (const { done } of backlog) done(outcome);
+      backlog.clear();
+    }
     for (const { socket } of this.#open) socket.destroy();
   }
 
-  #sendFirst(): void {
-    const pending = this.#first;
-    const [idle] = this.#idle;
-    if (pending === undefined || (idle === undefined && this.#open.size >= this.#connectionsMax)) return;
-    this.backlog--;
-    this.#first = pending.next;
-    if (this.#first === undefined) this.#last = undefined;
-    const connection = idle ?? this.#connect();
-    this.#idle.delete(connection);
+  #sendNext(): void {
+    const { polls, others } = this.#backlog;
+    const pollsMax = Math.min(inFlightMax, this.#connectionsMax / 8);
+    const [backlog, most] = others.size > 0 ? [others, 2 * pollsMax] : [polls, pollsMax];
+    if (this.#open.size - this.#idle.size >= most) return;
+    const [pending] = backlog;
+    if (pending === undefined) return;
+    backlog.delete(pending);
+    const connection = this.#idle.get(pending.client) ?? this.#connect(pending.client);
+    this.#idle.delete(pending.client);
     connection.pending = pending;
-    connection.socket.write(pending.text);
+    connection.socket.setTimeout(silenceMs).write(pending.text);
   }
 
-  #connect(): Connection {
-    const socket = connect({ host: this.#url.hostname, port: Number(this.#url.port), noDelay: true });
+  #drop(client: string, connection: Connection): void {
+    connection.socket.destroy();
+    this.#open.delete(connection);
+    if (this.#idle.get(client) === connection) this.#idle.delete(client);
+  }
+
+  #connect(client: string): Connection {
+    const [oldest] = this.#open.size >= this.#connectionsMax ? this.#idle : [];
+    if (oldest !== undefined) this.#drop(...oldest);
+    const socket = connect({ host: this.#url.hostname, port: Number(this.#url.port) });
     const connection: Connection = { socket, pending: undefined };
-    this.#open.add(connection);
-    let cause = new Error("the front-end closed the connection");
+    this.counts.opened++;
+    this.counts.peak = Math.max(this.counts.peak, this.#open.add(connection).size);
     const split = replySplitter(({ status, body, header }) => {
       connection.pending?.done(answered(status, body, status === 200 ? () => undefined : header));
       connection.pending = undefined;
-      this.#idle.add(connection);
-      this.#sendFirst();
+      socket.setTimeout(0);
+      if (header("connection") === "close" || this.#idle.has(client)) this.#drop(client, connection);
+      else this.#idle.set(client, connection);
+      this.#sendNext();
     });
-    socket.setEncoding("latin1").on("data", split);
-    socket.setTimeout(silenceMs, () => socket.destroy(new Error(`no answer in ${silenceMs / 1_000} s`)));
-    socket.on("error", (error) => {
-      cause = error;
-    });
-    socket.on("close", () => {
-      this.#open.delete(connection);
-      this.#idle.delete(connection);
-      connection.pending?.done(lost(cause));
-      this.#sendFirst();
-    });
+    const ended = (): void => {
+      connection.pending?.done(lost(socket.errored ?? new Error("the front-end closed the connection")));
+      this.#drop(client, connection);
+      this.#sendNext();
+    };
+    socket.on("data", (chunk: Buffer) => split(chunk.toString("latin1")));
+    socket.on("timeout", () => socket.destroy(new Error(`no answer in ${silenceMs / 1_000} s`)));
+    socket.on("end", ended).on("error", ended).on("close", ended);
     return connection;
   }
 }

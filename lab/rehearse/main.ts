@@ -6,6 +6,7 @@ import type { SaleState } from "../../src/client/sale-types.ts";
 import type { Order } from "../../src/client/types.ts";
 import { seededRandom } from "../../src/lib/random.ts";
 import { greatestLimit } from "../../src/market/items/greatest-limit.ts";
+import { openFilesMax } from "../../src/processes/supervisor/children/open-files.ts";
 import type { Market } from "../harness/market.ts";
 import { counted } from "../shopper/report-text.ts";
 import { audit } from "./audit.ts";
@@ -13,6 +14,7 @@ import { BuyerApi, deadlineMs, gaveUp } from "./buyer-api.ts";
 import { startCopy } from "./market-copy.ts";
 import { addShopKey, stockOf } from "./operator.ts";
 import { type RehearsalOptions, wantsLimit } from "./options.ts";
+import { type FileBudget, fileBudget, watchSaturation } from "./own-limits.ts";
 import { Play } from "./play.ts";
 import { type RehearsalReport, reportOf } from "./report.ts";
 import { drawRole } from "./roles.ts";
@@ -40,6 +42,7 @@ async function saleNamed(client: BazaarClient, name: string): Promise<SaleState>
 async function rehearseOn(
   market: Market,
   token: string,
+  budget: FileBudget,
   options: RehearsalOptions,
   say: (line: string) => void,
   ended: AbortSignal,
@@ -51,7 +54,7 @@ async function rehearseOn(
     return opened;
   };
   const client = connect(token);
-  const api = new BuyerApi(await market.frontendUrls(), ended);
+  const api = new BuyerApi(await market.frontendUrls(), budget.connections, ended);
   const goods = await prepareGoods(client, options);
   const key = await addShopKey(client);
   const lastOrder = (await client.orders({ limit: 1 })).orders[0]?.number ?? -1;
@@ -84,7 +87,9 @@ async function rehearseOn(
     readOrders,
     say,
   });
+  const saturatedSeconds = watchSaturation(ended);
   const played = await play.run();
+  const ownLimits = { saturatedSeconds: saturatedSeconds(), copyFilesMax: budget.copyFilesMax ?? null };
   say("comparing orders, feed and replicas");
   const after = await stockOf(client, goods.names);
   const orders = await readOrders();
@@ -99,6 +104,8 @@ async function rehearseOn(
     orders,
     audit: audit({ before, after, orders, changes: shop.changes, payments: shop.payments }),
     requests: api.counts,
+    connections: api.connections,
+    ownLimits,
     cost: await roomCost(market, commitIndex),
     marketProblems: [await market.differences(), ...(await market.unexpectedEnds())].filter(
       (text) => text !== "",
@@ -118,10 +125,11 @@ export async function rehearse(
   const token = randomBytes(24).toString("base64url");
   const { source } = options;
   say("data" in source ? `copying the market in ${source.data}` : `starting the market ${source.market}`);
-  const market = await startCopy(options, token, signal);
+  const budget = fileBudget(options, openFilesMax());
+  const market = await startCopy(options, token, budget.copyFilesMax, signal);
   const ended = new AbortController();
   try {
-    return await rehearseOn(market, token, options, say, AbortSignal.any([signal, ended.signal]));
+    return await rehearseOn(market, token, budget, options, say, AbortSignal.any([signal, ended.signal]));
   } catch (error) {
     throw error instanceof ClientFailure ? gaveUp(error.message) : error;
   } finally {

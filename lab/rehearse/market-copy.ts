@@ -59,10 +59,17 @@ async function run(words: readonly string[], signal: AbortSignal): Promise<void>
 export async function startCopy(
   options: RehearsalOptions,
   token: string,
+  openFilesMax: number | undefined,
   signal: AbortSignal,
 ): Promise<Market> {
   const { source, orders, frontends, catalogs } = options;
-  const shape = { orders, frontends, catalogs, environment: { BAZAAR_TOKEN: token } };
+  const shape = {
+    orders,
+    frontends,
+    catalogs,
+    environment: { BAZAAR_TOKEN: token },
+    ...(openFilesMax && { openFilesMax }),
+  };
   const words = ["--console", "off"];
   if ("market" in source)
     return await Market.start({ ...shape, words: [...words, "--market", source.market] });

@@ -32,7 +32,7 @@ export interface RehearsalOptions {
   /** The most units that a buyer wants; `undefined`: by the limits. */
   readonly wantsMax: number | undefined;
   readonly holdSeconds: number;
-  /** Each buyer sends a token of their own. Otherwise the shop's server calls for all of them, with its key. */
+  /** Buyers also hold units with their tokens. Otherwise the shop's server does that for them, with its key. */
   readonly hasBuyerTokens: boolean;
   readonly killsLeader: boolean;
   readonly orders: number;
@@ -50,4 +50,4 @@ export const admissionSecondsFor = (buyers: number): number =>
 export const wantsLimit = 10;
 
 /** The time from the sale's creation to its opening, in which most buyers arrive. */
-export const leadSecondsFor = (buyers: number): number => 3 + buyers / 2_500;
+export const leadSecondsFor = (buyers: number): number => 3 + buyers / 1_000;

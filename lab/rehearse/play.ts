@@ -105,7 +105,6 @@ export class Play {
   async #until(goal: string, isReached: () => Promise<boolean>): Promise<string | undefined> {
     const { api, shop, sale, options, roles, say } = this.#setting;
     const tally = this.#tally;
-    const patienceSeconds = 2 * (sale.admissionSeconds + options.holdSeconds) + 60;
     let last = { progress: -1, atMs: 0 };
     for (let saidMs = Date.now(); ; await api.sleep(stepMs)) {
       if (this.#failure !== undefined) throw this.#failure.error;
@@ -114,6 +113,8 @@ export class Play {
       const nowMs = Date.now();
       const progress = tally.finished + tally.held + tally.offers + shop.payments.length;
       if (progress !== last.progress || nowMs < this.#opensMs) last = { progress, atMs: nowMs };
+      const patienceSeconds =
+        2 * (sale.admissionSeconds + options.holdSeconds) + Math.ceil(tally.longestPause) + 60;
       if (nowMs - last.atMs > 1_000 * patienceSeconds)
         return `the sale stood still for ${patienceSeconds} s before ${goal}`;
       if (nowMs - saidMs < progressMs) continue;

@@ -47,7 +47,7 @@ function timeTable({ times }: RehearsalReport): string[] {
 }
 
 function facts(report: RehearsalReport): Readonly<Record<string, string>> {
-  const { seconds, room, ranks, waitingList, log, requests, accounts } = report;
+  const { seconds, room, ranks, waitingList, log, requests, connections, accounts } = report;
   const { received, ordered, retaken, refundedTooLate, refundedPaidTwice } = accounts.payments;
   const cheats = Object.values(report.cheats);
   const sum = (field: "tried" | "succeeded"): number =>
@@ -71,9 +71,20 @@ function facts(report: RehearsalReport): Readonly<Record<string, string>> {
     "waiting list": `${grouped(waitingList.joined)} joined; ${counted(waitingList.cancelledOrders, "order")} cancelled, ${counted(waitingList.offers, "offer")}`,
     log: `the room added ${counted(log.commands, "command")} (${log.commandsPerSecond.toFixed(2)} a second) in ${grouped(log.entries)} entries (${log.entriesPerSecond.toFixed(2)} a second), ${grouped(log.ownEntries)} of them its own`,
     requests: `${grouped(requests.sent)}, ${grouped(requests.repeated)} repeated; refused: ${refusals.join(", ") || "none"}`,
+    connections: `${grouped(connections.opened)} opened, ${grouped(connections.refused)} refused; at most ${grouped(connections.peak)} at once to a front-end`,
     units: units.join(`\n${" ".repeat(14)}`),
     payments: `${grouped(received)} = ${counted(ordered, "order")} (${grouped(retaken)} after the hold's end) + ${grouped(refundedTooLate)} refunded as too late + ${grouped(refundedPaidTwice)} as paid twice`,
   };
+}
+
+function ownLimitLines({ ownLimits: { saturatedSeconds, copyFilesMax } }: RehearsalReport): string[] {
+  const notes = [
+    saturatedSeconds > 1 &&
+      `The simulated buyers were the bottleneck for ${saturatedSeconds} s: their process was fully busy.\nThe times above include their delays, and the market got less load than so many browsers send. Try fewer --buyers.`,
+    copyFilesMax !== null &&
+      `The simulated buyers had too few open files for a connection each. Raise \`ulimit -n\` for more.\nThe copy was limited to ${grouped(copyFilesMax)} open files, to bring its limit on connections within their reach.`,
+  ];
+  return notes.flatMap((note) => (note ? [note, ""] : []));
 }
 
 function verdictLines({ problems, orders }: RehearsalReport): string[] {
@@ -99,6 +110,7 @@ export function formatRehearsal(report: RehearsalReport): string {
     "",
     ...Object.entries(facts(report)).map(([name, text]) => name.padEnd(14) + text),
     "",
+    ...ownLimitLines(report),
     ...verdictLines(report),
   ];
   return `${lines.join("\n")}\n`;

@@ -4,6 +4,7 @@ import type { Order, Sale } from "../../src/client/types.ts";
 import { type ExitCode, exitCodes } from "../../src/lib/command-line/command-failure.ts";
 import type { LatencySummary } from "../shopper/histogram.ts";
 import type { Audit } from "./audit.ts";
+import type { ConnectionCounts } from "./buyer-api.ts";
 import type { RehearsalOptions } from "./options.ts";
 import type { Played } from "./play.ts";
 import { isPublishedRank, isSeedOf } from "./published-rank.ts";
@@ -51,6 +52,9 @@ export interface RehearsalReport {
     readonly repeated: number;
     readonly refusals: Tally["refusals"];
   };
+  readonly connections: ConnectionCounts;
+  /** Where the process that plays the buyers was the bottleneck (own-limits.ts). */
+  readonly ownLimits: { readonly saturatedSeconds: number; readonly copyFilesMax: number | null };
   readonly accounts: Omit<Audit, "problems">;
   /** Who got what. */
   readonly orders: readonly {
@@ -64,7 +68,7 @@ export interface RehearsalReport {
   readonly problems: readonly string[];
 }
 
-export interface Observations {
+export interface Observations extends Pick<RehearsalReport, "connections" | "ownLimits"> {
   readonly options: RehearsalOptions;
   readonly items: readonly string[];
   readonly units: number;
@@ -101,12 +105,14 @@ function foundNothing({ stories, admittedRank }: Tally): number {
 }
 
 function roomProblems(
-  { sale, seedHash, played, cost }: Observations,
+  { sale, seedHash, played, cost, connections }: Observations,
   ranks: RehearsalReport["ranks"],
 ): string[] {
   const wrong = ranks.greedy.wrong + ranks.others.wrong;
   return [
     played.stall,
+    connections.refused > 0 &&
+      `${connections.refused} requests got 503 because a front-end had too many connections`,
     !isSeedOf(sale.seed ?? "", seedHash) &&
       "the published seed does not have the hash that was published before",
     wrong > 0 && `${wrong} buyers had another rank than the published seed gives them`,
@@ -168,6 +174,8 @@ export function reportOf(seen: Observations): RehearsalReport {
     waitingList: { joined: tally.joined, cancelledOrders: played.cancelled, offers: tally.offers },
     log: { ...cost, entriesPerSecond: cost.entries / seconds, commandsPerSecond: cost.commands / seconds },
     requests: { sent: seen.requests.requests, repeated: seen.requests.repeated, refusals: tally.refusals },
+    connections: seen.connections,
+    ownLimits: seen.ownLimits,
     accounts,
     orders: orders.map(({ number, customer, lines, status }) => {
       return { number, customer, kind: kindOf.get(customer), item: lines[0]?.name, status };

@@ -39,6 +39,8 @@ export class Tally {
   missed = 0;
   joined = 0;
   offers = 0;
+  /** The greatest `retryIn`, in seconds. */
+  longestPause = 0;
   /** Holds that buyers got with a ticket. */
   held = 0;
   /** The free units in the last answer of the queue. */

@@ -94,6 +94,9 @@ test("tomorrow's sale is rehearsed on a copy of the running market, which stays 
   assert.match(text, /^units +Air 42: 8 = 8 sold \+ 0 left\n +Air 43: 8 = 8 sold \+ 0 left$/m);
   assert.match(text, /\nverified: /);
   assert(report.ranks.greedy.buyers > 0 && report.log.commands > 0 && report.waitingList.offers > 0, text);
+  assert(report.connections.peak >= 100, text);
+  const limited = formatRehearsal({ ...report, ownLimits: { saturatedSeconds: 9, copyFilesMax: 448 } });
+  assert.match(limited, /buyers were the bottleneck for 9 s.*limited to 448 open files/s);
   assert(Object.keys(report.cheats).length >= 3, text);
 
   assert.deepEqual(await feed(), before);

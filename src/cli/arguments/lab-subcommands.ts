@@ -100,7 +100,7 @@ export const labSubcommands = {
         "each buyer wants from 1 to N units (default: the limit of the sale or its items; otherwise 1)",
       ),
       "hold-seconds": integer("S", [1, 900], "how long a hold or an offer lasts", 10),
-      "buyer-tokens": toggle("let each buyer call with a token of their own, instead of the shop's key"),
+      "buyer-tokens": toggle("let buyers hold units with their own tokens, instead of the shop's key"),
       "no-kill": toggle("do not kill the leader when half of the units are held"),
       orders: choice(replicaCounts, "number of order replicas", "3"),
       frontends: integer("N", [1, 8], "number of front-ends", 2),
