@@ -109,11 +109,13 @@ export class BoxOffice {
     return replies.at(-1)?.kind !== "refused";
   }
 
-  /** Tries a command on a copy of the market. */
-  async wouldAccept(command: Command): Promise<boolean> {
-    const batch = { at: Date.now(), commands: [command] };
+  /** Like `commit`, on a copy of the market. */
+  async wouldAccept(...commands: Command[]): Promise<boolean> {
+    const batch = { at: Date.now(), commands };
     const copy = restoreMarket(marketState(this.#state.market));
-    return apply(copy, batch, await loadKnownRows(this.#state, [{ batch }])).replies[0]?.kind !== "refused";
+    return (
+      apply(copy, batch, await loadKnownRows(this.#state, [{ batch }])).replies.at(-1)?.kind !== "refused"
+    );
   }
 
   /** The number of each order, by its reference. */

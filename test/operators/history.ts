@@ -5,7 +5,15 @@ import { orderActions } from "./ledger.ts";
 import type { Directory, Step, World } from "./world.ts";
 
 const turns = 12;
-const usualSteps: readonly Step[] = ["sold", "sold", "sold", "shipped", "refunded", "idle", "archive"];
+const usualSteps: readonly Step[] = [
+  "sold",
+  "sold-and-held",
+  "sold-and-shipped",
+  "shipped",
+  "refunded",
+  "idle",
+  "archive",
+];
 const allSteps: readonly Step[] = [
   ...usualSteps,
   ...orderActions,
@@ -28,7 +36,7 @@ function drawSteps(random: Random): readonly Step[] {
 export async function runHistory(world: World, seed: number): Promise<void> {
   const random = seededRandom(seed);
   let current = world.emptyVolume();
-  await world.run(current, ["sold", "sold", "archive"]);
+  await world.run(current, ["sold", "sold-and-held", "archive"]);
   for (let turn = 0; turn < turns; turn++) {
     if (random() < 0.35) world.copy(current);
     await disturbArchive(world, random);

@@ -6,6 +6,7 @@ import { named, order, underKey } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
 import { type BoxOffice, priceMinor } from "./box-office.ts";
 
+const holdLimits = { ticks: 600, ticksMax: 600, unitsMax: 1 };
 const partMinor = 400;
 
 export const orderActions = ["shipped", "refunded", "cancelled", "returned"] as const;
@@ -38,6 +39,12 @@ function commandOf(action: Action, seat: string, number?: number, refundMinor = 
   return { id, ...fields } as Command;
 }
 
+const holdOf = (seat: string) => ({
+  id: underKey(keys++),
+  hold: [Number(seat.split(" ")[1]), 1, 1, 1] as const,
+});
+const releaseOf = (seat: string) => ({ kind: "release-hold", ...holdOf(seat) }) as Command;
+
 /** A market accepts this command only if it would repeat the fact. For money, it asks for one cent too much. */
 function repetitionOf({ action, seat }: Fact, number: number | undefined): Command {
   // Without its order, a seat is shipped again as soon as it is sold again.
@@ -53,9 +60,23 @@ export class Ledger {
     return this.facts.some((fact) => fact.seat === seat && actions.includes(fact.action));
   }
 
-  /** Sells a seat that no market has sold. */
-  async sell(office: BoxOffice): Promise<void> {
-    const seat = `seat ${this.facts.filter(({ action }) => action === "sold").length}`;
+  /**
+   * Sells a seat that no market has sold. Its hold, if it has one, is either confirmed or abandoned for another buyer.
+   * `holdsNext`: the same log entry holds the next seat, so a market that lacks this hold also lacks a sale.
+   */
+  async sell(office: BoxOffice, holdsNext = false): Promise<void> {
+    const count = this.facts.filter(({ action }) => action === "sold").length;
+    const [seat, next] = [`seat ${count}`, `seat ${count + 1}`];
+    const hold = {
+      kind: "hold",
+      ...holdOf(next),
+      ...holdLimits,
+      shape: "single",
+      lines: [named(next, 1)],
+    } as Command;
+    const confirm = { kind: "confirm-hold", ...holdOf(seat), reference: seat } as Command;
+    const confirms = count % 2 === 0 && (await office.wouldAccept(confirm));
+    const purchase = confirms ? [confirm] : [releaseOf(seat), commandOf("sold", seat)];
     const item = { kind: "name", name: seat };
     const edit = {
       kind: "edit-item",
@@ -63,7 +84,7 @@ export class Ledger {
       item,
       terms: { requiresShipping: true },
     } as Command;
-    if (await office.commit(edit, commandOf("sold", seat)))
+    if (await office.commit(edit, ...(holdsNext ? [hold] : []), ...purchase))
       this.facts.push({ action: "sold", seat, atMs: Date.now() });
   }
 
@@ -82,6 +103,13 @@ export class Ledger {
     }
   }
 
+  /** Ships the newest seat, which has just been sold. */
+  async shipNewest(office: BoxOffice): Promise<void> {
+    const [seat = "", number] = [...(await office.orders())].at(-1) ?? [];
+    if (await office.commit(commandOf("shipped", seat, number)))
+      this.facts.push({ action: "shipped", seat, atMs: Date.now() });
+  }
+
   async audit(office: BoxOffice): Promise<Audit> {
     const orders = await office.orders();
     const [lacking, repeatable] = [new Set<Fact>(), new Set<Fact>()];
@@ -90,7 +118,9 @@ export class Ledger {
       const number = orders.get(seat);
       const isWrong =
         action === "sold" ? !this.#has(seat, "cancelled") : action === "shipped" || number !== undefined;
-      if (isWrong && (await office.wouldAccept(repetitionOf(fact, number)))) repeatable.add(fact);
+      // A hold only delays a second sale.
+      if (isWrong && (await office.wouldAccept(releaseOf(seat), repetitionOf(fact, number))))
+        repeatable.add(fact);
       if (number === undefined || repeatable.has(fact)) lacking.add(fact);
     }
     return { lacking, repeatable };

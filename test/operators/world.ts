@@ -38,6 +38,8 @@ export interface Folder extends Source {
 /** With `crash`, the database loses all entries of this run. With `lose-writes`, the log does too. */
 export type Step =
   | Action
+  | "sold-and-held"
+  | "sold-and-shipped"
   | "idle"
   | "archive"
   | "full-copy"
@@ -230,6 +232,11 @@ export class World {
     switch (step) {
       case "sold":
         return await this.#ledger.sell(office);
+      case "sold-and-held":
+        return await this.#ledger.sell(office, true);
+      case "sold-and-shipped":
+        await this.#ledger.sell(office, true);
+        return await this.#ledger.shipNewest(office);
       case "idle":
         return await office.commit(tick);
       case "compact":

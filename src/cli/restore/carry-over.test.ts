@@ -105,7 +105,7 @@ longTest("the parcels of dropped orders leave the stock once, unless they came b
   await shop.run(buy(), ship(4), command("cancel-fulfillment", { order: 4, fulfillment: 1 }));
   const first = await shop.restore(moment);
   assert.equal(await free(first), "3 free");
-  assert.match(first.said, /written off units that dropped orders had shipped \(1\)/);
+  assert.match(first.said, /written off shipped units that no restored order accounts for \(1\)/);
   await first.run(buy(), ship(5, one));
   await shop.run(tick);
   assert.equal(await free(await first.restore()), "1 free");
@@ -154,6 +154,22 @@ longTest(
     const restored = await shop.restore(moment);
     assert.equal((await restored.run(twice, partial)).map(({ kind }) => kind).join(), "replayed,key-reused");
     assert.match(await summary(restored), /^unfulfilled 200, unfulfilled 1000,/);
+  },
+);
+
+longTest(
+  "a refund that two markets have recorded counts twice, with a warning, until it is reversed",
+  async (t) => {
+    const [shop, moment] = await withOrders(t);
+    await shop.run(refund(1, 50));
+    const other = await shop.restore(moment);
+    await shop.run(refund(0, 100));
+    await other.run(refund(0, 100), refund(1, 50));
+    const restored = await shop.restore();
+    assert.match(await summary(restored), /^unfulfilled 200, unfulfilled 100,/);
+    assert.match(restored.file(standingWarning), /same one twice: 1, such as order 0.*to-check.jsonl/s);
+    await restored.run(command("reverse-refund", { order: 0, refundId: 2 }));
+    assert.match(await summary(await restored.restore()), /^unfulfilled 100, unfulfilled 100,/);
   },
 );
 
@@ -225,7 +241,7 @@ longTest("of conflicting changes as much is recorded as fits, and a warning stan
   await shop.run(cancel(0), refund(1, 400), ship(2, one));
   await other.run(ship(0, one), refund(1, 1_000), ship(2));
   const restored = await shop.restore(moment);
-  assert.equal(await summary(restored), "fulfilled 1000, unfulfilled 1000, fulfilled 0; 5 free");
+  assert.equal(await summary(restored), "fulfilled 1000, unfulfilled 1000, fulfilled 0; 4 free");
   assert.deepEqual(notCarried(restored), [
     "1 order-refunded conflict",
     "2 order-fulfilled conflict",

@@ -5,13 +5,22 @@ import type { FilledFromArchive } from "../../storage/archive/restore/restore-ar
 import { notesIn, raiseWarning } from "../../storage/archive/shipping/local-notes.ts";
 import { RecordFile } from "./record-file.ts";
 
-const fileName = "not-carried.jsonl";
+/** The restored market has these changes, but the operator must check them. */
+const doubts: readonly UncarriedChange["reason"][] = [
+  "written-off-elsewhere",
+  "not-undone",
+  "possible-duplicate",
+];
 
 const dangers: Readonly<Record<UncarriedChange["reason"], string>> = {
   undone: "can be shipped or refunded again because of --undo",
   conflict: "have conflicting changes, of which only a part could be recorded",
   "beyond-damage": "may have been shipped or refunded beyond the archive's damage",
-  "not-written-off": "were shipped and dropped, and whose units could not all be taken from the free stock",
+  "not-written-off": "have shipped more units than the restored stock had",
+  "written-off-elsewhere": "have shipped units which were written off from other locations, holds or orders",
+  "not-undone": "stay cancelled or returned despite --undo, because their units were shipped to other buyers",
+  "possible-duplicate":
+    "have a refund, return or parcel from each of two markets, perhaps the same one twice",
 };
 
 function dangerText(uncarried: readonly UncarriedChange[], reason: UncarriedChange["reason"]): string[] {
@@ -24,11 +33,14 @@ function dangerText(uncarried: readonly UncarriedChange[], reason: UncarriedChan
 /** Returns lines to print. What the operator has not asked for also becomes a standing warning of the market. */
 export async function reportCarried(
   directory: string,
-  { carried: { counts, uncarried }, unitsWrittenOff, isComplete }: FilledFromArchive,
+  { carried: { counts, uncarried }, writtenOff, isComplete }: FilledFromArchive,
 ): Promise<string> {
-  const file = new RecordFile(directory, fileName);
+  const file = new RecordFile(directory, "not-carried.jsonl");
+  const toCheck = new RecordFile(directory, "to-check.jsonl");
   for (const { atMs, ...facts } of uncarried)
-    file.add(`${JSON.stringify({ at: isoTime(atMs), ...facts })}\n`);
+    (doubts.includes(facts.reason) ? toCheck : file).add(
+      `${JSON.stringify({ at: isoTime(atMs), ...facts })}\n`,
+    );
   const unexpected = [
     ...(isComplete
       ? []
@@ -36,11 +48,13 @@ export async function reportCarried(
     ...dangerText(uncarried, "beyond-damage"),
     ...dangerText(uncarried, "conflict"),
     ...dangerText(uncarried, "not-written-off"),
+    ...doubts.flatMap((reason) => dangerText(uncarried, reason)),
   ];
   if (unexpected.length > 0) {
-    const listed = file.count === 0 ? "" : ` Begin with those in ${fileName} in the data directory.`;
+    const names = [file, toCheck].flatMap(({ count, name }) => (count === 0 ? [] : name)).join(" and ");
+    const listed = names === "" ? "" : ` Begin with those in ${names} in the data directory.`;
     await raiseWarning(notesIn(directory), "not-carried", {
-      title: "may have shipments or refunds that the restore could not carry over",
+      title: "may have shipments or refunds that the restore could not carry over exactly",
       meaning: unexpected.join(" "),
       advice: `Compare the orders with your parcels, payments and stock before you sell, ship or refund.${listed}`,
     });
@@ -52,10 +66,14 @@ export async function reportCarried(
     `            If some were the mistake, restore into another directory with --undo ${example} or --undo ORDER.\n`;
   return [
     counts.size === 0 ? "" : carried,
-    unitsWrittenOff === 0
+    writtenOff.units === 0
       ? ""
-      : `written off units that dropped orders had shipped (${unitsWrittenOff}). Add them back before you place such an order again.\n`,
+      : `written off shipped units that no restored order accounts for (${writtenOff.units}). Add them back before you place such an order again.\n`,
+    writtenOff.endedHolds === 0
+      ? ""
+      : `released    holds whose units were shipped (${writtenOff.endedHolds}). Refund no payment whose dropped order was shipped.\n`,
     file.count === 0 ? "" : `not carried ${file.finish(`later changes of orders (${file.count})`)}`,
+    toCheck.count === 0 ? "" : `to check    ${toCheck.finish(`later changes of orders (${toCheck.count})`)}`,
     ...[...dangerText(uncarried, "undone"), ...unexpected].map((text) => `warning     ${text}\n`),
     uncarried.some(({ reason }) => reason === "undone")
       ? "            The feed does not announce that. If a refund was paid out, also for a cancellation, the buyer still has the money.\n"

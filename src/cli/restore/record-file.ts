@@ -5,6 +5,7 @@ import { join } from "node:path";
 const chunkCharacters = 1024 * 1024;
 
 export class RecordFile {
+  readonly name: string;
   readonly #path: string;
   header = "";
   count = 0;
@@ -12,6 +13,7 @@ export class RecordFile {
 
   /** Removes what an interrupted restore has left. */
   constructor(directory: string, name: string) {
+    this.name = name;
     this.#path = join(directory, name);
     rmSync(this.#path, { force: true });
   }

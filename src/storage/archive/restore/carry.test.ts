@@ -9,7 +9,7 @@ import { isImporting } from "../../../features/imports/tables.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { logIndex, orderNumber, term } from "../../../lib/units.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
-import { carry } from "./carry.ts";
+import { carry, summarize } from "./carry.ts";
 import { laterChanges } from "./later-changes.ts";
 import { appendEntry, type Replayed } from "./replay.ts";
 
@@ -52,9 +52,9 @@ test("after any rewind, surviving orders are as they were in the newest state", 
   const property = fc.asyncProperty(commands(10), commands(40), async (before, after) => {
     const [moment, newest] = [await marketAfter(before), await marketAfter([...before, ...after])];
     const changes = await laterChanges(moment, newest, moment.market.position);
-    // An unfinished import forbids new locations, which is reported as a conflict.
+    // An unfinished import forbids new locations. A restore ends it first.
     fc.pre(!isImporting(moment.market) || changes.every(({ location }) => location === undefined));
-    const { uncarried } = await carry(moment, changes, new Set());
+    const { uncarried } = summarize(await carry(moment, changes, new Set()));
     assert.deepEqual(
       uncarried.filter(({ order }) => order < 3),
       [],

@@ -1,15 +1,15 @@
 /** Applies later shipments, refunds, returns and cancellations to the restored market, each once. */
 
 import { type ChangeGroup, carrierOf, orderNumberOf, unlessErased } from "../../../app/carried-changes.ts";
-import type { Command } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
-import type { Hash128 } from "../../../lib/hash128.ts";
 import { findLocation } from "../../../market/stock/locations.ts";
-import { correctionsSince } from "../../../market/versions.ts";
-import { restorer } from "./irreversible.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
 import { type LaterChange, originsOfOrder, type UncarriedChange } from "./later-changes.ts";
-import { appendEntry, type Replayed } from "./replay.ts";
-import { adoptRules } from "./rewind.ts";
+import type { Replayed } from "./replay.ts";
+import { runAsRestorer } from "./rewind.ts";
+
+type Outcome = "carried" | UncarriedChange["reason"];
+export type Outcomes = Map<LaterChange, Outcome>;
 
 export interface Carried {
   /** How many changes were carried over whole. */
@@ -22,15 +22,23 @@ export async function carry(
   restored: Replayed,
   changes: readonly LaterChange[],
   undo: ReadonlySet<string>,
-): Promise<Carried> {
+): Promise<Outcomes> {
+  const outcomes: Outcomes = new Map();
+  for (const later of inSequence(changes)) {
+    const isUndone = undo.has(carrierOf(later.change).group) || undo.has(`${orderNumberOf(later.change)}`);
+    outcomes.set(later, isUndone ? "undone" : await applyCopy(restored, later));
+  }
+  return outcomes;
+}
+
+export function summarize(outcomes: Outcomes): Carried {
   const counts = new Map<ChangeGroup, number>();
   const uncarried: UncarriedChange[] = [];
-  for (const later of inSequence(changes)) {
-    const { group } = carrierOf(later.change);
-    const facts = { order: orderNumberOf(later.change), atMs: later.row.at, kind: later.change.kind };
-    if (undo.has(group) || undo.has(`${facts.order}`)) uncarried.push({ ...facts, reason: "undone" });
-    else if (await applyCopy(restored, later)) counts.set(group, (counts.get(group) ?? 0) + 1);
-    else uncarried.push({ ...facts, reason: "conflict" });
+  for (const [{ change, row }, reason] of outcomes) {
+    const { group } = carrierOf(change);
+    if (reason !== "undone" && reason !== "conflict") counts.set(group, (counts.get(group) ?? 0) + 1);
+    if (reason !== "carried")
+      uncarried.push({ order: orderNumberOf(change), atMs: row.at, kind: change.kind, reason });
   }
   return { counts, uncarried };
 }
@@ -51,31 +59,44 @@ function inSequence(changes: readonly LaterChange[]): readonly LaterChange[] {
   return [...distinct.filter((each) => !waits(each)), ...distinct.filter(waits)];
 }
 
-/** Returns whether the change had its whole effect. */
-async function applyCopy(restored: Replayed, later: LaterChange): Promise<boolean> {
+/**
+ * Whether the order has a refund, return or parcel that the market which recorded this one did not know. Somebody may have
+ * recorded one event in both markets. Both still count, because each market's feed has asked the shop to act.
+ */
+function mayBeDuplicate({ change: { kind }, row, source }: LaterChange, state: OrderState): boolean {
+  if (kind !== "order-refunded" && kind !== "units-returned" && kind !== "order-fulfilled") return false;
+  const ofKind = ({ returns = [], events = [] }: OrderState) =>
+    kind === "units-returned" ? returns : events.filter((event) => event.kind === kind);
+  return ofKind(state).length > ofKind(source).filter(({ position }) => position < row.position).length;
+}
+
+/** The outcome is `conflict` unless the change has its whole effect. */
+export async function applyCopy(restored: Replayed, later: LaterChange): Promise<Outcome> {
   const { market, store } = restored;
   const { change, location, request } = later;
   // The original time keeps each refund in the report of its day.
   const { at, changes } = later.row;
-  const run = async (command: object, body?: Hash128): Promise<boolean> => {
-    await adoptRules(restored, correctionsSince);
-    const [reply] = await appendEntry(restored, { at, commands: [command as Command] }, body);
-    return reply?.kind !== "refused";
-  };
   if (location !== undefined && findLocation(market, location.name) === undefined)
-    await run({ kind: "add-location", name: location.name, sells: location.sells, by: restorer });
+    await runAsRestorer(
+      restored,
+      { kind: "add-location", name: location.name, sells: location.sells },
+      { at },
+    );
   const order = orderNumberOf(change);
   const state = present((await store.ordersNumbered([order]))[0], "a surviving order");
   const origins = later.target === undefined ? [] : await originsOfOrder(restored, order);
   const target = [...origins].find(([, origin]) => origin === later.target)?.[0];
   const { command, isExact } = carrierOf(change).copy(change, { market, state, changes, target });
   const note = unlessErased(changes.find((each) => each.kind === "acted")?.note, state)?.reference;
-  const by = { ...restorer, carriedFrom: later.origin, ...(note !== undefined && { note }) };
-  if (command === undefined) return isExact;
+  const by = { carriedFrom: later.origin, ...(note !== undefined && { note }) };
+  if (command === undefined) return isExact ? "carried" : "conflict";
   // If two markets have accepted the same key, both changes have happened, and the first keeps the key.
   const hasFreeKey = request !== undefined && (await store.answers([request.key]))[0] === undefined;
-  const id = hasFreeKey ? { kind: "client", key: request.key, earlier: [] } : undefined;
+  const id = hasFreeKey ? ({ kind: "client", key: request.key, earlier: [] } as const) : undefined;
   // The reply to a partial copy would not answer the original request, so its retry is refused as a reused key.
   const isWhole = isExact && !(change.kind === "units-returned" && change.exchangedFor !== undefined);
-  return (await run({ ...command, ...(id && { id }), by }, isWhole ? request?.body : undefined)) && isExact;
+  const body = isWhole ? request?.body : undefined;
+  const isAccepted = await runAsRestorer(restored, { ...command, ...(id && { id }), by }, { at, body });
+  if (!isAccepted || !isExact) return "conflict";
+  return mayBeDuplicate(later, state) ? "possible-duplicate" : "carried";
 }

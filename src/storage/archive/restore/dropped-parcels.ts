@@ -1,101 +1,140 @@
-/** A restore can drop an order, but cannot call back its parcels. Their units leave the restored stock, so that nobody buys them again. */
+/** Finds the parcels that no order of a restored market accounts for. A restore can drop an order, but cannot call them back. */
 
-import type { Command } from "../../../app/schema.ts";
+import { itemsToImport } from "../../../app/reserved-stock.ts";
+import type { JournalChange } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
-import type { OrderNumber, Position } from "../../../lib/units.ts";
+import { formatHash, type Hash128 } from "../../../lib/hash128.ts";
+import type { ItemId, OrderNumber, Position } from "../../../lib/units.ts";
 import { committedParts, orderUnits } from "../../../market/changes/order-units.ts";
-import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
+import { defaultLocation, stockAt, stocksOf } from "../../../market/items/item-stock.ts";
 import { itemWithId } from "../../../market/state/market.ts";
-import type { RecordedEvent } from "../../../market/tables/order-events.ts";
-import type { LinePart } from "../../../market/tables/order-line.ts";
+import { eventsOfKind, type RecordedEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
-import { correctionsSince } from "../../../market/versions.ts";
-import { restorer } from "./irreversible.ts";
-import { originOf, survives, type UncarriedChange } from "./later-changes.ts";
+import { type LaterChange, originOf, originsOfOrder, survives } from "./later-changes.ts";
 import { changesAfter } from "./newest-state.ts";
-import { appendEntry, type Replayed } from "./replay.ts";
-import { adoptRules } from "./rewind.ts";
+import type { Replayed } from "./replay.ts";
+
+export interface ShippedUnits {
+  readonly id: ItemId;
+  readonly quantity: number;
+  /** The location that they left, and then those from which dropped transfers may have brought them there. */
+  readonly locations: readonly string[];
+}
 
 export interface DroppedParcel {
   /** See later-changes.ts. */
   readonly origin: Position;
   readonly order: OrderNumber;
   readonly atMs: number;
-  /** The units that have not come back, with the locations that they left. */
-  readonly parts: readonly LinePart[];
+  /** The hold that became its order. */
+  readonly hold?: Hash128 | undefined;
+  /** The units that have not come back. */
+  readonly parts: readonly ShippedUnits[];
 }
 
-export interface WrittenOff {
-  readonly units: number;
-  readonly uncarried: readonly UncarriedChange[];
+export interface DroppedShipping {
+  readonly parcels: readonly DroppedParcel[];
+  /** The ids of the holds that gave units back, which a parcel may then have taken. */
+  readonly abandonedHolds: readonly string[];
+}
+
+/** What became of holds in a dropped history. */
+class HoldOutcomes {
+  readonly byOrder = new Map<OrderNumber, Hash128>();
+  readonly abandoned = new Set<string>();
+
+  add(change: JournalChange): void {
+    if (change.kind === "order-cancelled") this.#abandon(this.byOrder.get(change.order.number));
+    if (change.kind === "units-returned") this.#abandon(this.byOrder.get(change.order));
+    if (change.kind === "hold-ended" || change.kind === "hold-retaken" || change.kind === "hold-changed") {
+      const { hold, end } = change.hold;
+      if (end?.order === undefined) this.#abandon(hold);
+      else this.byOrder.set(end.order, hold);
+    }
+  }
+
+  #abandon(hold: Hash128 | undefined): void {
+    if (hold !== undefined) this.abandoned.add(formatHash(hold));
+  }
 }
 
 /** `shared`: the position up to which `source` and `moment` have the same history. */
-export async function droppedParcels(
+export async function droppedShipping(
   moment: Replayed,
   source: Replayed,
   shared: Position,
-): Promise<readonly DroppedParcel[]> {
-  const found: DroppedParcel[] = [];
+): Promise<DroppedShipping> {
+  const parcels: DroppedParcel[] = [];
+  const holds = new HoldOutcomes();
+  const itemCount = moment.market.items.length;
+  const imported = itemsToImport(moment.market);
   // Later ids name no item of the restored market, or another one.
-  let lastSharedItem = moment.market.items.length;
+  let lastSharedItem = itemCount + imported.length;
   for await (const row of changesAfter(source, shared)) {
     for (const change of row.changes) {
-      if (change.kind === "item-added") lastSharedItem = Math.min(lastSharedItem, change.item.id - 1);
+      holds.add(change);
+      if (change.kind === "item-added" && change.item.name !== imported[change.item.id - itemCount - 1])
+        lastSharedItem = Math.min(lastSharedItem, change.item.id - 1);
       if (change.kind !== "order-fulfilled") continue;
-      const state = present((await source.store.ordersNumbered([change.order]))[0], "a shipped order");
+      const { order } = change;
+      const state = present((await source.store.ordersNumbered([order]))[0], "a shipped order");
       if (await survives(moment, state)) continue;
-      const parts = partsGone(change, state).filter(({ id }) => id <= lastSharedItem);
-      found.push({ origin: originOf(row), order: change.order, atMs: row.at, parts });
+      const parts = unitsGone(change, state)
+        .filter(({ id }) => id <= lastSharedItem)
+        .map((part) => ({ ...part, locations: [...part.locations, ...drained(moment, source, part.id)] }));
+      parcels.push({ origin: originOf(row), order, atMs: row.at, hold: holds.byOrder.get(order), parts });
     }
   }
-  return found;
+  return { parcels, abandonedHolds: [...holds.abandoned] };
 }
 
-function partsGone(
-  { id, location }: RecordedEvent<"order-fulfilled">,
+/** The locations from which `source` has removed units of the item, other than by selling them. */
+function drained(moment: Replayed, source: Replayed, id: ItemId): readonly string[] {
+  const item = moment.market.items[id - 1];
+  return (item === undefined ? [] : stocksOf(item))
+    .filter(({ location, supplied }) => stockAt(itemWithId(source.market, id), location).supplied < supplied)
+    .map(({ location }) => location);
+}
+
+function unitsGone(
+  parcel: Pick<RecordedEvent<"order-fulfilled">, "id" | "location">,
   state: OrderState,
-): readonly LinePart[] {
+): readonly ShippedUnits[] {
   // A shipped unit stays gone unless its return has restocked it.
   const returns = (state.returns ?? []).map((row) => ({
     ...row,
     lines: row.lines.filter(({ fulfilled }) => row.restocked || !fulfilled),
   }));
   return orderUnits({ ...state, returns })
-    .map(({ fulfilled }) => fulfilled.filter(({ fulfillment }) => fulfillment === id))
+    .map(({ fulfilled }) => fulfilled.filter(({ fulfillment }) => fulfillment === parcel.id))
     .flatMap((ranges, line) => committedParts(state.order, line, ranges))
-    .map((part) => ({ ...part, ...(location !== undefined && { location }) }));
+    .map(({ id, quantity, location = defaultLocation }) => ({
+      id,
+      quantity,
+      locations: [parcel.location ?? location],
+    }));
 }
 
-/** Takes each parcel once from the free stock, as far as that reaches. `undo`: as for `carry`. */
-export async function writeOffParcels(
-  restored: Replayed,
-  parcels: readonly DroppedParcel[],
-  undo: ReadonlySet<string>,
-): Promise<WrittenOff> {
-  let units = 0;
-  const uncarried: UncarriedChange[] = [];
-  for (const { order, atMs, parts } of new Map(parcels.map((each) => [each.origin, each])).values()) {
-    if (undo.has("fulfillments") || undo.has(`${order}`)) continue;
-    let isWhole = true;
-    for (const part of parts) {
-      const taken = await takeFree(restored, part, `Shipped with the dropped order ${order}`);
-      units += taken;
-      isWhole &&= taken === part.quantity;
-    }
-    if (!isWhole) uncarried.push({ order, atMs, kind: "order-fulfilled", reason: "not-written-off" });
-  }
-  return { units, uncarried };
-}
-
-/** Returns the number of units that it has taken. */
-async function takeFree(restored: Replayed, part: LinePart, note: string): Promise<number> {
-  const { id, quantity, location = defaultLocation } = part;
-  const units = Math.min(quantity, stockAt(itemWithId(restored.market, id), location).quantity);
-  if (units === 0) return 0;
-  await adoptRules(restored, correctionsSince);
-  const by = { ...restorer, note };
-  const command = { kind: "edit-item", item: { kind: "id", id }, location, delta: -units, by } as Command;
-  const [reply] = await appendEntry(restored, { at: restored.atMs, commands: [command] });
-  return reply?.kind === "refused" ? 0 : units;
+/** The part of a carried parcel that did not fit its order, because another market has shipped or cancelled that too. */
+export async function excessOf(restored: Replayed, later: LaterChange): Promise<DroppedParcel | undefined> {
+  const { change, origin, row, source } = later;
+  if (change.kind !== "order-fulfilled") return undefined;
+  const { order, texts } = change;
+  const state = present((await restored.store.ordersNumbered([order]))[0], "a surviving order");
+  const origins = await originsOfOrder(restored, order);
+  // Fulfillments with the same tracking text are records of one parcel.
+  const records = eventsOfKind(state, "order-fulfilled").filter(
+    (each) =>
+      origins.get(each.position) === origin ||
+      (texts?.tracking !== undefined && each.texts?.tracking === texts.tracking),
+  );
+  const recorded = new Map<ItemId, number>();
+  for (const { id, quantity } of records.flatMap((each) => unitsGone(each, state)))
+    recorded.set(id, (recorded.get(id) ?? 0) + quantity);
+  const parts = unitsGone(change, source).flatMap((part) => {
+    const quantity = part.quantity - (recorded.get(part.id) ?? 0);
+    recorded.set(part.id, Math.max(0, -quantity));
+    return quantity > 0 ? { ...part, quantity } : [];
+  });
+  return { origin, order, atMs: row.at, parts };
 }

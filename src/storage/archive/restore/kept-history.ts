@@ -4,7 +4,7 @@ import { position } from "../../../lib/units.ts";
 import type { AnyCommand } from "../../../market/core/command.ts";
 import type { Branches, Restoration } from "../../../protocol/restoration.ts";
 import { branchesOf } from "./branches.ts";
-import { type DroppedParcel, droppedParcels } from "./dropped-parcels.ts";
+import { type DroppedShipping, droppedShipping } from "./dropped-parcels.ts";
 import {
   changesBeyondDamage,
   type LaterChange,
@@ -26,12 +26,11 @@ export interface HistoryReading extends Scratch {
   onNewest?(moment: Replayed): void;
 }
 
-export interface KeptHistory {
+export interface KeptHistory extends DroppedShipping {
   readonly used: UsedNumbers;
   /** The commands that protect the market and its customers. */
   readonly commands: readonly AnyCommand[];
   readonly changes: readonly LaterChange[];
-  readonly parcels: readonly DroppedParcel[];
   /** The origins of changes that the operator does not want, not even as another market's copies. */
   readonly dismissed?: readonly number[];
   /** How far the history was read. */
@@ -51,7 +50,7 @@ async function readHistory(
   return {
     used: await usedNumbers(history, end),
     changes: await laterChanges(moment, end, shared),
-    parcels: await droppedParcels(moment, end, shared),
+    ...(await droppedShipping(moment, end, shared)),
     branches: branchesOf(history.restorations, end.market.position),
     ...(end.problem !== undefined && {
       beyondDamage: await changesBeyondDamage(moment, history, end),

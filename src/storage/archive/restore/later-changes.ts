@@ -28,19 +28,28 @@ export interface LaterChange {
   readonly origin: Position;
   readonly row: ChangeRow<JournalChange>;
   readonly change: CarriedChange;
+  /** Its order, in the newest state of the market that has this row. */
+  readonly source: OrderState;
   /** The origin of the earlier change that it refers to. */
   readonly target: Position | undefined;
   readonly location: Location | undefined;
   readonly request?: KeyedRequest | undefined;
 }
 
-/** A change of an order that the restored market lacks, wholly or in part. */
+/** A change of an order that the restored market lacks, wholly or in part, or that the operator must check. */
 export interface UncarriedChange {
   readonly order: OrderNumber;
   readonly atMs: number;
   /** The change's kind; beyond damage, the command's. */
   readonly kind: string;
-  readonly reason: "undone" | "conflict" | "beyond-damage" | "not-written-off";
+  readonly reason:
+    | "undone"
+    | "conflict"
+    | "beyond-damage"
+    | "not-written-off"
+    | "written-off-elsewhere"
+    | "not-undone"
+    | "possible-duplicate";
 }
 
 export const originOf = (row: ChangeRow): Position => carriedFromOf(row) ?? row.position;
@@ -81,7 +90,7 @@ export async function laterChanges(
     const [referred, name] = [carrier.target?.(change, state), carrier.location?.(change)];
     const target = referred === undefined ? undefined : (await originsOfOrder(source, order)).get(referred);
     const location = name === undefined ? undefined : findLocation(source.market, name);
-    found.push({ origin: originOf(row), row, change, target, location });
+    found.push({ origin: originOf(row), row, change, source: state, target, location });
   }
   const positions = found.map(({ row }) => row.position);
   const requests = await keyedRequestsAt(source.store, positions);

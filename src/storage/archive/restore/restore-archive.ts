@@ -1,23 +1,25 @@
 /** Restores an archive to its end, or to a moment. */
 
+import { endImport, mayMakeOffers } from "../../../app/reserved-stock.ts";
 import { restoreMarket } from "../../../app/schema.ts";
 import { CommandFailure, exitCodes } from "../../../lib/command-line/command-failure.ts";
 import { isoTime } from "../../../lib/iso-time.ts";
 import { counters, marketState } from "../../../market/state/market.ts";
 import { newOrderNumber } from "../../../market/state/order-numbers.ts";
+import type { Branches } from "../../../protocol/restoration.ts";
 import type { Filled } from "../../backup/restored-replicas.ts";
 import { restorationOf, restoredAtMs, restoredState } from "../../backup/restored-state.ts";
 import type { Store } from "../../store/port.ts";
 import { endOf } from "../maintenance/inventory.ts";
 import { branchesOf, covers, highestOfEach } from "./branches.ts";
-import { type Carried, carry } from "./carry.ts";
-import { writeOffParcels } from "./dropped-parcels.ts";
+import { type Carried, carry, summarize } from "./carry.ts";
 import { type HistoryReading, type KeptHistory, keptOfLater, keptOfRelative } from "./kept-history.ts";
 import { noUsableCopy } from "./newest-state.ts";
 import type { Relative } from "./relatives.ts";
 import { type ArchivedMarket, type Replayed, replay, type SoundCopy, soundCopy } from "./replay.ts";
-import { protect } from "./rewind.ts";
+import { protect, runAll, runAsRestorer } from "./rewind.ts";
 import { skippingCommands } from "./used-numbers.ts";
+import { type WrittenOff, writeOffParcels } from "./write-off-parcels.ts";
 
 export const newest = Number.POSITIVE_INFINITY;
 
@@ -68,8 +70,7 @@ export interface FilledFromArchive extends Filled {
   /** The kinds of the commands that protect the market. */
   readonly kept: readonly string[];
   readonly carried: Carried;
-  /** The units that dropped orders had shipped, and that were taken from the stock. */
-  readonly unitsWrittenOff: number;
+  readonly writtenOff: WrittenOff;
   /** Whether the source and its relatives could be read to their ends. */
   readonly isComplete: boolean;
 }
@@ -91,21 +92,15 @@ export async function fillFromArchive(
     ...histories.flatMap((history) => history.commands),
   ];
   const known = branchesOf(copy.backup.origin.restorations, moment.market.position);
-  const dismissed = new Set(histories.flatMap((history) => history.dismissed ?? []));
-  const isDue = ({ origin }: { readonly origin: number }): boolean =>
-    !covers(known, origin) && !dismissed.has(origin);
-  const later = histories.flatMap(({ changes }) => changes).filter(isDue);
-  const parcels = histories.flatMap((history) => history.parcels).filter(isDue);
   const restoration = restorationOf(counters(moment.market));
   const state = restoredState(marketState(moment.market), restoration);
   await store.flush();
   await (await store.beginCopy()).install(moment.last.index, moment.last.term, state);
   const restored = { ...moment, market: restoreMarket(state) };
+  // An import locks the stock, and its items must get their ids before those are skipped.
+  if (histories.length > 0) await runAll(restored, endImport(restored.market));
   await protect(restored, commands);
-  const undo = restore.undo ?? new Set();
-  const { counts, uncarried } = await carry(restored, later, undo);
-  // A dropped order may have bought units that a carried cancellation has freed.
-  const writtenOff = await writeOffParcels(restored, parcels, undo);
+  const corrections = await correct(restored, histories, known, restore.undo ?? new Set());
   const carriedThrough = highestOfEach(histories.map(({ branches }) => branches));
   return {
     state: marketState(restored.market),
@@ -113,16 +108,41 @@ export async function fillFromArchive(
     restoration: { ...restoration, nextOrder: newOrderNumber(restored.market), accepted, carriedThrough },
     atMs: moment.atMs,
     kept: commands.map(({ kind }) => kind),
-    carried: {
-      counts,
-      uncarried: [
-        ...uncarried,
-        ...writtenOff.uncarried,
-        ...histories.flatMap(({ beyondDamage = [] }) => beyondDamage),
-      ],
-    },
-    unitsWrittenOff: writtenOff.units,
+    ...corrections,
     isComplete,
+  };
+}
+
+/** Applies what the histories have shipped and paid beyond the `known` branches. `undo`: as for `carry`. */
+async function correct(
+  restored: Replayed,
+  histories: readonly KeptHistory[],
+  known: Branches,
+  undo: ReadonlySet<string>,
+): Promise<Pick<FilledFromArchive, "carried" | "writtenOff">> {
+  const dismissed = new Set(histories.flatMap((history) => history.dismissed ?? []));
+  const isDue = ({ origin }: { readonly origin: number }): boolean =>
+    !covers(known, origin) && !dismissed.has(origin);
+  const later = histories.flatMap(({ changes }) => changes).filter(isDue);
+  const byOrigin = new Map(
+    histories.flatMap((history) => history.parcels).map((each) => [each.origin, each]),
+  );
+  const parcels = [...byOrigin.values()]
+    .filter(isDue)
+    .filter(({ order, parts }) => parts.length > 0 && !undo.has("fulfillments") && !undo.has(`${order}`));
+  const abandonedHolds = histories.flatMap((history) => history.abandonedHolds);
+  const beyondDamage = histories.flatMap((history) => history.beyondDamage ?? []);
+  // Freed units must stay free until the parcels have taken theirs. The market makes the due offers when it starts.
+  const pausesOffers = later.length + parcels.length > 0 && mayMakeOffers(restored.market);
+  if (pausesOffers) await runAsRestorer(restored, { kind: "set-offers", isPaused: true });
+  const outcomes = await carry(restored, later, undo);
+  // A dropped order may have bought units that a carried cancellation has freed.
+  const writtenOff = await writeOffParcels(restored, { parcels, abandonedHolds }, outcomes);
+  if (pausesOffers) await runAsRestorer(restored, { kind: "set-offers", isPaused: false });
+  const { counts, uncarried } = summarize(outcomes);
+  return {
+    carried: { counts, uncarried: [...uncarried, ...writtenOff.uncarried, ...beyondDamage] },
+    writtenOff,
   };
 }
 

@@ -5,13 +5,14 @@
 
 import { type Command, readChangeRow, requiredRules, schema } from "../../../app/schema.ts";
 import { assert } from "../../../lib/assert.ts";
+import type { Hash128 } from "../../../lib/hash128.ts";
 import { type Position, position } from "../../../lib/units.ts";
 import type { AnyChange } from "../../../market/changes/change.ts";
 import { personalRow, withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import type { AnyCommand } from "../../../market/core/command.ts";
 import { isHidden } from "../../../market/items/item-table.ts";
 import type { Market } from "../../../market/state/market.ts";
-import { accessSince } from "../../../market/versions.ts";
+import { accessSince, correctionsSince } from "../../../market/versions.ts";
 import { decodeRange } from "../../store/row-ranges.ts";
 import { restorer } from "./irreversible.ts";
 import { laterEntries } from "./later-entries.ts";
@@ -113,20 +114,42 @@ const changesOf = (rows: Uint8Array): readonly AnyChange[] =>
   [...decodeRange(rows, readChangeRow)].flatMap(({ changes }) => changes);
 
 /** Does nothing if the market has this version or a later one. */
-export async function adoptRules(restored: Replayed, version: number): Promise<void> {
+async function adoptRules(restored: Replayed, version: number): Promise<void> {
   if (version > restored.market.rules.version)
     await appendEntry(restored, { at: restored.atMs, commands: [{ kind: "adopt-rules", version }] });
 }
 
+interface RestorerOptions {
+  /** Default: the moment's own time, so that no sale date passes. */
+  readonly at?: number;
+  /** The version of the rules to adopt first. */
+  readonly rules?: number;
+  /** As for `appendEntry`. */
+  readonly body?: Hash128 | undefined;
+}
+
+/** Applies a command in the name of the restore. Returns whether the market has accepted it. */
+export async function runAsRestorer<Given extends AnyCommand>(
+  restored: Replayed,
+  command: Given,
+  { at = restored.atMs, rules = correctionsSince, body }: RestorerOptions = {},
+): Promise<boolean> {
+  await adoptRules(restored, rules);
+  const signed: AnyCommand = { ...command, by: { ...command.by, ...restorer } };
+  const [reply] = await appendEntry(restored, { at, commands: [signed as Command] }, body);
+  return reply?.kind !== "refused";
+}
+
+/** Applies commands that may be refused. */
+export async function runAll(restored: Replayed, commands: Iterable<AnyCommand>): Promise<void> {
+  for (const command of commands) await runAsRestorer(restored, command);
+}
+
 /** Makes them the first commands of the restored market. */
 export async function protect(restored: Replayed, commands: readonly AnyCommand[]): Promise<void> {
-  if (commands.length === 0) return;
-  const version = commands.reduce((most, command) => Math.max(most, requiredRules(command)), accessSince);
-  // The moment's own time, so that no sale date passes by this.
-  const at = restored.atMs;
-  await adoptRules(restored, version);
+  const rules = commands.reduce((most, command) => Math.max(most, requiredRules(command)), accessSince);
   for (const command of commands) {
-    const [reply] = await appendEntry(restored, { at, commands: [{ ...command, by: restorer } as Command] });
-    assert(reply?.kind !== "refused", () => `the restored market refuses ${command.kind}`);
+    const isAccepted = await runAsRestorer(restored, command, { rules });
+    assert(isAccepted, () => `the restored market refuses ${command.kind}`);
   }
 }

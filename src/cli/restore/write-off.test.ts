@@ -1,0 +1,159 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { findItem, named, order, tick, underKey } from "../../app/fixture.test-support.ts";
+import { activeHolds } from "../../app/reserved-stock.ts";
+import { type Command, latestRules } from "../../app/schema.ts";
+import { importRow } from "../../features/imports/import-rows.ts";
+import { areOffersPaused } from "../../features/waiting-lists/pause.ts";
+import { entriesTable } from "../../features/waiting-lists/tables.ts";
+import { present } from "../../lib/assert.ts";
+import { ByteWriter } from "../../lib/bytes.ts";
+import { longTest } from "../../lib/depth.test-support.ts";
+import { stocksOf } from "../../market/items/item-stock.ts";
+import { rowsOf } from "../../market/state/market.ts";
+import { ArchivedShop } from "./archived-shop.test-support.ts";
+
+let keys = 0;
+const command = (kind: Command["kind"], fields: object) =>
+  ({ kind, id: underKey(keys++), ...fields }) as Command;
+const item = { kind: "name", name: "Lamp" } as const;
+const terms = { requiresShipping: true } as const;
+const withId = (id: number) => ({ hold: [id, 0, 0, 0] });
+const limits = { ticks: 600, ticksMax: 600, unitsMax: 99 };
+const hold = (id: number, quantity: number, name = "Lamp") =>
+  command("hold", { ...withId(id), ...limits, shape: "single", lines: [named(name, quantity)] });
+const wait = (id: number, quantity: number) =>
+  command("join-waiting-list", { ...withId(id), item, quantity, customer: `c${id}`, ticks: 600 });
+const confirm = (id: number) => command("confirm-hold", withId(id));
+const release = (id: number) => command("release-hold", withId(id));
+const buy = (quantity: number, name = "Lamp") => order(underKey(keys++), "buy", named(name, quantity));
+const ship = (order: number, fields = {}) => command("fulfill", { order, ...fields });
+const cancel = (order: number) => command("cancel", { order });
+const deliver = (delta: number) => command("edit-item", { item, delta });
+const addLocation = (name: string, sells: boolean) => command("add-location", { name, sells });
+const move = (quantity: number, from: string, to: string) =>
+  command("transfer", { from, to, lines: [{ item, quantity }] });
+
+function importVases(): readonly [stage: Command, commit: Command, apply: Command] {
+  const rows = new ByteWriter();
+  importRow.write(rows, { kind: "add-item", item: { name: "Vase", priceMinor: 1, quantity: 5, terms } });
+  const about = { import: [9, 9, 9, 9] };
+  return [
+    command("stage-import", { ...about, part: 0, rows: rows.finish() }),
+    command("commit-import", { ...about, parts: 1 }),
+    { kind: "apply-import" },
+  ];
+}
+
+async function accept(shop: ArchivedShop, ...commands: Command[]): Promise<void> {
+  const refusals = (await shop.run(...commands)).filter(({ kind }) => kind === "refused");
+  assert.deepEqual(refusals, []);
+}
+
+/** It begins with ten lamps. */
+async function shopAfter(t: TestContext, ...commands: Command[]): Promise<ArchivedShop> {
+  const shop = await ArchivedShop.create(t, latestRules);
+  await accept(shop, command("edit-item", { item, terms }), ...commands);
+  return shop;
+}
+
+async function rewound(t: TestContext, kept: Command[], dropped: Command[], ...undo: string[]) {
+  const shop = await shopAfter(t, ...kept);
+  const moment = Date.now();
+  await accept(shop, ...dropped);
+  const restored = await shop.restore(moment, ...undo);
+  assert.deepEqual((await restored.state.store.digest()).problems, []);
+  assert.equal(areOffersPaused(restored.state.market), false);
+  return restored;
+}
+
+/** The free units at each location, the active holds, and the waiting customers. */
+function stock({ state: { market } }: ArchivedShop, name = "Lamp"): string {
+  const free = stocksOf(present(findItem(market, { kind: "name", name }), name)).filter(
+    (at) => at.quantity > 0,
+  );
+  return [
+    ...free.map(({ quantity, location }) => `${quantity} at ${location}`),
+    ...Array.from(activeHolds(market).values(), ({ hold }) => `hold ${hold[0]}`),
+    ...rowsOf(market, entriesTable)
+      .all()
+      .map(({ customer }) => `${customer} waits`),
+  ].join(", ");
+}
+
+test("a hold that became a shipped order ends, although the free stock would cover its parcel", async (t) => {
+  const oneUnit = { lines: [{ line: 0, quantity: 1 }] };
+  const restored = await rewound(t, [hold(1, 3), hold(2, 2)], [confirm(1), confirm(2), ship(0, oneUnit)]);
+  assert.equal(stock(restored), "7 at default, hold 2");
+  assert.match(restored.said, /released +holds whose units were shipped \(1\)/);
+  assert.throws(() => restored.file("archive-notes/warnings/not-carried.json"), /ENOENT/);
+});
+
+longTest("abandoned holds give way before others, also as bundles", async (t) => {
+  const pair = { name: "Pair", priceMinor: 1, quantity: 0, hasNoStock: true, uses: [{ item, units: 2 }] };
+  const restored = await rewound(
+    t,
+    [command("add-item", { item: pair }), hold(1, 2, "Pair"), hold(2, 3), hold(3, 3)],
+    [release(1), confirm(2), cancel(0), buy(3, "Pair"), ship(1)],
+  );
+  assert.equal(stock(restored), "1 at default, hold 3");
+});
+
+longTest(
+  "no waiting customer is offered a shipped unit, and one who was served leaves the list",
+  async (t) => {
+    const restored = await rewound(
+      t,
+      [buy(5), hold(1, 5), wait(2, 5), wait(3, 5)],
+      [cancel(0), confirm(1), confirm(2), ship(1), ship(2)],
+    );
+    assert.equal(stock(restored), "c3 waits");
+  },
+);
+
+longTest("a dropped delivery spares no hold, and a withdrawn offer keeps its place", async (t) => {
+  const restored = await rewound(t, [hold(1, 10), wait(2, 1), deliver(1)], [deliver(50), buy(1), ship(0)]);
+  assert.equal(stock(restored), "hold 1, c2 waits");
+  assert.match(restored.file("to-check.jsonl"), /"order":0.*written-off-elsewhere/);
+});
+
+longTest("units are written off where a dropped transfer took them from", async (t) => {
+  const restored = await rewound(
+    t,
+    [addLocation("cellar", false), move(6, "default", "cellar")],
+    [addLocation("south", true), move(2, "cellar", "south"), buy(2), ship(0, { location: "south" })],
+  );
+  assert.equal(stock(restored), "4 at default, 4 at cellar");
+});
+
+longTest("a cancellation is not undone if its units were shipped to another buyer", async (t) => {
+  const kept = [buy(4), buy(4), hold(1, 2)];
+  const restored = await rewound(t, kept, [cancel(0), cancel(1), buy(3), ship(2)], "cancellations");
+  assert.equal(stock(restored), "1 at default, hold 1");
+  assert.match(restored.said, /despite --undo.*: 1, such as order 0/);
+  assert.match(restored.file("not-carried.jsonl"), /^.*"order":1.*"undone"}\n$/);
+});
+
+longTest("an import that was staged at the moment prevents no write-off", async (t) => {
+  const [stage, ...others] = importVases();
+  assert.equal(stock(await rewound(t, [stage], [...others, buy(3), ship(0)])), "7 at default");
+});
+
+longTest("an import that was accepted at the moment adds no shipped unit", async (t) => {
+  const [stage, commit, apply] = importVases();
+  const restored = await rewound(t, [stage, commit], [apply, buy(3, "Vase"), ship(0)]);
+  assert.equal(stock(restored, "Vase"), "2 at default");
+});
+
+longTest(
+  "another market's parcel counts if the order is cancelled here, but not if it is recorded here",
+  async (t) => {
+    const shop = await shopAfter(t, buy(3), buy(2));
+    const other = await shop.restore();
+    await accept(shop, cancel(0), ship(1, { tracking: "DHL 1" }), hold(1, 8));
+    await accept(other, ship(0), ship(1, { tracking: "DHL 1" }));
+    const restored = await shop.restore();
+    await restored.run(tick);
+    assert.deepEqual([stock(restored), stock(await restored.restore())], ["5 at default", "5 at default"]);
+  },
+);

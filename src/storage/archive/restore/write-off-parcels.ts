@@ -1,0 +1,157 @@
+/**
+ * Takes the units of dropped parcels from the restored stock, so that nobody can buy them again.
+ *
+ * A hold that became a shipped order always ends. The units then come from these sources, in this order:
+ * 1. the free stock at the parcel's locations;
+ * 2. holds at those locations that their buyers later abandoned;
+ * 3. the free stock and the abandoned holds at other locations that sell;
+ * 4. orders whose cancellation or return the operator wanted to undo;
+ * 5. any other hold, the newest first.
+ *
+ * From the third on, the operator is warned. A dropped delivery may explain such a shortage, but it may also be the
+ * mistake that the restore undoes, so it is not trusted.
+ */
+
+import {
+  activeHolds,
+  endExpiredHolds,
+  endHold,
+  type HoldRow,
+  withdrawHold,
+} from "../../../app/reserved-stock.ts";
+import { schema } from "../../../app/schema.ts";
+import type { ItemId } from "../../../lib/units.ts";
+import { defaultLocation, stockAt, stocksOf } from "../../../market/items/item-stock.ts";
+import { itemWithId } from "../../../market/state/market.ts";
+import { partsOf } from "../../../market/tables/order-line.ts";
+import { applyCopy, type Outcomes } from "./carry.ts";
+import { type DroppedParcel, type DroppedShipping, excessOf, type ShippedUnits } from "./dropped-parcels.ts";
+import type { LaterChange, UncarriedChange } from "./later-changes.ts";
+import type { Replayed } from "./replay.ts";
+import { runAll, runAsRestorer } from "./rewind.ts";
+
+export interface WrittenOff {
+  readonly units: number;
+  readonly endedHolds: number;
+  readonly uncarried: readonly UncarriedChange[];
+}
+
+interface Shortage extends ShippedUnits {
+  readonly parcel: DroppedParcel;
+  /** The units that are still to be taken. */
+  left: number;
+}
+
+/** A hold or an order that has units of an item, and can give them back. */
+interface Reserve {
+  readonly id: ItemId;
+  readonly location?: string;
+  /** Does nothing the second time. */
+  release(): Promise<void>;
+}
+
+/** Offers must be paused. `outcomes` gets the changes that could not be undone. */
+export async function writeOffParcels(
+  restored: Replayed,
+  dropped: DroppedShipping,
+  outcomes: Outcomes,
+): Promise<WrittenOff> {
+  const { market } = restored;
+  const parcels = [...dropped.parcels];
+  for (const [later, outcome] of outcomes) {
+    const excess = outcome === "conflict" && (await excessOf(restored, later));
+    if (excess) parcels.push(excess);
+  }
+  if (parcels.length === 0) return { units: 0, endedHolds: 0, uncarried: [] };
+  await runAll(restored, endExpiredHolds(market));
+  const active = activeHolds(market);
+  const holdsBefore = active.size;
+  for (const { hold } of parcels) if (hold !== undefined) await runAll(restored, endHold(market, hold));
+  const all = parcels.flatMap((parcel) =>
+    parcel.parts.map((part) => ({ ...part, parcel, left: part.quantity })),
+  );
+
+  const abandoned = heldUnits(
+    dropped.abandonedHolds.flatMap((id) => active.get(id) ?? []),
+    ({ hold }) => runAll(restored, endHold(market, hold)),
+  );
+  const byShelf = Map.groupBy(abandoned, ({ id, location = defaultLocation }) => `${id} ${location}`);
+  for (const shortage of all)
+    for (const location of shortage.locations)
+      await cover(restored, shortage, [location], byShelf.get(`${shortage.id} ${location}`));
+
+  const uncovered = all.filter(({ left }) => left > 0);
+  const others = heldUnits([...active.values()], ({ hold }) => runAll(restored, withdrawHold(market, hold)));
+  const byItem = Map.groupBy([...others, ...undoneUnits(restored, outcomes), ...abandoned], ({ id }) => id);
+  for (const shortage of uncovered)
+    await cover(restored, shortage, sellingLocations(restored, shortage.id), byItem.get(shortage.id));
+
+  return {
+    units: all.reduce((sum, { quantity, left }) => sum + quantity - left, 0),
+    endedHolds: holdsBefore - active.size,
+    uncarried: Array.from(
+      Map.groupBy(uncovered, ({ parcel }) => parcel),
+      ([{ order, atMs }, parts]) => ({
+        order,
+        atMs,
+        kind: "order-fulfilled",
+        reason: parts.some(({ left }) => left > 0) ? "not-written-off" : "written-off-elsewhere",
+      }),
+    ),
+  };
+}
+
+/** Takes free units, and releases reserves from the end of the list for as long as units are missing. */
+async function cover(
+  restored: Replayed,
+  shortage: Shortage,
+  locations: readonly string[],
+  reserves: Reserve[] = [],
+): Promise<void> {
+  for (;;) {
+    for (const location of locations) await takeFree(restored, shortage, location);
+    if (shortage.left === 0 || reserves.length === 0) return;
+    await reserves.pop()?.release();
+  }
+}
+
+const sellingLocations = ({ market }: Replayed, id: ItemId): readonly string[] =>
+  stocksOf(itemWithId(market, id))
+    .filter(({ isAside }) => !isAside)
+    .map(({ location }) => location);
+
+async function takeFree(restored: Replayed, shortage: Shortage, location: string): Promise<void> {
+  const { id, left, parcel } = shortage;
+  const units = Math.min(left, stockAt(itemWithId(restored.market, id), location).quantity);
+  if (units === 0) return;
+  const by = { note: `Shipped with order ${parcel.order} before a restore` };
+  if (
+    await runAsRestorer(restored, {
+      kind: "edit-item",
+      item: { kind: "id", id },
+      location,
+      delta: -units,
+      by,
+    })
+  )
+    shortage.left -= units;
+}
+
+const heldUnits = (holds: readonly HoldRow[], end: (hold: HoldRow) => Promise<void>): readonly Reserve[] =>
+  holds.flatMap((hold) => partsOf(hold.lines).map((part) => ({ ...part, release: () => end(hold) })));
+
+/** The units that undone changes had freed. The oldest change is last, so that it is carried over first. */
+function undoneUnits(restored: Replayed, outcomes: Outcomes): readonly Reserve[] {
+  const redo = async (later: LaterChange): Promise<void> => {
+    if (outcomes.get(later) !== "undone") return;
+    outcomes.set(later, (await applyCopy(restored, later)) === "conflict" ? "conflict" : "not-undone");
+  };
+  return [...outcomes].reverse().flatMap(([later, outcome]) => {
+    const { change, row } = later;
+    if (outcome !== "undone" || row.changes.some(({ kind }) => kind === "units-written-off")) return [];
+    return schema
+      .movements(change)
+      .filter(({ quantity }) => quantity > 0)
+      .map(({ id }) => ({ id, release: () => redo(later) }));
+  });
+}
