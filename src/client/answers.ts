@@ -3,7 +3,7 @@
  */
 import { ClientFailure } from "./failure.ts";
 import { type Fields, MalformedReply } from "./fields.ts";
-import { isBazaarError, parseBatch, parseBody, parseRefusal, reasonIn } from "./parse.ts";
+import { hasBazaarError, parseBatch, parseBody, parseRefusal, reasonIn } from "./parse.ts";
 import type { Answered, FinalReply } from "./sender.ts";
 import type { Refused } from "./types.ts";
 
@@ -42,7 +42,7 @@ export function refusalOf({ answer, first }: FinalReply, key: string | undefined
   const lacksAccess = isUnauthorised(status) && !ticketReasons.has(reasonIn(answer.body));
   if (!isRefusal(status) || lacksAccess) throw unexpected(answer, key, first);
   const refusal = refusalIn(answer, key);
-  if (!isBazaarError(answer.body, status)) throw unexpected(answer, key, first);
+  if (!hasBazaarError(answer.body, status)) throw unexpected(answer, key, first);
   switch (refusal.reason) {
     case "not-found":
     case "method-not-allowed":

@@ -21,6 +21,7 @@ test("an error that is not Bazaar's is neither definite nor a refusal, whatever 
       { error: { code: status, message: "Try later." } },
       { error: { reason: "upstream-reset" } },
       refusal(504, "outcome-unknown").body,
+      refusal(503, "backendError").body,
     ]) {
       const { client } = await scripted(t, [lasting({ status, body })]);
       await assert.rejects(client.order(wish, "k"), { definite: false, status, key: "k" });

@@ -2,6 +2,8 @@
  * Parses the bodies of replies to typed values. Throws `MalformedReply` if a body does not conform to the public API;
  * ignores unknown fields. Whatever a schema of the API describes is parsed by generated code (scripts/api-parsers.ts).
  */
+
+import { isBazaarError } from "./bazaar-error.ts";
 import {
   each,
   entryOf,
@@ -53,9 +55,9 @@ export function reasonIn(body: string): string | undefined {
   }
 }
 
-/** Whether a body is an error in Bazaar's format, for this status. A gateway's JSON may have some of the same fields. */
-export function isBazaarError(body: string, status: number): boolean {
-  return reasonIn(body) !== undefined && fields(parseBody(body).error, `"error"`).code === status;
+/** Whether a body is an error in Bazaar's format, for this status. */
+export function hasBazaarError(body: string, status: number): boolean {
+  return reasonIn(body) !== undefined && isBazaarError(parseBody(body).error, status);
 }
 
 export const parseItem: Parser<Item> = generated.parseItem;

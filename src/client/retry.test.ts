@@ -8,7 +8,7 @@ function answered(status: number, retryAfterMs?: number): AttemptOutcome {
   return {
     kind: "answered",
     status,
-    body: JSON.stringify({ error: { code: status, reason: "any", message: "" } }),
+    body: JSON.stringify({ error: { code: status, reason: "unavailable", message: "" } }),
     position: undefined,
     replayed: false,
     cache: undefined,
@@ -31,11 +31,11 @@ const lostOnTheWay: AttemptOutcome = {
   cause: new Error("reset"),
 };
 
-test("a read, or a change with a key, is repeated only after a lost connection, 408, 429, 502, 503 or 504", () => {
+test("a read, or a change with a key, is repeated only after a lost connection, 408, 429, 502 to 504, or 520 to 524", () => {
   for (const lost of [lostUnsent, lostOnTheWay]) assert.equal(retryCause(lost, true), "lost");
   assert.equal(retryCause(answered(408), true), "lost");
   assert.equal(retryCause(answered(503), true), "503");
-  for (const status of [502, 504]) assert.equal(retryCause(answered(status), true), "504");
+  for (const status of [502, 504, 520, 524]) assert.equal(retryCause(answered(status), true), "504");
   assert.equal(retryCause(answered(429), true), "429");
   for (const status of [200, 400, 401, 404, 409, 422, 500])
     assert.equal(retryCause(answered(status), true), undefined);

@@ -9,7 +9,7 @@
  * - A refusal is a final reply and is never repeated. The 429 `buyer-limit` is one: it may last for minutes.
  */
 import type { Random } from "../lib/random.ts";
-import { isBazaarError, reasonIn } from "./parse.ts";
+import { hasBazaarError, reasonIn } from "./parse.ts";
 import type { Answered, AttemptOutcome } from "./transport.ts";
 
 /** Whether a request changes anything, and how it can be repeated. */
@@ -45,6 +45,11 @@ export function retryCause(outcome: AttemptOutcome, repeatable: boolean): RetryC
       return "503";
     case 502: // A proxy has lost its connection to the service.
     case 504:
+    case 520: // Cloudflare has these five instead of 502 and 504.
+    case 521:
+    case 522:
+    case 523:
+    case 524:
       return "504";
     case 500:
       // Some services reply 500 for an unknown outcome, with a key for repeating the request.
@@ -68,7 +73,7 @@ export function wholeOutcome(outcome: AttemptOutcome, effect: Effect): AttemptOu
 
 /** A status alone proves nothing: a proxy such as Envoy also answers 503 if it has forwarded a request and lost the reply. */
 function isBazaarRejection({ status, body }: Answered): boolean {
-  return ((status >= 400 && status < 500) || status === 503) && isBazaarError(body, status);
+  return ((status >= 400 && status < 500) || status === 503) && hasBazaarError(body, status);
 }
 
 /** Whether a change with this outcome may have been carried out. That is so unless it was never sent, or was rejected. */

@@ -17,8 +17,9 @@ export function invocationOf(subcommand: string, { npm_lifecycle_event: script }
     : `bazaar ${subcommand}`;
 }
 
-/** Some texts name npm scripts, which exist in a checkout but not in a package that another project has installed. */
-export const runsInstalled = !existsSync(new URL("src/cli/main.ts", programFolder));
+/** Some texts name npm scripts, which exist in a checkout but not in a package that another project has installed. Yarn 1 keeps the sources there. */
+export const runsInstalled =
+  programFolder.href.includes("/node_modules/") || !existsSync(new URL("src/cli/main.ts", programFolder));
 
 /** Rewrites each command in a text, which is written as `bazaar VERB …` in backticks, to the form that the user typed. */
 export function asInvoked(text: string, environment: Environment, isInstalled = runsInstalled): string {

@@ -4,9 +4,10 @@ import { marketApi } from "./market-requests.ts";
 
 test("a proxy's error leaves the outcome of a change unknown", async (t) => {
   const statuses = [403, 408, 503];
-  t.mock.method(globalThis, "fetch", async () =>
-    Response.json({ message: "No." }, { status: Number(statuses.pop()) }),
-  );
+  t.mock.method(globalThis, "fetch", async () => {
+    const status = Number(statuses.pop());
+    return Response.json({ error: { code: status, message: "No." } }, { status });
+  });
   const { request } = marketApi("/", "secret");
   while (statuses.length > 0)
     await assert.rejects(request("POST", "orders/1/refund", {}), /not known whether this was done/);
@@ -19,9 +20,12 @@ test("a change keeps its key until its outcome is known, or the attempt ends", a
     keys.push(headers["idempotency-key"]);
     const status = answers.shift();
     if (status === undefined) throw new TypeError("Failed to fetch");
-    return Response.json(status === 200 ? { data: {} } : { error: { code: status, message: "No." } }, {
-      status,
-    });
+    return Response.json(
+      status === 200 ? { data: {} } : { error: { code: status, reason: "unavailable", message: "No." } },
+      {
+        status,
+      },
+    );
   });
   const { request, beginAttempt } = marketApi("/", "secret");
   const end = beginAttempt();

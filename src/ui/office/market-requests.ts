@@ -1,4 +1,5 @@
 /** Sends the requests of the area Sell. */
+import { isBazaarError } from "../../client/bazaar-error.ts";
 import { type MarketApi, Refused, type Reply } from "./office.ts";
 
 /** A paused front-end accepts requests and does not answer. Files may take longer. */
@@ -35,7 +36,7 @@ export function marketApi(base: string, secret: string, onRefusal?: (status: num
         throw noAnswer(method, path, isFile);
       });
     // A proxy may send an error of its own after it has forwarded the change.
-    if (method !== "GET" && !response.ok && answer?.error?.code !== response.status)
+    if (method !== "GET" && !response.ok && !isBazaarError(answer?.error, response.status))
       throw noAnswer(method, path, isFile);
     if (response.status < 500 && response.status !== 429) keys?.delete(change);
     if (response.ok) return { ...answer, position: Number(response.headers.get("bazaar-position")) };
