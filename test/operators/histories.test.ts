@@ -18,6 +18,7 @@ const keptSeeds = {
   unreadableFolder: 40,
   rewoundRefund: 31,
   rewoundParcel: 18,
+  heldParcel: 31,
 };
 const newSeeds = Array.from({ length: byDepth(1, 1, 100) }, (_, i) => testSeed + i);
 

@@ -74,7 +74,7 @@ export async function reportCarried(
       : `released    holds whose units were shipped (${writtenOff.endedHolds}). Refund no payment whose dropped order was shipped.\n`,
     file.count === 0 ? "" : `not carried ${file.finish(`later changes of orders (${file.count})`)}`,
     toCheck.count === 0 ? "" : `to check    ${toCheck.finish(`later changes of orders (${toCheck.count})`)}`,
-    ...[...dangerText(uncarried, "undone"), ...unexpected].map((text) => `warning     ${text}\n`),
+    ...[...unexpected, ...dangerText(uncarried, "undone")].map((text) => `warning     ${text}\n`),
     uncarried.some(({ reason }) => reason === "undone")
       ? "            The feed does not announce that. If a refund was paid out, also for a cancellation, the buyer still has the money.\n"
       : "",

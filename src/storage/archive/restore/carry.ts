@@ -12,7 +12,7 @@ type Outcome = "carried" | UncarriedChange["reason"];
 export type Outcomes = Map<LaterChange, Outcome>;
 
 export interface Carried {
-  /** How many changes were carried over whole. */
+  /** How many changes were carried over whole, other than those that the operator wanted to undo. */
   readonly counts: ReadonlyMap<ChangeGroup, number>;
   readonly uncarried: readonly UncarriedChange[];
 }
@@ -36,7 +36,8 @@ export function summarize(outcomes: Outcomes): Carried {
   const uncarried: UncarriedChange[] = [];
   for (const [{ change, row }, reason] of outcomes) {
     const { group } = carrierOf(change);
-    if (reason !== "undone" && reason !== "conflict") counts.set(group, (counts.get(group) ?? 0) + 1);
+    if (reason === "carried" || reason === "possible-duplicate")
+      counts.set(group, (counts.get(group) ?? 0) + 1);
     if (reason !== "carried")
       uncarried.push({ order: orderNumberOf(change), atMs: row.at, kind: change.kind, reason });
   }
