@@ -4,10 +4,12 @@ import {
   type Action,
   type Adjustment,
   type Basket,
-  goodNames,
+  badge,
   type LineUnits,
   type OrderAction,
+  type ParcelRow,
   type Return,
+  usualGoods,
 } from "./model-actions.ts";
 import type { Order, Unit } from "./model-order.ts";
 import type { Shop } from "./model-shop.ts";
@@ -20,6 +22,7 @@ const atTheShelf = [
   "ship",
   "undo",
   "undo",
+  "track",
   "return",
   "return",
   "return",
@@ -34,19 +37,54 @@ const changedOrders = 4;
 export function drawRound(schedule: Schedule, shop: Shop): readonly Action[] {
   const isCounting = schedule.chance(0.3);
   const actions: Action[] = isCounting ? drawCounts(schedule, shop) : [];
-  actions.push({ kind: schedule.pick(["order", "hold"] as const), basket: drawBasket(schedule) });
+  // Each customer comes a few times, so that some reach their limit.
+  const customer = `member-${Math.floor(shop.orders.size / 3) + schedule.between(0, 1)}`;
+  actions.push({ kind: schedule.pick(["order", "hold"] as const), basket: drawBasket(schedule, customer) });
   for (const [hold, { basket }] of shop.holds)
     if (schedule.chance(0.6)) actions.push({ kind: "pay", hold, basket });
   const open = [...shop.orders].filter(([, order]) => order.kept().length > 0).slice(-changedOrders);
   const kinds = isCounting ? atTheDesk : [...atTheDesk, ...atTheShelf];
   for (let i = isCounting ? 1 : schedule.between(3, 7); i > 0 && open.length > 0; i--)
     actions.push(drawChange(schedule, schedule.pick(kinds), ...schedule.pick(open)));
+  if (!isCounting && open.length > 0) actions.push(...drawBadges(schedule, shop, ...schedule.pick(open)));
   const refunded = [...shop.orders].filter(([, { till }]) => till.refunds.length > 0).slice(-changedOrders);
   if (refunded.length > 0 && schedule.chance(0.5)) {
     const corrected = schedule.pick(refunded);
     actions.push(drawChange(schedule, "reverse", ...corrected), drawChange(schedule, "refund", ...corrected));
   }
   return actions;
+}
+
+/** The order's customer waits for a badge, and exchanges units for the offer. Some try twice, or try another's offer. */
+function drawBadges(schedule: Schedule, shop: Shop, number: number, order: Order): readonly Action[] {
+  const { customer } = order.basket;
+  const basket = { customer, lines: [badge] };
+  const own = [...shop.offers].find(([, each]) => each.customer === customer);
+  const [offer] = own ?? (schedule.chance(0.3) ? shop.offers.entries().next().value : undefined) ?? [];
+  if (offer !== undefined)
+    return Array.from({ length: schedule.between(1, 2) }, () => ({
+      kind: "exchange",
+      number,
+      back: drawReturn(schedule, order),
+      basket,
+      offer,
+    }));
+  if (shop.shelf.covers([badge])) return [{ kind: "order", basket }];
+  return [[...shop.waiting.values()].includes(customer) ? { kind: "deliver" } : { kind: "wait", customer }];
+}
+
+/** The last rows of earlier tables again, and a new parcel that can leave. Fully refunded orders would be skipped. */
+export function drawParcelTable(schedule: Schedule, shop: Shop): readonly ParcelRow[] {
+  const repeated = shop.imported.slice(-3).filter(({ number }) => !shop.orders.get(number)?.isCancelled);
+  const possible = [...shop.orders]
+    .slice(-changedOrders)
+    .flatMap(([number, order]) =>
+      order.balanceMinor > 0
+        ? order.toShip().map(({ line }) => ({ number, line, tracking: `UPS ${shop.imported.length}` }))
+        : [],
+    )
+    .filter((row) => shop.canImport(row));
+  return possible.length === 0 ? repeated : [...repeated, schedule.pick(possible)];
 }
 
 /** A count finds what lies on the shelf, or a piece less, or a delivery too. */
@@ -61,9 +99,9 @@ function drawCounts(schedule: Schedule, { shelf }: Shop): Action[] {
   );
 }
 
-function drawBasket(schedule: Schedule): Basket {
+function drawBasket(schedule: Schedule, customer: string): Basket {
   const lines = Array.from({ length: schedule.between(1, 3) }, () => ({
-    name: schedule.pick(goodNames),
+    name: schedule.pick(usualGoods),
     quantity: schedule.between(1, 3),
   }));
   const amount = (): number => schedule.between(1, 490);
@@ -85,6 +123,7 @@ function drawBasket(schedule: Schedule): Basket {
   if (shipping && schedule.chance(0.3))
     adjustments.push({ kind: "discount", amountMinor: -shipping.amountMinor, of: "shipping" });
   return {
+    customer,
     lines,
     ...(adjustments.length > 0 && { adjustments }),
     ...(schedule.chance(0.5) && { metadata: { address: `${amount()} High St` } }),
@@ -103,17 +142,28 @@ function drawChange(
       return {
         kind,
         number,
+        tracking: "DHL 1",
         ...(open.length > 0 && schedule.chance(0.7) && { lines: drawUnits(schedule, open) }),
         ...(schedule.chance(0.6) && { location: schedule.pick(locations) }),
       };
     }
     case "undo":
-      if (order.parcels === 0) return drawChange(schedule, "ship", number, order);
-      return { kind, number, id: schedule.between(1, order.parcels) };
+    case "track": {
+      if (order.parcels.length === 0) return drawChange(schedule, "ship", number, order);
+      const id = schedule.between(1, order.parcels.length);
+      // Imports have no key, so a delayed attempt would ship an undone parcel again.
+      if (kind === "undo" && !order.parcels[id - 1]?.isImported) return { kind, number, id };
+      return { kind: "track", number, id, tracking: schedule.pick([null, "DHL 2", "DHL 3"]) };
+    }
     case "return":
       return { kind, number, back: drawReturn(schedule, order) };
     case "exchange":
-      return { kind, number, back: drawReturn(schedule, order), basket: drawBasket(schedule) };
+      return {
+        kind,
+        number,
+        back: drawReturn(schedule, order),
+        basket: drawBasket(schedule, order.basket.customer),
+      };
     case "refund":
       return { kind, number, refundMinor: drawRefund(schedule, order), target: schedule.pick(refundTargets) };
     case "reverse":

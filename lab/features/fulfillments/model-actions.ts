@@ -8,16 +8,22 @@ interface Good {
   readonly uses?: { readonly name: GoodName; readonly units: number };
   /** It leaves the shelf when it is sold, and is never shipped. */
   readonly isHandedOver?: true;
+  /** The limit covers bundles. */
+  readonly maxPerCustomer?: number;
 }
 
-export const goodNames = ["Hoodie-M", "Hoodie-L", "Twin-pack", "Voucher"] as const;
+export const usualGoods = ["Hoodie-M", "Hoodie-L", "Twin-pack", "Voucher"] as const;
+/** Badges are sold one at a time, mostly through their waiting list. */
+export const badge = { name: "Badge", quantity: 1 } as const;
+export const goodNames = [...usualGoods, badge.name] as const;
 export type GoodName = (typeof goodNames)[number];
 
 export const goods: Readonly<Record<GoodName, Good>> = {
-  "Hoodie-M": { priceMinor: 2_499, stock: { default: 7, annex: 12 } },
+  "Hoodie-M": { priceMinor: 2_499, stock: { default: 7, annex: 12 }, maxPerCustomer: 8 },
   "Hoodie-L": { priceMinor: 2_701, stock: { default: 2, annex: 8 } },
   "Twin-pack": { priceMinor: 4_333, uses: { name: "Hoodie-M", units: 2 } },
   Voucher: { priceMinor: 1_000, stock: { default: 40 }, isHandedOver: true },
+  Badge: { priceMinor: 1_500, stock: { default: 0 }, isHandedOver: true },
 };
 
 export interface Line {
@@ -40,6 +46,7 @@ export interface RefundTarget {
 }
 
 export interface Basket {
+  readonly customer: string;
   readonly lines: readonly Line[];
   readonly adjustments?: readonly Adjustment[];
   readonly metadata?: Readonly<Record<string, string>>;
@@ -58,11 +65,25 @@ export interface Return {
   readonly refundMinor?: number;
 }
 
+export interface Shipment {
+  readonly tracking: string;
+  readonly lines?: readonly LineUnits[];
+  readonly location?: string;
+}
+
+/** A row of an imported table of parcels. It ships one unit of the line. */
+export interface ParcelRow {
+  readonly number: number;
+  readonly tracking: string;
+  readonly line: number;
+}
+
 export type OrderAction = { readonly number: number } & Readonly<
-  | { kind: "ship"; lines?: readonly LineUnits[]; location?: string }
+  | ({ kind: "ship" } & Shipment)
+  | { kind: "track"; id: number; tracking: string | null }
   | { kind: "undo"; id: number }
   | { kind: "return"; back: Return }
-  | { kind: "exchange"; back: Return; basket: Basket }
+  | { kind: "exchange"; back: Return; basket: Basket; offer?: string }
   | { kind: "refund"; refundMinor: number; target: RefundTarget }
   | { kind: "reverse"; refundId: number }
   | { kind: "cancel" }
@@ -75,6 +96,8 @@ export type Action =
       | { kind: "order"; basket: Basket }
       | { kind: "hold"; basket: Basket }
       | { kind: "pay"; hold: string; basket: Basket }
+      | { kind: "wait"; customer: string }
+      | { kind: "deliver" }
       | { kind: "count"; name: GoodName; location: string; onHand: number; expected: number }
     >;
 
@@ -102,7 +125,7 @@ interface ShownRefund {
   };
 }
 
-/** An order has a `number`, and a hold an `id`. */
+/** An order has a `number`, and a hold or an entry of a waiting list an `id`. */
 export interface Shown {
   readonly number: number;
   readonly id: string;
@@ -117,6 +140,7 @@ export interface Shown {
   readonly refundBreakdown?: ShownRefund["breakdown"];
   readonly exchange?: { readonly differenceMinor: number };
   readonly fulfillment?: string;
+  readonly fulfillments?: readonly { readonly tracking?: string }[];
   readonly metadata?: object;
 }
 

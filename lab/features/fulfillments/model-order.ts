@@ -20,7 +20,8 @@ export class Order {
   readonly units: readonly Unit[];
   readonly till: Till;
   metadata: object;
-  parcels = 0;
+  /** Each fulfillment's tracking text, by its id less one. */
+  readonly parcels: { tracking: string | undefined; readonly isImported: boolean }[] = [];
   isCancelled = false;
 
   constructor(basket: Basket, units: readonly Unit[]) {

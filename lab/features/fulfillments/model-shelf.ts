@@ -11,7 +11,7 @@ export interface Piece {
   state: "free" | "held" | "committed";
 }
 
-const contentsOf = (name: GoodName) => goods[name].uses ?? { name, units: 1 };
+export const contentsOf = (name: GoodName) => goods[name].uses ?? { name, units: 1 };
 
 export const otherThan = (location: string): string => (location === "default" ? "annex" : "default");
 

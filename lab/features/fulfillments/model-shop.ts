@@ -7,17 +7,19 @@ import { assert, present } from "../../../src/lib/assert.ts";
 import {
   type Action,
   type Basket,
+  badge,
   type GoodName,
   goods,
-  type LineUnits,
   type OrderAction,
+  type ParcelRow,
   type Return,
+  type Shipment,
   type Shown,
   sum,
 } from "./model-actions.ts";
 import { chargeFor } from "./model-cash.ts";
 import { Order, type Unit } from "./model-order.ts";
-import { otherThan, type Piece, Shelf } from "./model-shelf.ts";
+import { contentsOf, otherThan, type Piece, Shelf } from "./model-shelf.ts";
 import { nameOfTax } from "./model-till.ts";
 
 /** What an action does once the market has accepted it. Undefined: the market must refuse it. */
@@ -43,6 +45,12 @@ export interface ReportTotal {
   }[];
 }
 
+interface ImportSummary {
+  readonly shipped: number;
+  readonly unchanged: number;
+  readonly problems: readonly object[];
+}
+
 function compare(what: string, shown: unknown, actual: unknown): void {
   assert(
     isDeepStrictEqual(shown, actual),
@@ -57,6 +65,10 @@ export class Shop {
   readonly orders = new Map<number, Order>();
   /** The orders that unpaid holds will become, keyed by the holds' ids. */
   readonly holds = new Map<string, Order>();
+  /** The customers who wait for a badge, oldest first, and the offers. Both are keyed by the entries' ids. */
+  readonly waiting = new Map<string, string>();
+  readonly offers = new Map<string, { readonly customer: string; readonly piece: Piece }>();
+  readonly imported: ParcelRow[] = [];
 
   /** `answer`: the reply's data, or the reason of a refusal. */
   follow(action: Action, answer: Shown | string): void {
@@ -70,7 +82,22 @@ export class Shop {
     assert(effect !== undefined, () => `accepted, though impossible: ${JSON.stringify(action)}`);
     effect(answer);
     this.shelf.rebook();
-    if (action.kind !== "hold" && action.kind !== "count") this.checkOrder(answer);
+    this.#makeOffers();
+    if (!["hold", "count", "wait", "deliver"].includes(action.kind)) this.checkOrder(answer);
+  }
+
+  canImport(row: ParcelRow): boolean {
+    return this.#import(row) !== undefined;
+  }
+
+  /** Each row ships once, however often it is sent. An interrupted attempt may have shipped the new ones already. */
+  followImport(rows: readonly ParcelRow[], { shipped, unchanged, problems }: ImportSummary): void {
+    const added = rows.filter((row) => !this.imported.includes(row));
+    compare("the imported parcels and their problems", [shipped + unchanged, problems], [rows.length, []]);
+    assert(shipped <= added.length, () => `an import shipped a parcel again: ${JSON.stringify(rows)}`);
+    for (const row of added) present(this.#import(row), "a parcel that can leave")();
+    this.imported.push(...added);
+    this.shelf.rebook();
   }
 
   checkOrder({ number, totalMinor, grandTotalMinor = totalMinor, refundedMinor = 0, ...shown }: Shown): void {
@@ -80,6 +107,11 @@ export class Shop {
     order.till.check({ ...shown, number, totalMinor });
     compare(`the metadata of order ${number}`, shown.metadata ?? {}, order.metadata);
     compare(`the fulfillment of order ${number}`, shown.fulfillment, order.fulfillment);
+    compare(
+      `the tracking of order ${number}`,
+      shown.fulfillments?.map(({ tracking }) => tracking) ?? [],
+      order.parcels.map(({ tracking }) => tracking),
+    );
     compare(
       `the unshipped and shipped units of order ${number}`,
       shown.lines.map(({ name, unfulfilled, fulfilled }) => [name, unfulfilled, fulfilled]),
@@ -148,7 +180,11 @@ export class Shop {
         this.#sell(number, present(holds.get(action.hold), "a paid hold"));
         holds.delete(action.hold);
       };
-    if (!shelf.covers(action.basket.lines)) return undefined;
+    if (action.kind === "deliver")
+      return () => shelf.put([{ name: badge.name, location: "default", state: "free" }]);
+    if (action.kind === "wait")
+      return shelf.covers([badge]) ? undefined : ({ id }) => this.waiting.set(id, action.customer);
+    if (!shelf.covers(action.basket.lines) || !this.#isWithinLimits(action.basket)) return undefined;
     if (action.kind === "hold") return (shown) => holds.set(shown.id, this.#pick(action.basket, shown));
     return (shown) => this.#sell(shown.number, this.#pick(action.basket, shown));
   }
@@ -158,13 +194,18 @@ export class Shop {
     if (order.isCancelled && !["edit", "refund", "reverse"].includes(action.kind)) return undefined;
     switch (action.kind) {
       case "ship":
-        return this.#ship(order, action.lines, action.location);
+        return this.#ship(order, action);
+      case "track":
+        if (!order.units.some(({ parcel }) => parcel === action.id)) return undefined;
+        return () => {
+          present(order.parcels[action.id - 1], "a parcel").tracking = action.tracking ?? undefined;
+        };
       case "undo":
         return this.#undo(order.units.filter(({ parcel }) => parcel === action.id));
       case "return":
         return this.#return(order, action.back);
       case "exchange":
-        return this.#exchange(order, action.back, action.basket);
+        return this.#exchange(order, action);
       case "cancel":
         return this.#cancel(order);
       case "refund":
@@ -182,6 +223,28 @@ export class Shop {
     }
   }
 
+  /** A limit counts the pieces in the customer's holds and orders, whether they were bought singly or in bundles. */
+  #isWithinLimits({ customer, lines }: Basket, returned: readonly Unit[] = []): boolean {
+    const owned = [...this.orders.values(), ...this.holds.values()]
+      .filter(({ basket }) => basket.customer === customer)
+      .flatMap((order) => piecesOf(order.kept().filter((unit) => !returned.includes(unit))));
+    return [...Map.groupBy(lines, (line) => contentsOf(line.name).name)].every(([name, same]) => {
+      const wanted = sum(same.map((line) => line.quantity * contentsOf(line.name).units));
+      const { maxPerCustomer = Number.POSITIVE_INFINITY } = goods[name];
+      return wanted + owned.filter((piece) => piece.name === name).length <= maxPerCustomer;
+    });
+  }
+
+  #makeOffers(): void {
+    for (const [id, customer] of this.waiting) {
+      const [piece] = this.shelf.find(badge.name, undefined, "free");
+      if (piece === undefined) return;
+      piece.state = "held";
+      this.waiting.delete(id);
+      this.offers.set(id, { customer, piece });
+    }
+  }
+
   #pick(basket: Basket, { lines }: Shown): Order {
     const units = lines.flatMap((each, line) => this.shelf.pick(each).map((pieces) => ({ line, pieces })));
     return new Order(basket, units);
@@ -193,14 +256,21 @@ export class Shop {
     this.shelf.remove(piecesOf(order.units.filter(({ line }) => !order.ships(line))));
   }
 
-  #ship(order: Order, lines: readonly LineUnits[] | undefined, sender: string | undefined): Effect {
+  #import({ number, tracking, line }: ParcelRow): (() => void) | undefined {
+    const order = present(this.orders.get(number), "a parcel's order");
+    return this.#ship(order, { tracking, lines: [{ line, quantity: 1 }] }, true);
+  }
+
+  #ship(order: Order, shipment: Shipment, isImported = false): (() => void) | undefined {
+    const { tracking, lines, location: sender } = shipment;
     const units = order.toShip(lines, sender);
     const lacking = this.shelf.lacking(piecesOf(units), sender);
-    if (lacking && sender === undefined) return this.#ship(order, lines, otherThan(lacking.location));
+    if (lacking && sender === undefined)
+      return this.#ship(order, { ...shipment, location: otherThan(lacking.location) }, isImported);
     if (lacking || units.length === 0) return undefined;
     return () => {
-      order.parcels++;
-      for (const unit of units) Object.assign(unit, { parcel: order.parcels, sender });
+      const parcel = order.parcels.push({ tracking, isImported });
+      for (const unit of units) Object.assign(unit, { parcel, sender });
       this.shelf.remove(piecesOf(units), sender);
     };
   }
@@ -223,7 +293,7 @@ export class Shop {
     };
   }
 
-  #exchange(order: Order, back: Return, basket: Basket): Effect {
+  #exchange(order: Order, { back, basket, offer = "" }: Extract<Action, { kind: "exchange" }>): Effect {
     const plan = order.toReturn(back);
     if (plan === undefined) return undefined;
     // The new order can take the pieces of a returned line only if they all go back to where they came from.
@@ -232,12 +302,18 @@ export class Shop {
       .filter(
         (pieces) => back.restock && pieces.every(({ location }) => location === (back.location ?? location)),
       );
-    if (!this.shelf.covers(basket.lines, reusable.flat())) return undefined;
+    const offered = this.offers.get(offer);
+    const hasPieces = offer
+      ? offered?.customer === basket.customer
+      : this.shelf.covers(basket.lines, reusable.flat());
+    if (!hasPieces || !this.#isWithinLimits(basket, plan.units)) return undefined;
     return (shown) => {
       const difference = chargeFor(basket) - plan.refundMinor;
       compare(`the difference to pay for order ${shown.number}`, shown.exchange?.differenceMinor, difference);
       order.till.refundReturn(plan.refundMinor, plan.shares, "credited");
       this.#takeBack(plan.units, back);
+      this.offers.delete(offer);
+      if (offered) offered.piece.state = "free";
       const metadata = { ...order.metadata, ...basket.metadata };
       this.#sell(shown.number, this.#pick({ ...basket, metadata }, shown));
     };

@@ -1,4 +1,4 @@
-/** Bugs that make the stock differ from the shelf, or the amounts from the cash balance. */
+/** Bugs that make the market differ from the shop's shelf, its cash balance, or its records of parcels and customers. */
 import type { MutantTable } from "../../sim/mutant.ts";
 
 const ofShelf: MutantTable = {
@@ -139,8 +139,41 @@ const ofCash: MutantTable = {
   },
 };
 
+const ofRecords: MutantTable = {
+  "bundle-escapes-the-limit": {
+    rule: "a limit that covers bundles counts every unit in them",
+    file: "features/customers/limit-subjects.ts",
+    from: "used += use.units",
+    to: "used += 1",
+  },
+  "removed-tracking-shown": {
+    rule: "a parcel has the tracking text of its last correction",
+    file: "market/changes/shown-order.ts",
+    from: "texts.delete(event.id);",
+    to: "continue;",
+  },
+  "imported-parcel-ships-again": {
+    rule: "a table of parcels can be imported again",
+    file: "api/routes/packing/import-parcels.ts",
+    from: "once: true,",
+    to: "",
+  },
+  "exchange-takes-any-offer": {
+    rule: "an exchange takes only its own customer's offer",
+    file: "features/waiting-lists/exchange-offer.ts",
+    from: "!isSameCustomer(offer.customer, customer)",
+    to: "false",
+  },
+  "exchanged-offer-stays": {
+    rule: "an exchange sells the units of its offer",
+    file: "features/waiting-lists/exchange-offer.ts",
+    from: "sellHeld(transaction, paid, place)",
+    to: "place()",
+  },
+};
+
 export const mutants: MutantTable = Object.fromEntries(
-  Object.entries({ ...ofShelf, ...ofCash }).map(([name, mutant]) => [
+  Object.entries({ ...ofShelf, ...ofCash, ...ofRecords }).map(([name, mutant]) => [
     name,
     { ...mutant, needsShipping: true },
   ]),

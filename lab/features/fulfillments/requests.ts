@@ -2,11 +2,17 @@
 import type { Clients } from "../../sim/market/clients.ts";
 import { sent } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
-import type { Action } from "./model-actions.ts";
+import { type Action, badge, type ParcelRow } from "./model-actions.ts";
 import { chargeFor } from "./model-cash.ts";
 
 /** Far longer than a buyer takes to pay. */
 const expiresIn = 1_800;
+
+export function importOf(rows: readonly ParcelRow[]): Request {
+  const lines = rows.map(({ number, tracking, line }) => `${number},${tracking},${line},1`);
+  const body = ["order,tracking,line,quantity", ...lines].join("\n");
+  return { method: "POST", url: "/to-ship/import", headers: { "content-type": "text/csv" }, body };
+}
 
 export function requestOf(clients: Clients, action: Action): Request {
   switch (action.kind) {
@@ -20,6 +26,10 @@ export function requestOf(clients: Clients, action: Action): Request {
         grandTotalMinor: chargeFor(action.basket),
         ...(clients.schedule.chance(0.5) && { ifExpired: "retake", reference: `payment-${action.hold}` }),
       });
+    case "wait":
+      return sent("POST", "/waiting-list", { ...badge, customer: action.customer, expiresIn });
+    case "deliver":
+      return sent("PATCH", clients.pathOf(badge.name), { location: "default", delta: 1 });
     case "count":
       return sent("PATCH", clients.pathOf(action.name), {
         location: action.location,
@@ -30,15 +40,20 @@ export function requestOf(clients: Clients, action: Action): Request {
       return sent("POST", `/orders/${action.number}/fulfillments`, {
         lines: action.lines,
         location: action.location,
-        tracking: "DHL 1",
+        tracking: action.tracking,
+      });
+    case "track":
+      return sent("POST", `/orders/${action.number}/fulfillments/tracking`, {
+        id: action.id,
+        tracking: action.tracking,
       });
     case "undo":
       return sent("POST", `/orders/${action.number}/fulfillments/cancel`, { id: action.id });
     case "return":
       return sent("POST", `/orders/${action.number}/return`, action.back);
     case "exchange": {
-      const { number, back, basket } = action;
-      return sent("POST", `/orders/${number}/exchange`, { ...back, return: back.lines, ...basket });
+      const { number, back, basket, offer } = action;
+      return sent("POST", `/orders/${number}/exchange`, { ...back, return: back.lines, ...basket, offer });
     }
     case "refund":
       return sent("POST", `/orders/${action.number}/refunds`, {

@@ -17,16 +17,17 @@ import { isLinked } from "../items/locations/simulation.ts";
 import { hasDates } from "../items/simulation.ts";
 import { sells } from "../waiting-room/simulation.ts";
 import { asOperator, operatorToken } from "../waiting-room/storefront.ts";
-import { drawRound } from "./draw-actions.ts";
+import { drawParcelTable, drawRound } from "./draw-actions.ts";
 import { type Action, goodNames, goods, type Shown } from "./model-actions.ts";
 import { type ReportTotal, Shop } from "./model-shop.ts";
-import { requestOf } from "./requests.ts";
+import { importOf, requestOf } from "./requests.ts";
 
 /** Keyed by the kind of an accepted action, or by the reason of a refusal. */
 const situations: Readonly<Record<string, string>> = {
   pay: "a hold was paid with its grand total",
   count: "a shelf was counted",
   ship: "units were shipped",
+  track: "a tracking text was corrected",
   undo: "a fulfillment was undone",
   return: "a return was refunded",
   exchange: "units were exchanged",
@@ -34,10 +35,15 @@ const situations: Readonly<Record<string, string>> = {
   reverse: "a refund was reversed",
   cancel: "a cancellation refunded the rest",
   edit: "an order's metadata was changed",
+  "customer-limit": "a limit that covers bundles refused a basket",
+  "offer-mismatch": "an exchange was refused another customer's offer",
   "order-fulfilled": "a shipped order could not be cancelled",
   "fulfillment-returned": "a returned parcel could not be undone",
   "refund-too-large": "a refund would have exceeded the payment",
 };
+
+const offerExchanged = "units were exchanged for an offer";
+const importRepeated = "a parcel was imported again";
 
 /** Of the histories without other special goods or keys. With sale dates, clocks may be wrong by more than a report covers. */
 const shippingShare = 0.35;
@@ -48,10 +54,12 @@ export const ships = (seed: number): boolean =>
   seededRandom(seed ^ shippingSalt)() < shippingShare;
 
 const items = goodNames.map((name): ItemDefinition => {
-  const { priceMinor, stock = {}, uses, isHandedOver } = goods[name];
+  const { priceMinor, stock = {}, uses, isHandedOver, maxPerCustomer } = goods[name];
+  const limit = maxPerCustomer && ({ maxPerCustomer, coversBundles: true } as const);
   const stocks = Object.entries(stock).map(([location, quantity]) => ({ name: location, quantity }));
   const item = { name, priceMinor, ...definedStocks(stocks) };
-  if (uses === undefined) return isHandedOver ? item : { ...item, terms: { requiresShipping: true } };
+  if (uses === undefined)
+    return isHandedOver ? item : { ...item, terms: { requiresShipping: true, ...limit } };
   return {
     ...item,
     hasNoStock: true,
@@ -60,7 +68,7 @@ const items = goodNames.map((name): ItemDefinition => {
 });
 
 export const simulation: Simulation = {
-  situations: Object.values(situations),
+  situations: [...Object.values(situations), offerExchanged, importRepeated],
   items: (seed) => (ships(seed) ? items : []),
   locations: (seed) => (ships(seed) ? [{ name: "annex", sells: true }] : []),
   frontendSettings: (seed) => (ships(seed) ? { localToken: operatorToken } : {}),
@@ -73,7 +81,12 @@ const retryMs = 300;
 /** A round waits for its slowest request, so the first attempts are given up early. */
 const timeoutStepMs = 500;
 const repeatChance = 0.1;
+const importChance = 0.3;
 const yearMs = 365 * 86_400_000;
+
+const isTemporary = ({ status, body }: Reply): boolean =>
+  [429, 503, 504].includes(status) ||
+  (status === 409 && JSON.parse(body).error.reason === "import-in-progress");
 
 class MailOrder implements Participant {
   readonly ownItems = goodNames;
@@ -119,7 +132,9 @@ class MailOrder implements Participant {
         this.#shop.follow(action, answer);
         const situation = situations[typeof answer === "string" ? answer : action.kind];
         if (situation !== undefined) reached(situation);
+        if ("offer" in action && typeof answer !== "string") reached(offerExchanged);
       }
+      if (schedule.chance(importChance)) await this.#importParcels();
       await this.#checkShelf();
       await http.wait(schedule.random() * pauseMs);
     }
@@ -154,6 +169,17 @@ class MailOrder implements Participant {
     return { action, answer, position };
   }
 
+  /** Its reply has no position in the log, so an import races only with its own earlier attempts. */
+  async #importParcels(): Promise<void> {
+    const { clients, reached } = this.#scene;
+    const rows = drawParcelTable(clients.schedule, this.#shop);
+    if (rows.length === 0) return;
+    const { status, body } = await this.#ask(importOf(rows));
+    assert(status === 200, () => `${JSON.stringify(rows)} was answered ${status} ${body}`);
+    this.#shop.followImport(rows, JSON.parse(body).data);
+    if (rows.length > 1) reached(importRepeated);
+  }
+
   async #checkShelf(): Promise<void> {
     const { clients } = this.#scene;
     const stocked = goodNames.filter((name) => goods[name].stock !== undefined);
@@ -185,7 +211,7 @@ class MailOrder implements Participant {
       const sender: Sender = (port, keyed, timeoutMs) =>
         http.request(port, asOperator(keyed), Math.min(timeoutMs, attempt * timeoutStepMs));
       const outcome = await clients.send(schedule.pick(ports), { ...request, sender }, key);
-      if (outcome.kind === "reply" && ![429, 503, 504].includes(outcome.status)) return outcome;
+      if (outcome.kind === "reply" && !isTemporary(outcome)) return outcome;
       await clients.waitToRetry(schedule.random() * retryMs);
     }
   }

@@ -40,7 +40,7 @@ class IncomingMessage extends EventEmitter {
   readonly rawHeaders: string[] = ["host", "simulated"];
   readonly httpVersion = "1.1";
   /** Each connection carries one request, so no earlier reply can be pending. */
-  readonly socket = Object.assign(new EventEmitter(), { writableEnded: false });
+  readonly socket = Object.assign(new EventEmitter(), { writableEnded: false, setTimeout(): void {} });
 
   constructor({ method, url, headers = {} }: Request) {
     super();
