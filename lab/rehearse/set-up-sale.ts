@@ -9,7 +9,7 @@ import { admissionSecondsFor, leadSecondsFor, type RehearsalOptions } from "./op
 
 export interface Goods {
   /** The fields of `POST /sales`. */
-  readonly terms: Pick<Sale, "items" | "products" | "admissionSeconds" | "unitsPerBuyer">;
+  readonly terms: Pick<Sale, "items" | "products" | "admissionSeconds" | "unitsPerBuyer" | "pacing">;
   /** All that buyers can choose. */
   readonly names: readonly string[];
 }
@@ -50,6 +50,7 @@ async function chooseTerms(
       products: sale.products,
       admissionSeconds: options.admissionSeconds ?? sale.admissionSeconds,
       ...(sale.unitsPerBuyer && { unitsPerBuyer: sale.unitsPerBuyer }),
+      ...(sale.pacing && { pacing: sale.pacing }),
     };
   }
   for await (const { name, quantity } of client.eachItem())
@@ -135,7 +136,7 @@ export async function createSale(
   { terms }: Goods,
   { buyers, unitsPerBuyer = terms.unitsPerBuyer }: RehearsalOptions,
 ): Promise<Sale> {
-  const { items, products, admissionSeconds } = terms;
+  const { items, products, admissionSeconds, pacing } = terms;
   const opensAt = new Date(Date.now() + 1_000 * leadSecondsFor(buyers)).toISOString();
   const goods = { ...(items.length > 0 && { items }), ...(products.length > 0 && { products }) };
   const result = await client.addSale({
@@ -144,6 +145,7 @@ export async function createSale(
     opensAt,
     admissionSeconds,
     ...(unitsPerBuyer && { unitsPerBuyer }),
+    ...(pacing && { pacing }),
   });
   if (result.kind === "refused") throw cannot("create its sale", result);
   return result.sale;

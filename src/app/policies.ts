@@ -125,6 +125,7 @@ export const policies = {
     "create-sale": [importLockOnSale],
     "change-sale": [],
     "reschedule-sale": [],
+    "pace-sale": [],
     "issue-admission": [],
     admit: [],
 

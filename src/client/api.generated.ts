@@ -884,6 +884,11 @@ export interface components {
             readonly held?: number;
             /** @description How many units one admission can take, if that is limited. */
             readonly unitsPerBuyer?: number;
+            /**
+             * @description Absent until one is chosen; `total` applies meanwhile.
+             * @enum {string}
+             */
+            readonly pacing?: "scarcest" | "total";
             /** @description Only in a presale: how many admissions the shop's server has issued. */
             readonly issued?: number;
             /** @description An estimate of the buyers in the queue. */
@@ -913,6 +918,11 @@ export interface components {
             readonly presale?: boolean;
             /** @description How many units one admission can take. A buyer is admitted only when so many are free for them. */
             readonly unitsPerBuyer?: number;
+            /**
+             * @description `scarcest` keeps `unitsPerBuyer` of every item for each admitted buyer, which can be slow. `total`, the default, counts all items together.
+             * @enum {string}
+             */
+            readonly pacing?: "scarcest" | "total";
             /** @description How long an admitted buyer has to order or to make a hold; by default 120. */
             readonly admissionSeconds?: number;
         };
@@ -1127,11 +1137,16 @@ export interface components {
              * Format: date-time
              * @description A past time means now.
              */
-            readonly opensAt: string;
+            readonly opensAt?: string;
+            /**
+             * @description `scarcest` keeps `unitsPerBuyer` of every item for each admitted buyer, which can be slow. `total`, the default, counts all items together.
+             * @enum {string}
+             */
+            readonly pacing?: "scarcest" | "total";
         };
         readonly SaleWarning: {
             /** @enum {string} */
-            readonly kind: "hidden-item" | "bundle-too-large" | "no-units-per-buyer" | "separate-stocks" | "bypassed-terms";
+            readonly kind: "hidden-item" | "bundle-too-large" | "no-units-per-buyer" | "separate-stocks" | "slow-pacing" | "bypassed-terms";
             /** @description The sale, or for `bypassed-terms` the used item. */
             readonly name: string;
             readonly title: string;

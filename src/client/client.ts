@@ -362,7 +362,7 @@ export class BazaarClient {
     return await this.#api.change("POST", "/-/sales", sale, key, reply.changedSale);
   }
 
-  /** Move the opening of a sale that has not opened yet. Buyers keep their places. */
+  /** Change a sale's pacing, or move its opening if it has not opened yet. Buyers keep their places. */
   async changeSale(
     name: string,
     change: S.SaleChange,

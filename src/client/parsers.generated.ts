@@ -463,6 +463,7 @@ export function parseStockMovement(value: unknown) {
 export const optionalOfSale = {
   seed: f.text,
   unitsPerBuyer: f.integer,
+  pacing: f.word<"scarcest" | "total">,
   issued: f.integer,
 };
 
@@ -614,7 +615,7 @@ export function parseAdmission(value: unknown) {
 export function parseSaleWarning(value: unknown) {
   const from = f.fields(value, "SaleWarning");
   return {
-    kind: f.word<"hidden-item" | "bundle-too-large" | "no-units-per-buyer" | "separate-stocks" | "bypassed-terms">(from, "kind"),
+    kind: f.word<"hidden-item" | "bundle-too-large" | "no-units-per-buyer" | "separate-stocks" | "slow-pacing" | "bypassed-terms">(from, "kind"),
     name: f.text(from, "name"),
     title: f.text(from, "title"),
     meaning: f.text(from, "meaning"),
@@ -1370,6 +1371,7 @@ export const refusalDetails = {
   "product-not-found": { parsers: {product: f.text}, required: ["product"] },
   "not-admitted": { parsers: {sale: f.text, why: f.word<"no-ticket" | "other-customer" | "waiting" | "missed" | "used">}, required: ["sale","why"] },
   "admission-limit": { parsers: {sale: f.text, requested: f.number, available: f.number}, required: ["sale","requested","available"] },
+  "no-units-per-buyer": { parsers: {sale: f.text}, required: ["sale"] },
   "item-protected": { parsers: {name: f.text, why: f.word<"leaves-sale" | "two-sales" | "loses-terms" | "held" | "too-large">, by: f.text}, required: ["name","why","by"] },
   "sale-exists": { parsers: {sale: f.text}, required: ["sale"] },
   "sale-overlaps": { parsers: {sale: f.text, name: f.text}, required: ["sale","name"] },

@@ -255,6 +255,7 @@ export const commands: { readonly [Kind in Command["kind"]]: Drawn<Kind> | strin
   "annotate-order": unrelated,
   "annotate-hold": unrelated,
   "set-item-defaults": unrelated,
+  "pace-sale": "It changes how many buyers the leader admits, and these histories draw their own admissions.",
   "add-key": unrelated,
   "change-key": unrelated,
   "add-webhook": unrelated,

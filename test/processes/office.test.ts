@@ -309,6 +309,10 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await click("Create the sale", dialog);
     await main.getByText('Bundles bypass the limits or sale dates of "Boot 40"').waitFor();
     assert.equal((await api("GET", "sales/boots")).unitsPerBuyer, 3);
+    await click("Change the pacing");
+    await dialog.getByRole("combobox").selectOption("scarcest");
+    await click("Save", dialog);
+    await main.locator(".facts").getByText("By the scarcest item").waitFor();
     await click("Move the opening");
     assert.match(await dialog.getByLabel("Opens at").inputValue(), /-01-05T12:00/);
     await dialog.getByLabel("Opens at").fill(`${year - 2}-01-06T12:00`);

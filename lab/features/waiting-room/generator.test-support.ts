@@ -22,6 +22,7 @@ const create: fc.Arbitrary<CommandOf<"create-sale">> = fc
     ...(isLater && { opensAt: 1_800_000_000_000 }),
     ...(presale && { presale }),
     ...(unitsPerBuyer > 0 && { unitsPerBuyer }),
+    ...(presale && isLater && { pacing: "scarcest" as const }),
   }));
 
 const change: fc.Arbitrary<CommandOf<"change-sale">> = fc
@@ -47,6 +48,10 @@ const reschedule: fc.Arbitrary<CommandOf<"reschedule-sale">> = fc
   .tuple(requestId, name, fc.constantFrom(0, 1_900_000_000_000))
   .map(([id, sale, opensAt]) => ({ kind: "reschedule-sale", id, name: sale, opensAt }));
 
+const pace: fc.Arbitrary<CommandOf<"pace-sale">> = fc
+  .tuple(requestId, name, fc.constantFrom("scarcest", "total"))
+  .map(([id, sale, pacing]) => ({ kind: "pace-sale", id, name: sale, pacing }));
+
 const issue: fc.Arbitrary<CommandOf<"issue-admission">> = fc
   .tuple(requestId, name, fc.nat(3))
   .map(([id, sale, lot]) => ({ kind: "issue-admission", id, name: sale, nonce: [1, 2, 3, 4], lot }));
@@ -55,6 +60,7 @@ export const generator: CommandGenerator<typeof sales> = {
   "create-sale": { weight: 2, arbitrary: create },
   "change-sale": { weight: 2, arbitrary: change },
   "reschedule-sale": { weight: 1, arbitrary: reschedule },
+  "pace-sale": { weight: 1, arbitrary: pace },
   "issue-admission": { weight: 2, arbitrary: issue },
   admit: { weight: 2, arbitrary: admit },
 };

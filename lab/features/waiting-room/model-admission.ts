@@ -62,8 +62,9 @@ export class AdmissionJudge implements Judge {
   >();
   /** Tickets with which an admitted buyer was refused for another reason. */
   readonly #refused = new Set<string | undefined>();
-  /** The most free units of the sales' stocks, by tick. */
+  /** The most free units of the sales' stocks, and of the scarcest that has any, by tick. */
   readonly #mostFree: number[] = [];
+  readonly #mostOfScarcest: number[] = [];
   #admittedAtTick = -1;
 
   constructor(market: Market, recording: Recording, reached: Reached) {
@@ -128,6 +129,8 @@ export class AdmissionJudge implements Judge {
     const { tick, free } = this.#market;
     const units = saleStocks.reduce((sum, stock) => sum + (free.get(stock) ?? 0), 0);
     this.#mostFree[tick] = Math.max(this.#mostFree[tick] ?? 0, units);
+    const scarcest = Math.min(...saleStocks.map((stock) => free.get(stock) || units));
+    this.#mostOfScarcest[tick] = Math.max(this.#mostOfScarcest[tick] ?? 0, scarcest);
   }
 
   #claimOf(change: FeedChange): Claim {
@@ -139,7 +142,7 @@ export class AdmissionJudge implements Judge {
     return call.asked;
   }
 
-  #verdictOf({ shown: { name, admissionSeconds }, waves }: Sale, claim: Claim): Verdict {
+  #verdictOf({ shown: { name, admissionSeconds, pacing }, waves }: Sale, claim: Claim): Verdict {
     const issued = this.#issued.get(claim.ticket);
     if (issued?.sale === name)
       return issued.isUsed
@@ -151,12 +154,14 @@ export class AdmissionJudge implements Judge {
     if (sale !== name) return "no-ticket";
     if (customer !== claim.customer) return "other-customer";
     const use = this.#uses.get(`${name} ${customer}`);
-    if (claim.hold !== undefined && claim.hold === use?.hold) return "kept";
+    const wave = waves.find(({ below }) => rank !== undefined && rank < below);
+    const hasExpired = wave !== undefined && this.#market.tick - wave.tick > admissionSeconds;
+    if (claim.hold !== undefined && claim.hold === use?.hold)
+      return pacing === "scarcest" && hasExpired ? "used" : "kept";
     if (rank === undefined) return waves.length === 0 ? "waiting" : "unknown";
     if (arrivalOf(rank) < (use?.validFrom ?? 0)) return "used";
-    const wave = waves.find(({ below }) => rank < below);
     if (wave === undefined) return "waiting";
-    return this.#market.tick - wave.tick > admissionSeconds ? "missed" : "admitted";
+    return hasExpired ? "missed" : "admitted";
   }
 
   /**
@@ -169,7 +174,8 @@ export class AdmissionJudge implements Judge {
     this.#admittedAtTick = tick;
     const { count = 0 } = step.thresholds?.find((each) => each.sale === sale?.id) ?? {};
     if (sale === undefined || count === 0 || !this.#recording.hadTrueClocks) return;
-    const free = Math.max(...this.#mostFree.slice(Math.max(0, tick - leaderLagTicks)));
+    const byTick = sale.shown.pacing === "scarcest" ? this.#mostOfScarcest : this.#mostFree;
+    const free = Math.max(...byTick.slice(Math.max(0, tick - leaderLagTicks)));
     const age = (step.time - sale.opensAt) / 1_000 / sale.shown.admissionSeconds;
     const { unitsPerBuyer } = sale.shown;
     const most =

@@ -35,6 +35,7 @@ export interface ShownSale {
   readonly opensAt: string;
   readonly admissionSeconds: number;
   readonly unitsPerBuyer?: number;
+  readonly pacing?: string;
   readonly seedHash: string;
   readonly seed?: string;
 }

@@ -68,6 +68,12 @@ export const mutants: MutantTable = ofScarceGoods({
     from: "- promised) / unitsPerBuyer",
     to: "- promised)",
   },
+  "paced-by-the-sum": {
+    rule: "a sale that is paced by its scarcest item keeps that item for each admission",
+    file: "features/waiting-room/stock.ts",
+    from: 'sale.pacing === "scarcest"',
+    to: "false",
+  },
   "dead-front-end-awaited": {
     rule: "a sale goes on without the reports of a front-end that has died",
     file: "features/waiting-room/pace.ts",

@@ -8,6 +8,7 @@ import { asOperator, type Storefront } from "./storefront.ts";
 
 const earlyBuyers = 10;
 const lateBuyers = 6;
+const paces = [{}, {}, { unitsPerBuyer: 1, pacing: "scarcest" }, { unitsPerBuyer: 2 }];
 
 export class Seller {
   readonly #shop: Shop;
@@ -29,6 +30,7 @@ export class Seller {
       const opensAt = new Date(
         epochMs + clients.schedule.now + clients.schedule.between(0, 4_000),
       ).toISOString();
+      const pace = clients.schedule.pick(paces);
       await this.#ask(
         sale,
         sent("POST", "/sales", {
@@ -37,7 +39,7 @@ export class Seller {
           opensAt: presale ? "2100-01-01T00:00:00Z" : opensAt,
           admissionSeconds,
           presale,
-          unitsPerBuyer: clients.schedule.pick([undefined, undefined, 1, 2]),
+          ...pace,
         }),
       );
       if (presale) {
@@ -47,7 +49,9 @@ export class Seller {
       const buyers = Array.from({ length: earlyBuyers + lateBuyers }, (_, i) => this.#bringBuyer(sale, i));
       await this.#ask(sale, { method: "GET", url: `/sales/${sale}` });
       await this.#supervise(sale);
-      // The last sale must serve its whole queue.
+      // The last sale must serve its whole queue, which would take too long with one buyer at a time.
+      if (clients.isStopped && pace.pacing)
+        await this.#ask(sale, sent("PATCH", `/sales/${sale}`, { pacing: "total" }));
       if (clients.isStopped) await Promise.all(buyers);
       await this.#ask(sale, sent("POST", `/sales/${sale}/end`, {}));
       // What is left may be withheld for the waiting lists, until the next tick offers it.

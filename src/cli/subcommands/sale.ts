@@ -1,4 +1,4 @@
-/** `sale`: creates, lists, shows, pauses, resumes and ends sales over the API of the running market. */
+/** `sale`: creates, lists, shows, paces, pauses, resumes and ends sales over the API of the running market. */
 
 import type { saleSubcommands } from "../../features/waiting-room/subcommands.ts";
 import {
@@ -23,6 +23,7 @@ interface Sale {
   readonly opensAt: string;
   readonly admissionSeconds: number;
   readonly unitsPerBuyer?: number;
+  readonly pacing?: string;
   readonly seedHash: string;
   readonly seed?: string;
   readonly admitted: number;
@@ -34,7 +35,8 @@ interface Sale {
 }
 type Flags = FlagValues<typeof saleSubcommands.sale.flags>;
 
-const usage = "Usage: `sale create NAME --item NAME`, `sale list`, or `sale show|pause|resume|end NAME`.";
+const usage =
+  "Usage: `sale create NAME --item NAME`, `sale list`, `sale pace NAME --pacing scarcest|total`, or `sale show|pause|resume|end NAME`.";
 
 const consequences: Readonly<Record<Sale["status"], string>> = {
   scheduled: "buyers can join the queue, and nobody is admitted yet",
@@ -55,6 +57,7 @@ function described(sale: Sale): string {
     waiting: waiting === undefined ? "" : `about ${waiting}`,
     admitted: `${admitted}, for ${admissionSeconds} s each; ${buyers} of them took units`,
     "per buyer": sale.unitsPerBuyer === undefined ? "" : `at most ${sale.unitsPerBuyer}`,
+    pacing: sale.pacing === undefined ? "" : `by the ${sale.pacing} stock`,
     presale: sale.issued === undefined ? "" : `${sale.issued} issued`,
     "seed hash": sale.seedHash,
     seed: sale.seed ?? "",
@@ -99,13 +102,14 @@ async function perform(flags: Flags, [action, name]: readonly string[]): Promise
     "opens-at": opensAt,
     "admission-seconds": admissionSeconds,
     "units-per-buyer": unitsPerBuyer,
+    pacing,
   } = flags;
   const goods = { ...(items.length > 0 && { items }), ...(products.length > 0 && { products }) };
   const hasGoods = items.length + products.length > 0;
   if (action === "create" && name !== undefined) {
     if (!hasGoods)
       throw usageFailure("Say what the sale sells: --item NAME or --product NAME, once for each.");
-    const body = { name, ...goods, opensAt, admissionSeconds, unitsPerBuyer };
+    const body = { name, ...goods, opensAt, admissionSeconds, unitsPerBuyer, pacing };
     const sale = await callAsOperator<Sale>(data, { method: "POST", path: "-/sales", body });
     return [sale, described(sale)];
   }
@@ -113,6 +117,7 @@ async function perform(flags: Flags, [action, name]: readonly string[]): Promise
     throw usageFailure(
       "--item, --product, --opens-at, --admission-seconds and --units-per-buyer are for `sale create`.",
     );
+  if ((action === "pace") !== (pacing !== undefined)) throw usageFailure(usage);
   if (action === "list" && name === undefined) {
     const sales = await allSales(await operatorOf(data));
     return [sales, listed(sales)];
@@ -122,6 +127,10 @@ async function perform(flags: Flags, [action, name]: readonly string[]): Promise
   const path = `-/sales/${encodeURIComponent(name)}`;
   if (action === "show") {
     const sale = await callAsOperator<Sale>(data, { method: "GET", path });
+    return [sale, described(sale)];
+  }
+  if (action === "pace") {
+    const sale = await callAsOperator<Sale>(data, { method: "PATCH", path, body: { pacing } });
     return [sale, described(sale)];
   }
   if (action !== "pause" && action !== "resume" && action !== "end") throw usageFailure(usage);

@@ -30,13 +30,21 @@ import { nextSteps, step } from "./pace.ts";
 import { issueAdmission, issuedTable } from "./presale.ts";
 import { proposedUnits } from "./proposed-units.ts";
 import { saleQueries } from "./queries.ts";
-import { changeRefusals, creationRefusals, saleChanged, saleOpened, saleReply } from "./replies.ts";
+import {
+  changeRefusals,
+  creationRefusals,
+  noUnitsPerBuyer,
+  saleChanged,
+  saleOpened,
+  saleReply,
+} from "./replies.ts";
 import { itemsOf, type UnitsAwaited } from "./stock.ts";
 import { saleSubcommands } from "./subcommands.ts";
 import {
   factsOf,
   findSale,
   isPaused,
+  pacing,
   type SaleRow,
   saleFacts,
   saleLimits,
@@ -86,7 +94,7 @@ const create = command({
   kind: "create-sale",
   code: 100,
   since(request) {
-    if (request.unitsPerBuyer !== undefined) return correctionsSince;
+    if ((request.unitsPerBuyer ?? request.pacing) !== undefined) return correctionsSince;
     return request.presale ? integritySince : salesSince;
   },
   from: "client",
@@ -99,12 +107,13 @@ const create = command({
     admissionSeconds: saleFacts.admissionSeconds,
     presale: optional(2, constant(true)),
     unitsPerBuyer: optional(4, unitsPerBuyer),
+    pacing: optional(8, pacing),
     nonce: outsideBody(saleFacts.nonce),
     seedHash: outsideBody(saleFacts.seedHash),
   },
   work: workPerTurn,
   replies: [saleReply],
-  refusals: [...creationRefusals, unknownItem, unknownProduct],
+  refusals: [...creationRefusals, noUnitsPerBuyer, unknownItem, unknownProduct],
   changes: [saleChanged],
   decide(transaction, { name, admissionSeconds, nonce, seedHash, ...request }) {
     const { market } = transaction;
@@ -132,6 +141,7 @@ const create = command({
     const { saleUnitsPerBuyer } = defaultsOf(market);
     const units =
       request.unitsPerBuyer ?? (saleUnitsPerBuyer && proposedUnits(market, goods, saleUnitsPerBuyer));
+    if (request.pacing === "scarcest" && !units) return { reason: "no-units-per-buyer", sale: name } as const;
     const { opensAt = 0 } = request;
     const all = rowsOf(market, salesTable);
     const [oldest] = all.size < saleLimits.kept ? [] : all.all(({ state }) => state === "ended");
@@ -144,6 +154,7 @@ const create = command({
         ...goods,
         ...(request.presale && { issued: 0 }),
         ...(units && { unitsPerBuyer: units }),
+        ...(request.pacing && { pacing: request.pacing }),
         opensAt: opensAt < market.time - pastMsMax ? market.time : opensAt,
       },
       ...{
@@ -213,6 +224,28 @@ const reschedule = command({
   describe: ({ name, opensAt }) => `open sale ${name} at ${opensAt}`,
 });
 
+const changePacing = command({
+  ...common,
+  kind: "pace-sale",
+  code: 235,
+  since: correctionsSince,
+  from: "client",
+  body: { name: saleFacts.name, pacing },
+  work: unknownLinesWork,
+  replies: [saleReply],
+  refusals: [...changeRefusals, noUnitsPerBuyer],
+  changes: [saleChanged],
+  decide(transaction, request) {
+    const sale = findSale(transaction.market, request.name);
+    if (sale === undefined) return { reason: "sale-not-found", sale: request.name } as const;
+    if (sale.state === "ended") return { reason: "sale-ended", sale: sale.name } as const;
+    if (request.pacing === "scarcest" && sale.unitsPerBuyer === undefined)
+      return { reason: "no-units-per-buyer", sale: sale.name } as const;
+    return store(transaction, { ...sale, pacing: request.pacing });
+  },
+  describe: (request) => `pace sale ${request.name} by its ${request.pacing} stock`,
+});
+
 /** The leader decided it on an earlier state, so a step may come too late. */
 const admit = (unitsAwaited: UnitsAwaited) =>
   command({
@@ -275,7 +308,7 @@ export const waitingRoom = (unitsAwaited: UnitsAwaited) =>
     name: "sales",
     rules: barrierRules,
     tables: [salesTable, usesTable, issuedTable],
-    commands: [create, change, admit(unitsAwaited), reschedule, issueAdmission],
+    commands: [create, change, admit(unitsAwaited), reschedule, issueAdmission, changePacing],
     queries: saleQueries,
     subcommands: saleSubcommands,
     paused: (market) =>

@@ -146,7 +146,8 @@ export const {
       const requested = netUnits(market, sale, taking);
       if (taking.exchange !== undefined && requested <= 0) continue;
       const grows = requested > heldUnits(market, sale, taking);
-      const why = verdictOf(market, sale, taking, grows);
+      // Where each item is kept for the admitted buyers, a hold that swaps items takes from them too.
+      const why = verdictOf(market, sale, taking, grows || sale.pacing === "scarcest");
       if (why === "admitted") spent = sale;
       else if (why !== "kept") return { reason: "not-admitted", sale: sale.name, why };
       const { unitsPerBuyer: available = Number.POSITIVE_INFINITY } = sale;

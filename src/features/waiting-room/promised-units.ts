@@ -39,8 +39,10 @@ export function promisedUnits(
   let units = unitsPerBuyer * open;
   for (const position of recentUses(market, sale)) {
     const hold = rowsOf(market, holdsTable).get(position);
-    if (hold !== undefined && hold.end === undefined)
-      units += Math.max(0, unitsPerBuyer - unitsOfSale(market, sale, hold.lines));
+    if (hold === undefined || hold.end !== undefined) continue;
+    // A hold can swap all its units for those of the scarcest item.
+    const taken = sale.pacing === "scarcest" ? 0 : unitsOfSale(market, sale, hold.lines);
+    units += Math.max(0, unitsPerBuyer - taken);
   }
   return units;
 }

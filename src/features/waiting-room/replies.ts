@@ -25,6 +25,7 @@ export function renderSale(
       opensAt: new Date(opensAt).toISOString(),
       admissionSeconds,
       unitsPerBuyer: sale.unitsPerBuyer,
+      pacing: sale.pacing,
       seedHash,
       admitted,
       buyers,
@@ -67,5 +68,7 @@ export const changeRefusals = [
   refusal("sale-not-found", 104, ofSale, nameOf),
   refusal("sale-ended", 105, ofSale, nameOf),
 ] as const;
+
+export const noUnitsPerBuyer = refusal("no-units-per-buyer", 235, ofSale, nameOf);
 
 export const saleOpened = refusal("sale-opened", 132, ofSale, nameOf);

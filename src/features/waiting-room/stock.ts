@@ -55,24 +55,54 @@ function countUnits(
 
 const freeUnits = ({ quantity }: Item): number => quantity;
 
-/** What admitted buyers could take now. With `unitsPerBuyer`, they are assumed to choose the items that use the most units. */
+/** The free units, and the held ones that may come back. Offers are the waiting list's, and do not count. */
+const unsoldUnits = (market: Market, { id, quantity, held }: Item): number =>
+  quantity + held - (indexOf(market, holdsTable).offered.get(id) ?? 0);
+
+/** The counted items that are on sale now, or whose sale dates begin later. */
+export const expectedItems = (market: Market, sale: Goods): readonly Item[] =>
+  countedItems(market, sale, (item) => {
+    const { availableFrom = 0 } = effectiveTerms(market.items, item);
+    return isOnSale(market.items, item, Math.max(market.time, availableFrom));
+  });
+
+/**
+ * The item that would run out first if all buyers chose it, and how many of the sale's units they could take until then.
+ * No mix of items exhausts a stock sooner. Sold-out items are skipped. An item whose last units are held has 0 units: if they
+ * come back, they are due to the first in line, whose admission must not have expired by then.
+ */
+export function scarcestOf(
+  market: Market,
+  sale: SaleRow,
+  items: readonly Item[],
+): { readonly item: Item; readonly units: number } | undefined {
+  let scarcest: ReturnType<typeof scarcestOf>;
+  for (const item of items) {
+    if (countUnits(market, [item], (stock) => unsoldUnits(market, stock)) === 0) continue;
+    const units = countUnits(market, [item], freeUnits) * unitsOfSale(market, sale, [lineOf(item)]);
+    if (scarcest === undefined || units < scarcest.units) scarcest = { item, units };
+  }
+  return scarcest;
+}
+
+/**
+ * What admitted buyers could take now. With `unitsPerBuyer`, they are assumed to choose the items that use the most units, or
+ * under the pacing `scarcest` the scarcest item.
+ */
 export function unitsOnSale(market: Market, sale: SaleRow): number {
   const items = countedItems(market, sale, (item) => isOnSale(market.items, item, market.time));
+  if (sale.pacing === "scarcest") return scarcestOf(market, sale, items)?.units ?? 0;
   if (sale.unitsPerBuyer === undefined) return countUnits(market, items, freeUnits);
   return countUnits(market, items.toReversed(), freeUnits, (item) =>
     unitsOfSale(market, sale, [lineOf(item)]),
   );
 }
 
-/** What buyers can still hope for, also of items whose sale dates begin later. Offers are the waiting list's, and do not count. */
+/** What buyers can still hope for, also of items whose sale dates begin later. */
 export function stockOf(market: Market, sale: Goods): { readonly available: number; readonly held: number } {
-  const items = countedItems(market, sale, (item) => {
-    const { availableFrom = 0 } = effectiveTerms(market.items, item);
-    return isOnSale(market.items, item, Math.max(market.time, availableFrom));
-  });
-  const { offered } = indexOf(market, holdsTable);
+  const items = expectedItems(market, sale);
   const available = countUnits(market, items, freeUnits);
-  const all = countUnits(market, items, ({ id, quantity, held }) => quantity + held - (offered.get(id) ?? 0));
+  const all = countUnits(market, items, (stock) => unsoldUnits(market, stock));
   return { available, held: Math.max(0, all - available) };
 }
 

@@ -1,14 +1,14 @@
 /** The command line for sales. */
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
-import { integer, shown, text, texts } from "../../lib/command-line/flags.ts";
+import { choice, integer, shown, text, texts } from "../../lib/command-line/flags.ts";
 import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
 import { isoTimeAdvice, parseIsoTime } from "../../lib/iso-time.ts";
-import { saleLimits } from "./tables.ts";
+import { pacings, saleLimits } from "./tables.ts";
 
 export const saleSubcommands = {
   sale: {
     summary: "sell items through a waiting room, see docs/waiting-room.md",
-    operands: ["create|list|show|pause|resume|end", "[NAME]"],
+    operands: ["create|list|show|pace|pause|resume|end", "[NAME]"],
     flags: {
       item: texts("NAME", "for `create`: an item of the sale; may be repeated"),
       product: texts("NAME", "for `create`: a product whose variants are in the sale; may be repeated"),
@@ -28,6 +28,10 @@ export const saleSubcommands = {
         "N",
         [1, saleLimits.unitsPerBuyerMax],
         "for `create`: how many units one admission can take; so many are kept for each admitted buyer",
+      ),
+      pacing: choice(
+        pacings,
+        "for `create` and `pace`: admit as many buyers as the scarcest item can serve, or all items together",
       ),
       data,
       json,

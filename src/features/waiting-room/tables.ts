@@ -73,11 +73,16 @@ export const saleFacts = {
 
 export const unitsPerBuyer = integer(1, saleLimits.unitsPerBuyerMax, "a number of units");
 
+export const pacings = ["scarcest", "total"] as const;
+export const pacing = choice(pacings);
+
 const optionalFields = {
   /** Only in a presale: how many admissions the shop's server has issued. */
   issued: optional(1, varint()),
   /** How many units one admission can take. */
   unitsPerBuyer: optional(2, unitsPerBuyer),
+  /** Which stock limits the admissions. Absent: the operator has not chosen, and `total` applies. */
+  pacing: optional(8, pacing),
 };
 
 export const saleFactsRow = extendedRecord(record("a sale", saleFacts), 1, optionalFields);
@@ -174,6 +179,7 @@ export const salesTable = table({
   later: {
     issued: ["presales", "sale", "issued"],
     unitsPerBuyer: ["sale_limits", "sale", "units_per_buyer"],
+    pacing: ["sale_pacings", "sale", "pacing"],
     waveCounts: ["sale_wave_counts", "sale", "counts"],
     barriers: ["sale_barriers", "sale", "barriers"],
   },

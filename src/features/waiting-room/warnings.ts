@@ -7,12 +7,14 @@ import { type Item, indexOf, itemWithId, type Market } from "../../market/state/
 import { itemName } from "../../market/values/field-codecs.ts";
 import { proposedUnits } from "./proposed-units.ts";
 import { lineOf, unitsOfSale } from "./sale-units.ts";
-import { ticketedItems } from "./stock.ts";
+import { expectedItems, scarcestOf, stockOf, ticketedItems } from "./stock.ts";
 import { type SaleRow, salesTable } from "./tables.ts";
 
 export const bundleWarningsMax = 20;
 /** What is suggested for items without a limit. */
 const usualUnits = 2;
+/** A sale is slow if it would last longer at its present pace, with buyers who use all their time. */
+const slowSeconds = 3_600;
 
 export const warningRow = record("a warning", {
   kind: choice([
@@ -21,6 +23,7 @@ export const warningRow = record("a warning", {
     "no-units-per-buyer",
     "bypassed-terms",
     "separate-stocks",
+    "slow-pacing",
   ]),
   /** The sale, or for `bypassed-terms` the used item. */
   name: itemName,
@@ -36,17 +39,27 @@ function canStillBeSold(market: Market, item: Item): boolean {
   return !isRetired(item) && market.time < availableUntil;
 }
 
+function* pacingWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
+  const { name, unitsPerBuyer, pacing, admissionSeconds } = sale;
+  if (unitsPerBuyer === undefined || pacing === "total") return;
+  const scarcest = scarcestOf(market, sale, expectedItems(market, sale));
+  if (scarcest === undefined) return;
+  const { item, units } = scarcest;
+  const { available } = stockOf(market, sale);
+  // A remainder that is too small for one more pack is no separate stock.
+  if (available - units < unitsOfSale(market, sale, [lineOf(item)])) return;
+  const rounds = available / Math.max(units, unitsPerBuyer);
+  if (pacing === undefined) yield { kind: "separate-stocks", name, item: item.name };
+  else if (units === 0 || rounds * admissionSeconds > slowSeconds)
+    yield { kind: "slow-pacing", name, item: item.name };
+}
+
 function* saleWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
   const { name, unitsPerBuyer: limit } = sale;
   const items = ticketedItems(market, sale).filter((item) => canStillBeSold(market, item));
   const hidden = items.find(isHidden);
   if (hidden !== undefined) yield { kind: "hidden-item", name, item: hidden.name };
-  const stocked = items.filter(({ quantity, links }) => quantity > 0 && links?.uses === undefined);
-  // After the first admission it is too late to split the sale.
-  if (limit !== undefined && sale.admitted === 0 && stocked.length > 1) {
-    const scarcest = stocked.reduce((least, item) => (item.quantity < least.quantity ? item : least));
-    yield { kind: "separate-stocks", name, item: scarcest.name };
-  }
+  yield* pacingWarnings(market, sale);
   const misfit = items.find((item) => {
     const units = unitsOfSale(market, sale, [lineOf(item)]);
     const { maxPerOrder, maxPerCustomer } = effectiveTerms(market.items, item);

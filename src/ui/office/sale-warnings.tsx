@@ -3,6 +3,9 @@ import { useCurrent, useOffice, withQuery } from "./office.ts";
 
 type Warning = Readonly<Record<"kind" | "name" | "title" | "meaning" | "advice", string>>;
 
+/** A running sale can become slow as its sizes run out. */
+const refreshMs = 10_000;
+
 /** Warnings about bundles and sales. `item`: an item's id. `sale`: leaves out the warnings about other sales. */
 export function SaleWarnings({
   item,
@@ -13,8 +16,10 @@ export function SaleWarnings({
 }): JSX.Element | null {
   const { request, may } = useOffice();
   const path = withQuery("sale-warnings", { item });
-  const { data = [] } = useCurrent(path, async () =>
-    may("stock") || may("read") ? (await request<readonly Warning[]>("GET", path)).data : [],
+  const { data = [] } = useCurrent(
+    path,
+    async () => (may("stock") || may("read") ? (await request<readonly Warning[]>("GET", path)).data : []),
+    sale === undefined ? undefined : refreshMs,
   );
   const shown = data.filter(
     ({ kind, name }) => sale === undefined || name === sale || kind === "bypassed-terms",

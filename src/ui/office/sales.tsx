@@ -72,6 +72,24 @@ function GoodsFields({ item, product }: Required<SaleOf>): JSX.Element {
   );
 }
 
+const pacings = {
+  scarcest: "By the scarcest item: strictly in order",
+  total: "By the total stock: fast",
+} as const;
+
+const PacingField = ({ value }: { readonly value?: string }): JSX.Element => (
+  <Field
+    label="Pacing"
+    name="pacing"
+    value={value}
+    options={Object.entries({
+      ...(value === undefined && { "": "Choose later (fast until then)" }),
+      ...pacings,
+    })}
+    hint="For several items or sizes. In a fast sale, a later buyer can take the last of a size. In a strict one, a leftover size lets in one buyer at a time."
+  />
+);
+
 export function NewSale({ item, product }: SaleOf): JSX.Element | null {
   const { request, may, go } = useOffice();
   const run = async (values: Values): Promise<string> => {
@@ -84,6 +102,7 @@ export function NewSale({ item, product }: SaleOf): JSX.Element | null {
       ...(products.length > 0 && { products }),
       ...(values.presale && { presale: true }),
       ...(values.unitsPerBuyer && { unitsPerBuyer: Number(values.unitsPerBuyer) }),
+      ...(values.pacing && { pacing: values.pacing }),
       ...(opensAt && { opensAt: new Date(opensAt).toISOString() }),
     });
     go(withQuery("/sales", { name }));
@@ -104,6 +123,7 @@ export function NewSale({ item, product }: SaleOf): JSX.Element | null {
       <Field label="Name of the sale" name="name" required />
       <Field label="Opens at" name="opensAt" type="datetime-local" hint="Empty: now" />
       <GoodsFields item={item ?? ""} product={product ?? ""} />
+      <PacingField />
       <Field
         label="Seconds to order, once it is a buyer's turn"
         name="seconds"
@@ -162,6 +182,10 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
     const { data } = await request<Sale>("PATCH", path, { opensAt: new Date(opensAt).toISOString() });
     return `The opening of ${name} is moved to ${when(data.opensAt)}.`;
   };
+  const pace = async ({ pacing }: Values): Promise<string> => {
+    await request("PATCH", path, { pacing });
+    return `The sale ${name} is paced by its ${pacing} stock.`;
+  };
   const [label, verb] = loaded.data?.status === "paused" ? ["Resume", "resume"] : ["Pause", "pause"];
   const known = (count: number | undefined): string | undefined =>
     count === undefined ? undefined : formatInteger(count);
@@ -178,6 +202,12 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
               value={localTime(loaded.data?.opensAt)}
               required
             />
+          </DialogButton>
+        )}
+        {isRunning && loaded.data?.unitsPerBuyer !== undefined && (
+          <DialogButton label="Change the pacing" submit="Save" run={pace}>
+            <p>Buyers keep their places and admissions.</p>
+            <PacingField value={loaded.data.pacing ?? "total"} />
           </DialogButton>
         )}
         {isRunning && <ActionButton label={label} run={async () => done(await change(verb))} />}
@@ -216,6 +246,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
                   ["Opening", when(sale.opensAt)],
                   ["An admission lasts", `${sale.admissionSeconds} seconds`],
                   ["Units per buyer", known(sale.unitsPerBuyer)],
+                  ["Pacing", sale.pacing && pacings[sale.pacing]],
                 ]}
               />
             </div>

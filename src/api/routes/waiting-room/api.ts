@@ -146,7 +146,7 @@ function admitCustomer(
 
 const counter: ChangeCounter = {
   name: "bazaar_sale_changes_total",
-  help: "Answered requests to create, reschedule, pause, resume or end a sale, by outcome.",
+  help: "Answered requests to create, change, pause, resume or end a sale, by outcome.",
 };
 
 const changeRoute = (verb: string, state: SaleFacts["state"], summary: string): Route<Rooms> =>
@@ -229,14 +229,15 @@ const routes: readonly Route<Rooms>[] = [
     handle: visitQueue,
   }),
   route("PATCH /sales/:name", {
-    summary: "Move the opening of a sale that has not opened yet. Buyers keep their places.",
+    summary:
+      "Change a sale's pacing, or move its opening if it has not opened yet. Buyers keep their places.",
     allow: operators("stock"),
     since: integritySince,
     parameter: saleInPath,
     body: saleChange,
     reply: data(shownSale),
-    changes: { commands: ["reschedule-sale"], counter },
-    handle: (call) => submit(call, { kind: "reschedule-sale", name: call.parameter, ...call.body }),
+    changes: { commands: ["reschedule-sale", "pace-sale"], counter },
+    handle: (call) => submit(call, { name: call.parameter, ...call.body }),
   }),
   route("POST /sales/:name/admissions", {
     summary:
@@ -314,6 +315,13 @@ export const api = featureApi({
       facts: { ...ofSale, requested: integer, available: integer },
       message: ({ sale, requested, available }) =>
         `A buyer can take at most ${available} of the units of the sale ${quote(sale)}, not ${requested}. Ask for fewer with the same ticket.`,
+    },
+    "no-units-per-buyer": {
+      status: 409,
+      meaning: "The pacing `scarcest` needs a sale with `unitsPerBuyer`.",
+      facts: ofSale,
+      message: ({ sale }) =>
+        `The sale ${quote(sale)} cannot keep units of each item, because a buyer may take any number. Create it with units per buyer (unitsPerBuyer).`,
     },
     "item-protected": {
       status: 409,

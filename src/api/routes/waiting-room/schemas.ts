@@ -1,7 +1,7 @@
 /** How sales and their queues appear in paths, bodies and replies. */
 
-import { saleLimits } from "../../../features/waiting-room/tables.ts";
-import { flag, integerIn, newName, text, time } from "../../http/schemas/fields.ts";
+import { pacings, saleLimits } from "../../../features/waiting-room/tables.ts";
+import { flag, integerIn, newName, text, time, word } from "../../http/schemas/fields.ts";
 import {
   annotate,
   convert,
@@ -32,6 +32,13 @@ export const saleInPath: PathParameter<string> = {
   read: (given) => readValue(text, given, "the sale's name"),
 };
 
+const pacing = optional(
+  describe(
+    "`scarcest` keeps `unitsPerBuyer` of every item for each admitted buyer, which can be slow. `total`, the default, counts all items together.",
+    word(...pacings),
+  ),
+);
+
 const saleFields = object("a sale", {
   name: newName,
   items: optional(list("items", text, saleLimits.items)),
@@ -46,6 +53,7 @@ const saleFields = object("a sale", {
       integerIn(1, saleLimits.unitsPerBuyerMax),
     ),
   ),
+  pacing,
   admissionSeconds: optional(
     describe(
       `How long an admitted buyer has to order or to make a hold; by default ${admissionSecondsByDefault}.`,
@@ -74,8 +82,22 @@ export const newSale = annotate(
 );
 
 export const saleChange = annotate(
-  object("a change of a sale", { opensAt: describe("A past time means now.", time) }),
-  { title: "SaleChange", examples: [{ opensAt: "2030-01-02T12:00:00Z" }] },
+  convert(
+    object("a change of a sale", { opensAt: optional(describe("A past time means now.", time)), pacing }),
+    (body) => {
+      if (body.opensAt !== undefined && body.pacing === undefined)
+        return { kind: "reschedule-sale", opensAt: body.opensAt } as const;
+      if (body.pacing !== undefined && body.opensAt === undefined)
+        return { kind: "pace-sale", pacing: body.pacing } as const;
+      return invalid("give either opensAt or pacing");
+    },
+  ),
+  {
+    title: "SaleChange",
+    minProperties: 1,
+    maxProperties: 1,
+    examples: [{ opensAt: "2030-01-02T12:00:00Z" }],
+  },
 );
 
 export const newAdmission = annotate(object("an admission", { customer: text }), {
@@ -125,6 +147,7 @@ export const shownSale = named(
       ),
       ...stock,
       unitsPerBuyer: describe("How many units one admission can take, if that is limited.", integer),
+      pacing: describe("Absent until one is chosen; `total` applies meanwhile.", words(...pacings)),
       issued: describe("Only in a presale: how many admissions the shop's server has issued.", integer),
       waiting: describe("An estimate of the buyers in the queue.", integer),
     },

@@ -31,7 +31,12 @@ function queueFor(units: number, buyers: number, unitsPerBuyer: number | undefin
     }) as const;
   const { market } = openShop({
     ...definition,
-    items: [{ name: "LP", priceMinor: 1, quantity: units }, pack("Single", 1), pack("Pair", 2)],
+    items: [
+      { name: "LP", priceMinor: 1, quantity: units },
+      pack("Single", 1),
+      pack("Pair", 2),
+      { name: "CD", priceMinor: 1, quantity: 40 },
+    ],
   });
   const stored = new StoredRowCache(schema);
   let [at, sequence] = [1_700_000_000_000, 0];
@@ -47,11 +52,11 @@ function queueFor(units: number, buyers: number, unitsPerBuyer: number | undefin
     customer: `b${buyer}`,
   });
   const ranks = Array.from({ length: buyers }, (_, buyer) => rankOf(ticketOf(buyer)));
-  const request = (buyer: number, quantity: number) =>
+  const request = (buyer: number, quantity: number, name: string) =>
     ({
       id: inSession(sequence++),
       shape: "single",
-      lines: [named("LP", quantity)],
+      lines: [named(name, quantity)],
       customer: `b${buyer}`,
       admission: ticketOf(buyer),
     }) as const;
@@ -77,16 +82,26 @@ function queueFor(units: number, buyers: number, unitsPerBuyer: number | undefin
       }
       return sale().admitted;
     },
-    buy: (buyer: number, quantity: number) =>
-      run({ kind: "place", side: "buy", ...request(buyer, quantity) }),
-    hold: (buyer: number, quantity: number) =>
+    pace: (pacing: "scarcest" | "total") =>
+      run({ kind: "pace-sale", id: inSession(sequence++), name: "drop", pacing }),
+    swap: (buyer: number, quantity: number) =>
+      run({
+        kind: "change-hold",
+        hold: [buyer, 0, 0, 1],
+        unitsMax: 100,
+        ticksMax: 600,
+        ...request(buyer, quantity, "LP"),
+      }),
+    buy: (buyer: number, quantity: number, name = "LP") =>
+      run({ kind: "place", side: "buy", ...request(buyer, quantity, name) }),
+    hold: (buyer: number, quantity: number, name = "LP") =>
       run({
         kind: "hold",
         hold: [buyer, 0, 0, 1],
         ticks: 600,
         ticksMax: 600,
         unitsMax: 100,
-        ...request(buyer, quantity),
+        ...request(buyer, quantity, name),
       }),
   };
 }
@@ -135,6 +150,71 @@ test("whenever buyers act and leaders change, nobody takes a unit that a better,
       }
     }
   }
+});
+
+test("paced by the scarcest item, nobody takes a unit of any item that a better, unexpired admission wants", () => {
+  const offers = [
+    ["LP", "LP", 1],
+    ["Pair", "LP", 2],
+    ["CD", "CD", 1],
+  ] as const;
+  for (let seed = 1; seed <= byDepth(10, 20, 500); seed++) {
+    const random = seededRandom(seed);
+    const left = { LP: integerBetween(random, 1, 12), CD: 40 };
+    const { market, wait, standing, buy, pace } = queueFor(left.LP, 40, 2, ["LP", "CD"]);
+    pace("scarcest");
+    const wishes = new Map(
+      Array.from({ length: 40 }, (_, i) => [39 - i, present(offers[integerBetween(random, 0, 2)], "a wish")]),
+    );
+    const admitted = () =>
+      [...wishes].filter(
+        ([buyer, [, stock, units]]) => typeof standing(buyer) === "number" && units <= left[stock],
+      );
+    for (let second = 0; standing(39) !== "missed"; second++) {
+      assert.ok(second < 1_000, `seed ${seed}: the queue stands still`);
+      if (random() < 0.1) market.hints.clear();
+      wait(1);
+      for (const [buyer, [name, stock, units]] of admitted().filter(() => random() < 0.2)) {
+        const rivals = admitted().filter(([other, wish]) => other < buyer && wish[1] === stock);
+        assert.equal(buy(buyer, 1, name), "placed", `seed ${seed}`);
+        wishes.delete(buyer);
+        left[stock] -= units;
+        const owed = rivals.reduce((sum, [, wish]) => sum + wish[2], 0);
+        assert.ok(left[stock] >= owed, `seed ${seed}: ${left[stock]} of ${stock} are left for ${owed}`);
+      }
+    }
+  }
+});
+
+test("a leftover unit admits one buyer at a time, until it is sold or the pacing changes", () => {
+  for (const isSold of [true, false]) {
+    const { wait, buy, pace } = queueFor(1, 30, 2, ["LP", "CD"]);
+    assert.deepEqual([pace("scarcest"), wait(8), buy(0, 2, "CD"), wait(3)], ["sale", 1, "placed", 2]);
+    assert.deepEqual([isSold ? buy(1, 1) : pace("total"), wait(3)], isSold ? ["placed", 21] : ["sale", 20]);
+  }
+});
+
+test("the scarcest item is kept while a hold can swap to it, and goes to the next in line when its hold expires", () => {
+  const { wait, hold, swap, buy, pace } = queueFor(2, 30, 2, ["LP", "CD"]);
+  pace("scarcest");
+  assert.deepEqual([wait(8), hold(0, 2, "CD"), wait(5), wait(admissionSeconds)], [1, "hold", 1, 2]);
+  assert.deepEqual([swap(0, 2), hold(1, 2, "CD"), swap(1, 2)], ["refused", "hold", "hold"]);
+  assert.deepEqual([wait(590), wait(15), buy(2, 2)], [2, 3, "placed"]);
+});
+
+test("a pacing is set at creation or later, and the strict one needs units per buyer", async (t) => {
+  const { ok, refused } = await shopFor(t);
+  const [sale, strict] = [{ name: "drop", items: ["FishCo"] }, { pacing: "scarcest" }];
+  await refused("no-units-per-buyer", "POST /sales", { ...sale, ...strict });
+  await ok("POST /sales", sale);
+  await refused("no-units-per-buyer", "PATCH /sales/drop", strict);
+  await ok("POST /sales/drop/end");
+  await refused("sale-ended", "PATCH /sales/drop", strict);
+  assert.partialDeepStrictEqual(await ok("POST /sales", { ...sale, ...strict, unitsPerBuyer: 1 }), strict);
+  for (const body of [{}, { pacing: "fast" }, { ...strict, opensAt: "2100-01-01T00:00:00Z" }])
+    await refused("malformed", "PATCH /sales/drop", body);
+  await ok("PATCH /sales/drop", { pacing: "total" });
+  assert.equal((await ok("GET /sales/drop")).pacing, "total");
 });
 
 test("an admission takes no more than the limit, by an order, a pack, a growing hold or an exchange", async (t) => {

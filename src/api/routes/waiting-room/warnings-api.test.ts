@@ -35,7 +35,7 @@ test("a sale is reported if its items are hidden, it has no limit, or a bundle e
   assert.deepEqual(kindsOf(await ok("GET /sale-warnings")), ["bundle-too-large"]);
 });
 
-test("the client is told of a sale whose scarcest item can go to a later buyer", async (t) => {
+test("the client is told of a sale whose scarcest item can go to a later buyer, or slows it down", async (t) => {
   const { ok, add, world } = await shopFor(t);
   const client = new BazaarClient({ url: world.url });
   t.after(() => client.close());
@@ -46,4 +46,10 @@ test("the client is told of a sale whose scarcest item can go to a later buyer",
   assert.deepEqual(kindsOf(warnings), ["separate-stocks"]);
   assert.match(warnings[0]?.meaning ?? "", /the last "L"/);
   assert.deepEqual(await client.saleWarnings({ item: 1 }), []);
+  await ok("PATCH /sales/drop", { pacing: "scarcest" });
+  assert.deepEqual(await client.saleWarnings(), []);
+  await ok("PATCH /stocks/L", { delta: -3 });
+  assert.deepEqual(kindsOf(await client.saleWarnings()), ["slow-pacing"]);
+  await ok("PATCH /sales/drop", { pacing: "total" });
+  assert.deepEqual(await client.saleWarnings(), []);
 });

@@ -1,5 +1,6 @@
 /** The warnings about sales and bundles over HTTP, with their texts. */
 import { bundleWarningsMax, type Warning, warningRow } from "../../../features/waiting-room/warnings.ts";
+import { shellWord } from "../../../lib/shell-word.ts";
 import { correctionsSince } from "../../../market/versions.ts";
 import { operators } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
@@ -12,6 +13,9 @@ import { quote } from "../items/refusals.ts";
 
 const recreate = (units: number | undefined): string =>
   `End the sale and create it again with ${units} as its units per buyer (unitsPerBuyer). Buyers who wait lose their places.`;
+
+const howToPace = (sale: string, pacing: string): string =>
+  `Use the sale's page in the back office, or \`bazaar sale pace ${shellWord(sale)} --pacing ${pacing}\`. Nobody loses their place.`;
 
 const texts: Readonly<
   Record<Warning["kind"], (warning: Warning) => Record<"title" | "meaning" | "advice", string>>
@@ -34,8 +38,13 @@ const texts: Readonly<
   "separate-stocks": ({ name, item }) => ({
     title: `The sale ${quote(name)} keeps units for each admitted buyer, but not of each item`,
     meaning: `Of the buyers who are admitted together, a later one can take the last ${quote(item)}.`,
-    advice:
-      "If buyers want only that item, give it a sale of its own. Leave plentiful items out of the sale.",
+    advice: `Choose the sale's pacing: "scarcest" keeps the order for each item but can take hours, and "total" stays fast. ${howToPace(name, "scarcest")}`,
+  }),
+  "slow-pacing": ({ name, item }) => ({
+    title: `${quote(item)} slows the sale ${quote(name)} down`,
+    meaning:
+      "Only as many buyers are admitted as could all get this item, and none while its last units are held. The sale may take hours.",
+    advice: `Retire the item for now, or change the pacing to "total", which lets buyers who are admitted together compete for it. ${howToPace(name, "total")}`,
   }),
   "bypassed-terms": ({ name, item }) => ({
     title: `Bundles bypass the limits or sale dates of ${quote(name)}`,
