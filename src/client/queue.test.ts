@@ -3,6 +3,7 @@ import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import type { Answer } from "./fake-http.test-support.ts";
 import { ok, refusal, scripted } from "./scripted.test-support.ts";
+import { Sender } from "./sender.ts";
 
 const queued = (status: string, ticket: string, retryIn = 0): Answer =>
   ok({ ticket, status, retryIn, sale: "open", available: 1, held: 0 });
@@ -32,6 +33,20 @@ test("a buyer waits as long as the queue says, and goes on with the last ticket,
   const [first = 0, second = 0, third = 0] = times;
   assert(second - first > 140 && third - second > 90, `${times}`);
   assert.equal(getEventListeners(signal, "abort").length, 0);
+});
+
+test("a pause of minutes is obeyed, up to ten", async (t) => {
+  const pause = t.mock.method(Sender.prototype, "pause", () => Promise.resolve());
+  const { client } = await scripted(t, [
+    queued("waiting", "a", 538),
+    queued("waiting", "a", 1e9),
+    queued("admitted", "a"),
+  ]);
+  await client.waitInQueue("drop", { customer: "ada" });
+  assert.deepEqual(
+    pause.mock.calls.map((call) => call.arguments[0]),
+    [538_000, 600_000],
+  );
 });
 
 test("a ticket outlasts lost connections, faults of the service, and the client's deadline", async (t) => {

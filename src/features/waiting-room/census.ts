@@ -26,44 +26,43 @@ const ascending = (ranks: readonly number[]): number[] => Array.from(new Float64
 export const countBelow = (ranks: readonly number[], rank: number): number =>
   firstWhere(0, ranks.length, (i) => (ranks[i] as number) >= rank);
 
-/** Ranks in any order. NaN is skipped. A room passes a million of them twice a second, so they are scanned and never sorted. */
-type Ranks = ArrayLike<number>;
-
-/** Samples the ranks from `from` on, at the level `least` or at the lowest one above it that fits. */
-function sampleOf(ranks: Ranks, from: number, least: number): Pick<Census, "sample" | "level"> {
-  let sample: number[] = [];
-  let level = least;
-  let mask = (1 << level) - 1;
-  for (let i = ranks.length - 1; i >= 0; i--) {
-    const rank = ranks[i] as number;
-    if ((rank & mask) !== 0 || !(rank >= from)) continue;
-    sample.push(rank);
-    while (sample.length > listedMax.sample && level < rankedBits) {
-      const step = 2 ** ++level;
-      sample = sample.filter((each) => each % step === 0);
-      mask = (1 << level) - 1;
-    }
-  }
-  return { sample: ascending(sample).slice(0, listedMax.sample), level };
+function sampleOf(waiting: readonly number[], level: number): Pick<Census, "sample" | "level"> {
+  const mask = (1 << level) - 1;
+  const sample = waiting.filter((rank) => (rank & mask) === 0);
+  return sample.length > listedMax.sample && level < rankedBits
+    ? sampleOf(sample, level + 1)
+    : { sample: ascending(sample).slice(0, listedMax.sample), level };
 }
 
-function ranksUpTo(ranks: Ranks, bound: number): number[] {
-  const found: number[] = [];
-  for (let i = ranks.length - 1; i >= 0; i--)
-    if ((ranks[i] as number) <= bound) found.push(ranks[i] as number);
-  return ascending(found);
+/** The few ranks of a long queue that a census needs: all up to `bound`, and all multiples of 2 to the power of `level`. */
+export interface Selection {
+  readonly bound: number;
+  readonly level: number;
 }
 
-/** `ranks`: of the buyers who are present. */
-export function takeCensus(ranks: Ranks, threshold: number): Census {
-  const { sample, level } = sampleOf(ranks, threshold, 0);
-  // The sample tells where the list will end. If it underestimates that, the list is shorter, but has no gaps.
-  const bound = sample[Math.ceil((1.5 * listedMax.waiting) / 2 ** level) + 8];
-  const lowest = ranksUpTo(ranks, bound ?? Number.POSITIVE_INFINITY);
+export const everybody: Selection = { bound: Number.POSITIVE_INFINITY, level: 0 };
+
+/** Estimates what the next census needs. If that is too little, its list is shorter, but has no gaps. */
+export function selectionAfter(last: Census, threshold: number): Selection {
+  const bound = rankAt(last, threshold, 1.25 * listedMax.waiting);
+  return bound === undefined ? everybody : { bound, level: Math.max(0, last.level - 1) };
+}
+
+/** `ranks`: of the selected buyers who are present, in any order. */
+export function takeCensus(
+  ranks: readonly number[],
+  threshold: number,
+  { bound, level }: Selection = everybody,
+): Census {
+  const lowest = ascending(ranks.filter((rank) => rank <= bound));
   const first = countBelow(lowest, threshold);
   const end = first + listedMax.waiting;
-  const near = lowest.slice(Math.max(0, first - listedMax.admitted), end);
-  return { near, isCut: bound !== undefined || lowest.length > end, sample, level };
+  const waiting = ranks.filter((rank) => rank >= threshold);
+  return {
+    near: lowest.slice(Math.max(0, first - listedMax.admitted), end),
+    isCut: Number.isFinite(bound) || lowest.length > end,
+    ...sampleOf(waiting, level),
+  };
 }
 
 /** The union, as far as every part is complete, from the rank `from` on. */
@@ -89,7 +88,7 @@ export function mergeCensuses(parts: readonly Census[], from: number, threshold:
   return {
     near: near.near,
     isCut: near.isCut || Number.isFinite(end),
-    ...sampleOf(sampled, threshold, level),
+    ...sampleOf(sampled, level),
   };
 }
 

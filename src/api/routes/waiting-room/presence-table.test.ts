@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { rankAt, takeCensus, waitingAhead } from "../../../features/waiting-room/census.ts";
+import { rankAt, waitingAhead } from "../../../features/waiting-room/census.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { type Presence, PresenceTable } from "./presence-table.ts";
 
@@ -16,12 +16,14 @@ test("the table agrees with a map while a crowd comes, leaves at once and return
       table.set(lot, presence);
       model.set(lot, presence);
     }
-    const census = takeCensus(table.sweep(nowMs, missed), threshold);
+    const first = table.takeCensus(nowMs, missed, threshold);
+    const census = table.takeCensus(nowMs, missed, threshold);
     for (const [lot, { rank, untilMs }] of model) if (untilMs < nowMs || rank < missed) model.delete(lot);
-    assert.ok(lots.every((lot) => table.get(lot)?.untilMs === model.get(lot)?.untilMs));
+    assert.ok(model.entries().every(([lot, { untilMs }]) => table.get(lot)?.untilMs === untilMs));
     const ranks = Array.from(model.values(), ({ rank }) => rank).sort((a, b) => a - b);
     const waiting = ranks.filter((rank) => rank >= threshold);
     assert.deepEqual(census.near, ranks.slice(0, ranks.length - waiting.length + 4_000));
+    assert.deepEqual(first.near, ranks.slice(0, first.isCut ? first.near.length : undefined));
     assert.equal(census.isCut, waiting.length > 4_000);
     const half = waiting.length >> 1;
     const estimates = [
@@ -31,7 +33,17 @@ test("the table agrees with a map while a crowd comes, leaves at once and return
     for (const estimate of estimates)
       assert.ok(Math.abs(estimate - half) <= 0.15 * half, `${estimate} for ${half}`);
   }
-  assert.equal(table.sweep(0, missed).length, model.size);
+  for (let i = 0; i < 5; i++) table.takeCensus(5, missed, threshold);
+  assert.equal(table.size, model.size);
+});
+
+test("when the whole front of a long queue leaves, the same census lists those behind it", () => {
+  const table = new PresenceTable(salt);
+  for (let rank = 0; rank < 20_000; rank++) table.set(rank, { rank, dueMs: 0, untilMs: rank });
+  assert.deepEqual(
+    [0, 12_000].map((nowMs) => table.takeCensus(nowMs, 0, 0).near[0]),
+    [0, 12_000],
+  );
 });
 
 test("a full table takes no further buyer, and still updates those that it has", () => {

@@ -1,15 +1,16 @@
 /**
  * The buyers whom a room has seen lately, keyed by lot. It is a hash table with chaining whose rows lie densely in typed arrays,
- * 40 bytes each. A census can scan a million rows in milliseconds, and the garbage collector never visits them.
+ * 40 bytes each. A census scans only the column of ranks, and the garbage collector never visits the rows.
  */
+import { type Census, everybody, selectionAfter, takeCensus } from "../../../features/waiting-room/census.ts";
 
 /** The most rows. Further buyers are not stored. */
 const rowsMax = 2 ** 20;
 const firstCapacity = 64;
 /** The last growth copies only 8,192 rows. The operating system provides the pages of the arrays when they are first written. */
 const growthFactor = 128;
-/** Removing a row misses the processor's cache, so a crowd that leaves at once is removed by several sweeps. */
-const removalsPerSweep = 10_000;
+/** A census also looks at so many rows to remove the buyers who are gone. */
+const sweptRows = 8_192;
 
 export interface Presence {
   readonly rank: number;
@@ -25,7 +26,6 @@ const newColumns = (capacity: number) => ({
   heads: new Uint32Array(capacity),
   next: new Uint32Array(capacity + 1),
   lots: new Float64Array(capacity + 1),
-  /** NaN in a row that awaits its removal. */
   ranks: new Float64Array(capacity + 1),
   duesMs: new Float64Array(capacity + 1),
   untilsMs: new Float64Array(capacity + 1),
@@ -42,15 +42,19 @@ export class PresenceTable {
   size = 0;
   readonly #multiplier: number;
   #columns = newColumns(firstCapacity);
+  #selection = everybody;
+  /** The row at which the next sweep continues, downwards. */
+  #sweptTo = 0;
 
   /** `salt`: 32 random bits. Anybody can compute lots after the opening, and must not be able to aim them at one bucket. */
   constructor(salt: number) {
     this.#multiplier = salt | 1;
   }
 
+  /** A large table may still have a buyer who has been gone for a minute. */
   get(lot: number): Presence | undefined {
     const row = this.#find(lot);
-    return row === 0 || Number.isNaN(this.#columns.ranks[row]) ? undefined : presenceAt(this.#columns, row);
+    return row === 0 ? undefined : presenceAt(this.#columns, row);
   }
 
   set(lot: number, presence: Presence): void {
@@ -64,19 +68,42 @@ export class PresenceTable {
     this.#write(row, presence);
   }
 
-  /**
-   * Forgets the buyers whose time ended before `nowMs`, or whose rank is below `rankMin`. Returns the ranks of the others, in any
-   * order and possibly with NaN between them. The array is valid until the table changes.
-   */
-  sweep(nowMs: number, rankMin: number): Float64Array {
-    const { ranks, untilsMs } = this.#columns;
-    let removals = 0;
-    for (let row = this.size; row > 0; row--) {
-      if ((untilsMs[row] as number) >= nowMs && (ranks[row] as number) >= rankMin) continue;
-      if (removals++ < removalsPerSweep) this.#remove(row);
-      else ranks[row] = Number.NaN;
+  /** Buyers are gone if their time ended before `nowMs`, or if their rank is below `rankMin`. */
+  takeCensus(nowMs: number, rankMin: number, threshold: number): Census {
+    this.#sweep(nowMs, rankMin);
+    const census = this.#count(nowMs, rankMin, threshold);
+    // If all selected buyers have gone or were admitted, the queue would seem empty.
+    const listsNobody = census.isCut && (census.near.at(-1) ?? -1) < threshold;
+    return listsNobody ? this.#count(nowMs, rankMin, threshold) : census;
+  }
+
+  #count(nowMs: number, rankMin: number, threshold: number): Census {
+    const census = takeCensus(this.#select(nowMs, rankMin), threshold, this.#selection);
+    this.#selection = selectionAfter(census, threshold);
+    return census;
+  }
+
+  #select(nowMs: number, rankMin: number): number[] {
+    const { ranks } = this.#columns;
+    const { bound, level } = this.#selection;
+    const mask = (1 << level) - 1;
+    const selected: number[] = [];
+    for (let row = 1, last = this.size; row <= last; row++) {
+      const rank = ranks[row] as number;
+      if ((rank <= bound || (rank & mask) === 0) && !this.#isGone(row, nowMs, rankMin)) selected.push(rank);
     }
-    return ranks.subarray(1, this.size + 1);
+    return selected;
+  }
+
+  #sweep(nowMs: number, rankMin: number): void {
+    const from = this.#sweptTo || this.size;
+    this.#sweptTo = Math.max(0, from - sweptRows);
+    for (let row = from; row > this.#sweptTo; row--) if (this.#isGone(row, nowMs, rankMin)) this.#remove(row);
+  }
+
+  #isGone(row: number, nowMs: number, rankMin: number): boolean {
+    const { ranks, untilsMs } = this.#columns;
+    return (untilsMs[row] as number) < nowMs || (ranks[row] as number) < rankMin;
   }
 
   #bucketOf(lot: number): number {

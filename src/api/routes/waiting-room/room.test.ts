@@ -5,9 +5,10 @@ import { sales } from "../../../app/features.ts";
 import { goods, inSession, named, openShop } from "../../../app/fixture.test-support.ts";
 import { apply, proposedWithTick, schema } from "../../../app/schema.ts";
 import type { barrierRules } from "../../../features/waiting-room/barriers.ts";
-import { findSale, thresholdOf } from "../../../features/waiting-room/tables.ts";
+import { findSale, salesTable, thresholdOf } from "../../../features/waiting-room/tables.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { ticks } from "../../../lib/units.ts";
+import { marketState } from "../../../market/state/market.ts";
 import { StoredRowCache } from "../../../market/state/stored-rows.ts";
 import { IdempotencyKeys } from "../../http/writes/idempotency-keys.ts";
 import { Room } from "./room.ts";
@@ -220,7 +221,7 @@ test("a crowd that pauses through the opening is back before anybody is admitted
   assert.deepEqual([admitted, skipped.length], [100, 0]);
 });
 
-test("a step that was decided before a barrier does not pass it, and no later barrier lifts it", () => {
+test("a step that was decided before a barrier does not pass it, and neither a later barrier nor a restore lifts it", () => {
   const shop = openShop();
   const { market } = shop;
   const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
@@ -235,6 +236,12 @@ test("a step that was decided before a barrier does not pass it, and no later ba
   assert.deepEqual([admit(1, 5), admit(6, 9), admit(6, 9), admit(5, 9)], [1, 1, 1, 5]);
   shop.run([{ kind: "tick" }]);
   assert.equal(admit(20, 30), 20);
+  const restored = salesTable.restored?.(
+    findSale(market, "drop") ?? assert.fail(),
+    marketState(market).counters,
+    start,
+  );
+  assert.deepEqual(restored?.barriers, [{ rank: 0, until: market.ticks + 600 }]);
 });
 
 test("a sale that is sold out lets go of its waiting list although a front-end's reports are missing", () => {

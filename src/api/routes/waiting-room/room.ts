@@ -5,7 +5,7 @@
 import { randomInt } from "node:crypto";
 import { arrivalAt, arrivalFrom, rankOf } from "../../../features/waiting-room/admission.ts";
 import { shortPauseMax } from "../../../features/waiting-room/barriers.ts";
-import { type Census, takeCensus, waitingAhead } from "../../../features/waiting-room/census.ts";
+import { type Census, waitingAhead } from "../../../features/waiting-room/census.ts";
 import { isIssued } from "../../../features/waiting-room/presale.ts";
 import type { SaleView } from "../../../features/waiting-room/queries.ts";
 import { statusOf } from "../../../features/waiting-room/replies.ts";
@@ -79,8 +79,7 @@ export class Room {
   /** Also forgets those who have left. */
   takeCensus(nowMs: number): Census {
     const { sale, ticks } = this.view;
-    const ranks = this.#present.sweep(nowMs - this.#commonDelayMs, missedBelow(sale, ticks));
-    return takeCensus(ranks, thresholdOf(sale));
+    return this.#present.takeCensus(nowMs - this.#commonDelayMs, missedBelow(sale, ticks), thresholdOf(sale));
   }
 
   /** `customer`: from `customerKey`. `ticket`: theirs, if they have brought one. */
@@ -162,7 +161,9 @@ export class Room {
     const counts =
       known === undefined
         ? this.#present.size < presentMax || place <= nearPlaceMax
-        : presence.rank <= known.rank || known.rank < thresholdOf(this.view.sale);
+        : presence.rank <= known.rank ||
+          known.rank < thresholdOf(this.view.sale) ||
+          known.untilMs + this.#commonDelayMs < nowMs;
     if (counts) this.#present.set(lot, presence);
   }
 }
