@@ -893,6 +893,8 @@ export interface components {
             readonly issued?: number;
             /** @description An estimate of the buyers in the queue. */
             readonly waiting?: number;
+            /** @description Seconds for which nobody is admitted, because a crowd is still pausing after the opening or a restore. */
+            readonly admitsIn?: number;
         };
         /**
          * @example {
@@ -934,7 +936,7 @@ export interface components {
              * @enum {string}
              */
             readonly status: "waiting" | "admitted" | "missed" | "sold-out";
-            /** @description Seconds after which to ask again. A buyer who does not counts as gone. */
+            /** @description Seconds after which to ask again, in a long queue several minutes. A buyer who does not counts as gone. */
             readonly retryIn: number;
             /** @enum {string} */
             readonly sale: "scheduled" | "open" | "paused" | "ended";

@@ -465,6 +465,7 @@ export const optionalOfSale = {
   unitsPerBuyer: f.integer,
   pacing: f.word<"scarcest" | "total">,
   issued: f.integer,
+  admitsIn: f.integer,
 };
 
 export function parseSale(value: unknown) {

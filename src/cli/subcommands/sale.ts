@@ -32,6 +32,7 @@ interface Sale {
   readonly available?: number;
   readonly held?: number;
   readonly waiting?: number;
+  readonly admitsIn?: number;
 }
 type Flags = FlagValues<typeof saleSubcommands.sale.flags>;
 
@@ -55,6 +56,10 @@ function described(sale: Sale): string {
     opening: opensAt,
     units: available === undefined ? "" : `${available} available, ${held} held`,
     waiting: waiting === undefined ? "" : `about ${waiting}`,
+    delay:
+      sale.admitsIn === undefined
+        ? ""
+        : `nobody is admitted for ${sale.admitsIn} s, until all buyers have asked again`,
     admitted: `${admitted}, for ${admissionSeconds} s each; ${buyers} of them took units`,
     "per buyer": sale.unitsPerBuyer === undefined ? "" : `at most ${sale.unitsPerBuyer}`,
     pacing: sale.pacing === undefined ? "" : `by the ${sale.pacing} stock`,

@@ -1,9 +1,10 @@
 /** Sales and their queues over HTTP. */
 
 import { arrivalMax } from "../../../features/orders/admission.ts";
+import { barredUntil } from "../../../features/waiting-room/barriers.ts";
 import type { SaleView } from "../../../features/waiting-room/queries.ts";
 import { renderSale } from "../../../features/waiting-room/replies.ts";
-import { type SaleFacts, saleLimits } from "../../../features/waiting-room/tables.ts";
+import { type SaleFacts, saleLimits, thresholdOf } from "../../../features/waiting-room/tables.ts";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { integritySince, salesSince } from "../../../market/versions.ts";
@@ -71,10 +72,18 @@ const withoutFigures = { admitted: undefined, buyers: undefined, issued: undefin
 
 function showView(
   { context, exchange }: Call,
-  { sale, visible, time, available, held, waiting }: SaleView,
+  { sale, visible, time, ticks, available, held, waiting }: SaleView,
 ): string {
   const audience = audienceOf(exchange.caller);
-  const more = { available, held, waiting, ...(audience === "public-without-figures" && withoutFigures) };
+  const barredTicks = barredUntil(sale, thresholdOf(sale)) - ticks;
+  const admitsIn = barredTicks > 0 && time >= sale.opensAt ? barredTicks : undefined;
+  const more = {
+    available,
+    held,
+    waiting,
+    admitsIn,
+    ...(audience === "public-without-figures" && withoutFigures),
+  };
   return show(context, audience === "staff" ? sale : { ...sale, ...visible }, time, more);
 }
 

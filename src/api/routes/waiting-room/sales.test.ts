@@ -81,6 +81,20 @@ describe("a sale", { concurrency: true }, () => {
     assert.ok((await visit({ customer: "bob" })).rank >= 2 ** 28);
   });
 
+  test("says how long a pausing crowd delays its admissions, also if the opening is moved forward", async (t) => {
+    const { ok, visit, beCounted, world } = await saleOf(t, {
+      items: ["Rare"],
+      opensAt: "2100-01-01T00:00:00Z",
+    });
+    world.market.overrideRules({ barrierEveryTicks: 1, earlyPollsPerTick: 1 / 64 });
+    await beCounted((await visit({ customer: "ann" })).ticket);
+    world.market.tick();
+    assert.equal((await ok("GET /sales/drop")).admitsIn, undefined);
+    await ok("PATCH /sales/drop", { opensAt: "2020-01-01T00:00:00Z" });
+    world.market.tick(3);
+    assert.partialDeepStrictEqual(await ok("GET /sales/drop"), { status: "open", admitted: 0, admitsIn: 60 });
+  });
+
   test("admits a customer once, and a refusal spends nothing", async (t) => {
     const { ok, refused, waitFor, why, world } = await saleOf(t, { products: ["shoe"] });
     const { ticket } = await waitFor("admitted", { customer: "ann" });

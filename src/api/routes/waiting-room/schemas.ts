@@ -150,6 +150,10 @@ export const shownSale = named(
       pacing: describe("Absent until one is chosen; `total` applies meanwhile.", words(...pacings)),
       issued: describe("Only in a presale: how many admissions the shop's server has issued.", integer),
       waiting: describe("An estimate of the buyers in the queue.", integer),
+      admitsIn: describe(
+        "Seconds for which nobody is admitted, because a crowd is still pausing after the opening or a restore.",
+        integer,
+      ),
     },
   ),
 );
@@ -163,7 +167,10 @@ export const shownPlace = named(
         "`missed`: the ticket is a new one, at the end.",
         words("waiting", "admitted", "missed", "sold-out"),
       ),
-      retryIn: describe("Seconds after which to ask again. A buyer who does not counts as gone.", decimal),
+      retryIn: describe(
+        "Seconds after which to ask again, in a long queue several minutes. A buyer who does not counts as gone.",
+        decimal,
+      ),
       sale: saleStatus,
       ...stock,
     },
