@@ -1,0 +1,31 @@
+/** What waiting buyers cost a front-end in memory, and how long their census blocks its event loop: `node bench/room.ts`. */
+import { PresenceTable } from "../src/api/routes/waiting-room/presence-table.ts";
+
+const rounds = 21;
+const table = new PresenceTable(0x9e37_79b9);
+const residentBytes = process.memoryUsage.rss();
+
+/** Returns the processor time in milliseconds, which other programs on the machine hardly change. */
+function timeCensus(nowMs: number): number {
+  const before = process.threadCpuUsage();
+  table.takeCensus(nowMs, 0, 0);
+  const { user, system } = process.threadCpuUsage(before);
+  return (user + system) / 1_000;
+}
+
+function timeCensuses(nowMs: number): string {
+  const times = Array.from({ length: rounds }, () => timeCensus(nowMs)).sort((a, b) => a - b);
+  return `census ${times[rounds >> 1]?.toFixed(1)} ms, at most ${times.at(-1)?.toFixed(1)} ms`;
+}
+
+for (const buyers of [200_000, 500_000, 1_000_000]) {
+  while (table.size < buyers) {
+    const lot = Math.floor(Math.random() * 2 ** 48);
+    table.set(lot, { rank: Math.floor(lot / 2 ** 20), dueMs: 0, untilMs: 1 });
+    // A census relies on the one before it, and a front-end takes one at least this often.
+    if (table.size % 10_000 === 0) timeCensus(0);
+  }
+  const bytes = Math.round((process.memoryUsage.rss() - residentBytes) / buyers);
+  console.log(`${buyers} buyers: ${bytes} resident bytes each, ${timeCensuses(0)}`);
+}
+console.log(`when all leave at once: ${timeCensuses(2)}`);
