@@ -19,7 +19,7 @@ test("the table agrees with a map while a crowd comes, leaves at once and return
     const first = table.takeCensus(nowMs, missed, threshold);
     const census = table.takeCensus(nowMs, missed, threshold);
     for (const [lot, { rank, untilMs }] of model) if (untilMs < nowMs || rank < missed) model.delete(lot);
-    assert.ok(model.entries().every(([lot, { untilMs }]) => table.get(lot)?.untilMs === untilMs));
+    assert.ok([...model].every(([lot, { untilMs }]) => table.get(lot)?.untilMs === untilMs));
     const ranks = Array.from(model.values(), ({ rank }) => rank).sort((a, b) => a - b);
     const waiting = ranks.filter((rank) => rank >= threshold);
     assert.deepEqual(census.near, ranks.slice(0, ranks.length - waiting.length + 4_000));
