@@ -55,7 +55,7 @@ async function run(words: readonly string[]): Promise<ExitCode> {
   }
 }
 
-/** The subcommands that diagnose a market also say why it cannot be started, if its files show that. */
+/** The subcommands that diagnose a market also say how to start it, or why it cannot be started. */
 async function whyNotRunning(
   error: unknown,
   { subcommand }: Run,
@@ -63,7 +63,7 @@ async function whyNotRunning(
 ): Promise<CommandFailure | undefined> {
   const diagnoses = ["status", "doctor", "check"].includes(subcommand);
   if (!diagnoses || !(error instanceof Error) || error.name !== "NotRunning") return undefined;
-  const advice = await (await import("./diagnosis/stopped-market.ts")).damageOfStopped(String(flags.data));
+  const advice = await (await import("./diagnosis/stopped-market.ts")).adviceForStopped(String(flags.data));
   return advice === undefined
     ? undefined
     : new CommandFailure(exitCodes.unreachable, `${error.message}\n${advice}`);

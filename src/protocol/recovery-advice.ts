@@ -24,7 +24,7 @@ export interface Rebuild extends Deployment {
 
 const asBefore = "Run them as the market's user, and give `up` its other flags and BAZAAR_TOKEN as before.";
 
-function upCommand({ data, archive, isStandalone }: Deployment): string {
+export function upCommand({ data, archive, isStandalone }: Deployment): string {
   const archived = archive === undefined ? "" : ` --archive ${shellWord(archive)}`;
   return `bazaar up --data ${shellWord(data)}${isStandalone ? " --standalone" : ""}${archived}`;
 }

@@ -127,7 +127,12 @@ for (const [damage, market, log, from, commands = ""] of isFullDepth ? rows : ro
     const operator = await Operator.of(t, { copies, isCompacted: log === "compacted" });
     for (const id of victims) damages[damage](join(operator.data, `order-${id}`));
     await operator.up(flags, from === "status" ? /^front-ends/m : undefined);
-    if (from === "up") await operator.follow(await operator.failure());
+    if (from === "up") {
+      const failure = await operator.failure();
+      if (market === "a standalone market")
+        assert.match((await operator.run("status")).stderr, /up --data \S+ --standalone/);
+      await operator.follow(failure);
+    }
     if (from === "status") await operator.follow(await operator.status(/^ {4}bazaar/m));
     if (from === "check") await operator.follow((await operator.run("check", "--deep")).stdout);
     assert.equal(operator.followed.join(" "), commands);

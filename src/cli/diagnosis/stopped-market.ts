@@ -1,17 +1,25 @@
-/** What the files of a market that does not run say about its databases. */
+/** What the files of a market that does not run say about its databases and its last start. */
 import { resolve } from "node:path";
 import { allReplicaFiles } from "../../processes/inspection/replica-files.ts";
+import { holdsCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { upCommand } from "../../protocol/recovery-advice.ts";
 import { readStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
 import { notesIn } from "../../storage/archive/shipping/local-notes.ts";
 import { damageFoundEarlier } from "../../storage/sqlite/file/damage.ts";
 import { lostDatabaseAdvice } from "../startup/database-guard.ts";
+import { wasStandalone } from "../startup/standalone-mark.ts";
 
-/** The damage and what to do about it; `undefined` if none is known. */
-export async function damageOfStopped(directory: string): Promise<string | undefined> {
+/** Any known damage, and how to start the market again; `undefined` if the general advice is enough. */
+export async function adviceForStopped(directory: string): Promise<string | undefined> {
   const data = resolve(directory);
+  if (!holdsCluster(data)) return undefined;
   const lastStart = await readStartNote(notesIn(data)).catch(() => undefined);
-  const lost = await lostDatabaseAdvice({ data, archive: lastStart?.location });
+  const market = { data, archive: lastStart?.location, isStandalone: wasStandalone(data) };
+  const lost = await lostDatabaseAdvice(market);
+  if (lost !== undefined) return lost;
   const marks = allReplicaFiles(data).flatMap((files) => damageFoundEarlier(files.directory) ?? []);
-  if (lost !== undefined || marks.length === 0) return lost;
-  return [...marks, "Start the market again, so that it rebuilds the database."].join(".\n");
+  if (marks.length === 0 && !market.isStandalone) return undefined;
+  const purpose = marks.length === 0 ? "" : ", so that it rebuilds the database";
+  const start = `Start the market again${purpose}: \`${upCommand(market)}\`, with its other flags as before.`;
+  return [...marks, start].join(".\n");
 }

@@ -34,6 +34,7 @@ import { archiveOf } from "../startup/archive-flags.ts";
 import { lostDatabaseAdvice, requireDatabase } from "../startup/database-guard.ts";
 import { chooseMarket } from "../startup/market-choice.ts";
 import { withStandalone } from "../startup/standalone-flags.ts";
+import { markStandalone } from "../startup/standalone-mark.ts";
 import {
   accessText,
   certificatesOf,
@@ -349,6 +350,7 @@ export async function run(
       },
       beforeStart: async (cluster) => {
         isNew = false;
+        markStandalone(directory, flags.standalone);
         isReadingArchive = true;
         await requireDatabase(deployment, flags["auto-restore"], (line) =>
           output.say("warn", "warning", line),
@@ -403,6 +405,7 @@ export async function run(
     await output.close();
     throw error;
   });
+  if (isNew) markStandalone(directory, flags.standalone);
   system.supervisor.setWatched(flags["log-level"] === "debug" ? "events" : "off", "output");
   onDirectoryDeleted(directory, () => {
     output.say(

@@ -1,0 +1,16 @@
+/** An empty file says that the last start had `--standalone`, so that advice for the stopped market can repeat the flag. */
+import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+const markIn = (data: string): string => join(data, "standalone");
+
+export const wasStandalone = (data: string): boolean => existsSync(markIn(data));
+
+export function markStandalone(data: string, isStandalone: boolean): void {
+  try {
+    if (isStandalone) writeFileSync(markIn(data), "", { mode: 0o600 });
+    else rmSync(markIn(data), { force: true });
+  } catch {
+    // Only advice depends on the file, so a full disk must not end the start here.
+  }
+}
