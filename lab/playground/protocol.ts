@@ -8,7 +8,10 @@ import type { ShownEvent } from "../../src/ui/model/frames.ts";
 /** Both systems have these processes. */
 export const processNames = ["frontend-1", "catalog-1", "order-1", "order-2", "order-3"] as const;
 export type ProcessName = (typeof processNames)[number];
-/** `leader` is the replica that leads, which may be another one in each system. */
+/**
+ * `leader` is the replica that leads, which may be another one in each system. A leader that was killed or paused is soon
+ * replaced, so for `restart` and `resume` it means the replicas that are down or paused, if there are any.
+ */
 export type Target = ProcessName | "leader";
 
 export const itemNames = ["Lamp", "Rope", "Vase"] as const;
@@ -88,7 +91,7 @@ export interface StoryView {
 }
 
 export interface SystemView {
-  /** This system's clock, which the other times here refer to. In a story, one system may wait for the other. */
+  /** This system's time since the run began, like all times here. In a story, one system may wait for the other. */
   readonly nowMs: number;
   /** The hash of all events so far. A replay has the same. */
   readonly hash: number;

@@ -151,7 +151,7 @@ function sentenceFor(name: ProcessName, event: ProcessEvent): string | undefined
       return `Two of the three replicas have the entry, so it counts: ${name} ${
         event.order === undefined
           ? "refuses the order"
-          : `takes the stock and records order ${event.order} in one step`
+          : `takes the stock and records order #${event.order} in one step`
       }.`;
     case "state-changed":
       if (event.state === "leader") return `The replicas elect ${name} as their new leader.`;

@@ -162,7 +162,7 @@ function readReply(
   }
   if (op === "order") {
     const { number } = parseOrder(data);
-    return { ...position, number, text: `Confirmed as order ${number}` };
+    return { ...position, number, text: `Confirmed as order #${number}` };
   }
   const { quantity, volume } = parseItem(data);
   const source = headers.get("x-cache")?.toLowerCase() === "hit" ? ", from the cache" : "";

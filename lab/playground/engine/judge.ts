@@ -51,7 +51,11 @@ function broken(history: Recording, contradiction: Contradiction, doubled: Reado
   const proof = `${violation.message}\n\n${explain(history, contradiction)}`;
   const shown = deadEnd?.stuck.value?.quantity;
   if (deadEnd === undefined || shown === undefined) {
-    const text = `The checker rejects the answers: ${violation.message}.`;
+    const finding =
+      deadEnd === undefined
+        ? violation.message
+        : `no single shop could have given them all for ${deadEnd.stuck.item}`;
+    const text = `The checker rejects the answers: ${finding}.`;
     return { kind: "broken", text, proof, requests: violation.operations.map(({ client }) => client) };
   }
   const { stuck, state } = deadEnd;
@@ -60,7 +64,7 @@ function broken(history: Recording, contradiction: Contradiction, doubled: Reado
   const culprit = isStale
     ? orders.findLast(({ status, end }) => status === 200 && end !== null && end <= stuck.start)
     : orders.find(({ client }) => doubled.has(client));
-  const name = culprit?.number === undefined ? "An unconfirmed order" : `Order ${culprit.number}`;
+  const name = culprit?.number === undefined ? "An unconfirmed order" : `Order #${culprit.number}`;
   const cause = isStale
     ? "was confirmed before, but the answer does not show it"
     : "took its stock more than once";

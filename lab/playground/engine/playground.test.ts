@@ -51,19 +51,19 @@ const outcomes: readonly (readonly [StoryName, bazaarCaptions: RegExp, published
   [
     "leader-dies",
     /stock is 10.*order-3 discards/,
-    /is 8, but .* leave 9\. Order 0 took its stock more than once/,
+    /is 8, but .* leave 9\. Order #0 took its stock more than once/,
   ],
   [
     "reply-lost",
     /reply is lost.*already carried out/,
-    /is 8, but .* leave 9\. Order 1 took its stock more than once/,
+    /is 8, but .* leave 9\. Order #1 took its stock more than once/,
   ],
   [
     "invalidation-lost",
     /cache says 10.*empties its cache/,
-    /is 10, but .* leave 9\. Order 0 was confirmed before/,
+    /is 10, but .* leave 9\. Order #0 was confirmed before/,
   ],
-  ["leader-returns", /is paused.*elect.*order-3 now follows/, /is 8, but .* leave 9\. Order 0 took/],
+  ["leader-returns", /is paused.*elect.*order-3 now follows/, /is 8, but .* leave 9\. Order #0 took/],
 ];
 
 longTest("the playground", async (t) => {
@@ -103,6 +103,11 @@ longTest("the playground", async (t) => {
     }
     assert.ok(bazaar.cache.lease?.leftMs);
     assert.match(bazaar.requests[0]?.trace.join("\n") ?? "", /appends entry.*order 0 placed.*answers 200/s);
+    const after = await act({ kind: "restart", target: "leader" });
+    assert.deepEqual(
+      after.bazaar.cluster.processes.map(({ restarts }) => restarts),
+      [0, 0, 0, 0, 1],
+    );
   });
 
   await t.test("time can stop when a message arrives, or when one is sent", async () => {

@@ -50,8 +50,8 @@ export class PublishedFrames {
         keepNewest(this.#sent, request.wish.reference, rememberedMax);
         return { label: `${request.wish.quantity} ${request.wish.name}`, topic: "order", role: "order" };
       case "record":
-        this.#narrate(`${from} writes order ${request.order.number} to its log.`);
-        return { label: `copy order ${request.order.number}`, topic: "replication" };
+        this.#narrate(`${from} writes order #${request.order.number} to its log.`);
+        return { label: `copy order #${request.order.number}`, topic: "replication" };
       case "invalidate":
         this.#narrate(
           "The catalog changes the stock, and tells the front-end to drop the item from its cache.",
@@ -85,8 +85,8 @@ export class PublishedFrames {
         this.#stockTaken(request.wish, to, reply.item.quantity);
         return { label: "taken", topic: "order" };
       case "record":
-        this.#narrate(`${from} confirms its copy of order ${request.order.number}.`);
-        return { label: `have order ${request.order.number}`, topic: "replication" };
+        this.#narrate(`${from} confirms its copy of order #${request.order.number}.`);
+        return { label: `have order #${request.order.number}`, topic: "replication" };
       case "invalidate":
         return { label: "dropped", topic: "cache" };
       case "ping":

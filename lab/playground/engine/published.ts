@@ -74,8 +74,8 @@ export class Published implements Implementation {
     const lines = text.split("\n").filter((line) => line !== "");
     const skipped = Math.max(0, lines.length - entriesMax);
     const entries = lines.slice(skipped).map((line, i): EntryView => {
-      const { quantity, name: item, reference } = JSON.parse(line) as CourseOrder;
-      const label = `${quantity} ${item}`;
+      const { number, quantity, name: item, reference } = JSON.parse(line) as CourseOrder;
+      const label = `order #${number}: ${quantity} ${item}`;
       return { index: skipped + i + 1, term: undefined, kind: "order", label, requests: [Number(reference)] };
     });
     this.#logs.set(name, { text, entries });

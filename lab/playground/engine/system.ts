@@ -31,6 +31,8 @@ export class System {
   readonly #highestPosition = { value: 0 };
   readonly #statuses = new Map<ProcessName, ProcessStatus>();
   readonly #starts = new Map<ProcessName, number>();
+  /** When the system was ready. The times in views count from here. */
+  #readyMs = 0;
 
   constructor(seed: number, implement: (processes: Processes, narrate: Narrate) => Implementation) {
     this.#world = new World(seed);
@@ -71,6 +73,7 @@ export class System {
     await this.#world.until("all processes are ready", readyWithinMs, isReady, () => describeProcesses(all));
     await this.advance(settleMs * 1_000);
     this.#timeline.events.length = 0;
+    this.#readyMs = this.nowMs;
   }
 
   close(): void {
@@ -101,11 +104,18 @@ export class System {
         for (const name of processNames)
           this.#actOn(name, this.processes[name].machine.isRunning ? "resume" : "restart");
         return this.#heal();
-      default: {
-        const name = this.#resolve(action.target);
-        return name && this.#actOn(name, action.kind);
-      }
+      default:
+        for (const name of this.#targetsOf(action.kind, action.target)) this.#actOn(name, action.kind);
     }
+  }
+
+  #targetsOf(kind: ProcessAction, target: Target): readonly ProcessName[] {
+    const stopped = replicaNames.filter((name) => {
+      const { isRunning, isPaused } = this.processes[name].machine;
+      return (kind === "restart" && !isRunning) || (kind === "resume" && isPaused);
+    });
+    if (target === "leader" && stopped.length > 0) return stopped;
+    return processNames.filter((name) => name === this.#resolve(target));
   }
 
   #resolve(target: Target): ProcessName | undefined {
@@ -221,11 +231,18 @@ export class System {
   view(): SystemView {
     const { implementation, buyers } = this;
     const cluster = this.#status();
+    const sinceReady = (ms: number): number => ms - this.#readyMs;
     return {
-      nowMs: this.nowMs,
+      nowMs: sinceReady(this.nowMs),
       hash: this.#world.schedule.hash >>> 0,
       cluster,
-      messages: this.traffic.view(),
+      messages: this.traffic
+        .view()
+        .map(({ sentMs, arrivesMs, ...message }) => ({
+          ...message,
+          sentMs: sinceReady(sentMs),
+          arrivesMs: arrivesMs === undefined ? undefined : sinceReady(arrivesMs),
+        })),
       cache: implementation.cache(),
       logs: replicaNames.map((process) => ({
         process,
@@ -233,8 +250,8 @@ export class System {
         commitIndex: cluster.processes.find(({ name }) => name === process)?.commitIndex,
       })),
       stock: implementation.stock(),
-      requests: buyers.view(),
-      events: [...this.#timeline.events],
+      requests: buyers.view().map((request) => ({ ...request, sentMs: sinceReady(request.sentMs) })),
+      events: this.#timeline.events.map((event) => ({ ...event, at: sinceReady(event.at) })),
       verdict: buyers.verdict,
     };
   }
