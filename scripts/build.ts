@@ -2,7 +2,8 @@
  * build.ts [DIRECTORY]: compiles the sources to JavaScript for an installed package, because Node does not run TypeScript under
  * node_modules. It needs no shell or other program of the system, so that the client can be built on Windows.
  */
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { copyFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -28,7 +29,13 @@ function filesIn(folder: string): ReadonlyMap<string, Buffer> {
 const directory = resolve(root, process.argv[2] ?? "dist");
 const built = `${directory}.${process.pid}.tmp`;
 const replaced = `${directory}.${process.pid}.old.tmp`;
+// The playground depends on no other step, so it is built meanwhile.
+const playground = spawn(process.execPath, ["scripts/playground/build.ts", join(built, "playground.html")], {
+  cwd: root,
+  stdio: "inherit",
+});
 process.on("exit", () => {
+  playground.kill();
   for (const path of [built, replaced]) rmSync(path, { recursive: true, force: true });
 });
 for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
@@ -40,6 +47,8 @@ for (const path of ["src/ui/manual/reference.html", "src/ui/manual/manual.css"])
   copyFileSync(join(root, path), join(built, path));
 run("scripts/pages.ts", built);
 run("scripts/bundle.ts", join(built, "bundles/market"));
+const [status] = await once(playground, "exit");
+if (status !== 0) process.exit(1);
 
 // A process that starts between the two moves finds no files, so an equal directory stays.
 if (existsSync(directory) && !isDeepStrictEqual(filesIn(built), filesIn(directory)))

@@ -49,7 +49,7 @@ const sources = /^(src|lab)\//;
 const tests = /\.test(-support)?\.tsx?$/;
 const checkers = /^lab\/(check\/|feature-parts\.ts$|features\/.*\/model[^/]*$)/;
 /** Code for browsers. The build bundles it with Preact, which is therefore a development dependency. */
-const pages = /^src\/ui\/(shared|console|office)\//;
+const pages = /^(src\/ui\/(shared|console|office)|lab\/playground\/page)\//;
 /** Decisions that must not use a clock, a disk or a socket, not even through another file. */
 const pure = /^src\/(market|features|app|replication\/raft)\//;
 /** The folder of a process of a market. The console and the inspection are tools that build on the supervisor. */

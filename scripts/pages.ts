@@ -3,7 +3,7 @@
  * its style and its content security policy, so a server only sends a file and needs no compiler.
  */
 import { hash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
 import { present } from "../src/lib/assert.ts";
@@ -15,10 +15,16 @@ interface Page {
   readonly styles: readonly string[];
   /** Where the page may send requests. */
   readonly connectSource: "'self'" | "'none'";
+  /** Code that the page starts in a worker, with the npm packages that it contains. The element `#worker` has it as JSON. */
+  readonly worker?: {
+    readonly script: string;
+    readonly version: string;
+    readonly packages: readonly string[];
+  };
 }
 
-const sharedStyle = "src/ui/shared/page.css";
-const consoleStyle = "src/ui/console/console.css";
+export const sharedStyle = "src/ui/shared/page.css";
+export const consoleStyle = "src/ui/console/console.css";
 const officeStyle = "src/ui/office/office.css";
 
 const pages: Readonly<Record<string, Page>> = {
@@ -58,20 +64,33 @@ async function bundle(source: string): Promise<string> {
 
 const hashSource = (text: string): string => `'sha256-${hash("sha256", text, "base64")}'`;
 
-async function htmlOf(page: Page): Promise<string> {
+function licenseComment(name: string): string {
+  const folder = join(root, "node_modules", name);
+  const file = readdirSync(folder).find((each) => /^license/i.test(each));
+  const license = readFileSync(join(folder, present(file, `the license of ${name}`)), "utf8");
+  return `<!-- This page includes ${name}. ${license}-->`;
+}
+
+export async function htmlOf(page: Page): Promise<string> {
+  const { worker } = page;
   const script = await bundle(page.script);
   const style = (await Promise.all(page.styles.map(bundle))).join("");
   // Nothing is loaded from elsewhere, and no text of the market can become a script.
   const policy = [
     "default-src 'none'",
-    `script-src ${hashSource(script)}`,
+    // A worker inherits this policy, and the market's codecs are generated code (src/lib/codec.ts).
+    `script-src ${hashSource(script)}${worker ? " 'unsafe-eval'; worker-src blob:" : ""}`,
     `style-src ${hashSource(style)}`,
     "img-src data:",
     `connect-src ${page.connectSource}`,
     "base-uri 'none'",
     "form-action 'none'",
   ].join("; ");
-  const license = readFileSync(join(root, "node_modules/preact/LICENSE"), "utf8");
+  const included = ["preact", ...(worker?.packages ?? [])].map(licenseComment);
+  if (worker !== undefined) {
+    const json = JSON.stringify(worker).replaceAll("<", "\\u003c");
+    included.push(`<script type="application/json" id="worker">${json}</script>`);
+  }
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -82,7 +101,7 @@ async function htmlOf(page: Page): Promise<string> {
 <title>${page.title}</title>
 <link rel="icon" href="data:,">
 <style>${style}</style>
-<!-- The script includes Preact. ${license}-->
+${included.join("\n")}
 <script type="module">${script}</script>
 </head>
 <body><noscript>This page needs JavaScript.</noscript></body>

@@ -10,7 +10,7 @@ export type Environment = Readonly<NodeJS.ProcessEnv>;
 /** The beginning of a command with this subcommand. */
 export function invocationOf(subcommand: string, { npm_lifecycle_event: script }: Environment): string {
   if (script === "start" && subcommand === "up") return "npm start --";
-  if (script === "demo" && subcommand === "demo") return "npm run demo --";
+  if (script === subcommand && ["demo", "playground"].includes(script)) return `npm run ${script} --`;
   if (script === "bazaar") return `npm run bazaar -- ${subcommand}`;
   return script === "start" || script === "demo" || script === "npx"
     ? `npx --no-install bazaar ${subcommand}`

@@ -13,6 +13,11 @@ export const labSubcommands = {
       "It starts temporary markets of its own. A scene that an earlier system has shown takes one line, unless it fails.",
     ],
   }),
+  playground: subcommand({
+    summary: "write a page that runs a simulated market in a browser, and print its address",
+    flags: { out: text("FILE", "file for the page", "bazaar-playground.html") },
+    notes: ["It replaces an earlier playground, but no other file. See docs/playground.md."],
+  }),
   lesson: subcommand({
     summary: "check whether you have completed a lesson of docs/course; exit code 3 if not",
     operands: ["[N]"],

@@ -114,7 +114,7 @@ export function requireFlagsPassedOn(
   environment: Environment,
 ): void {
   const { npm_lifecycle_event: script = "" } = environment;
-  if (!["start", "bazaar", "demo"].includes(script) || !isSubcommand(subcommand)) return;
+  if (!["start", "bazaar", "demo", "playground"].includes(script) || !isSubcommand(subcommand)) return;
   const notPassedOn = Object.keys(flagsOf(subcommand)).filter((name) => {
     const isGiven = words.some((word) => word === `--${name}` || word.startsWith(`--${name}=`));
     return (

@@ -2,7 +2,7 @@
  * The processes and their links. The lines are drawn in stretched boxes between rows of ordinary text, so the picture
  * fits any width and the text keeps its size. Screen readers skip it: the table below has the same content.
  */
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import type { ClusterStatus } from "../../../protocol/process.ts";
 import type { ProcessRow } from "../../model/majority.ts";
 import { formatInteger } from "../../shared/format.ts";
@@ -10,7 +10,7 @@ import { formatInteger } from "../../shared/format.ts";
 export function stateText(row: ProcessRow, { leader, term }: ClusterStatus): string {
   if (row.life !== "ready") return row.life;
   if (row.silent) return "no answer";
-  if (row.name === leader) return `leads, term ${term}`;
+  if (row.name === leader) return term > 0 ? `leads, term ${term}` : "leads";
   if (row.role !== "order") return "ready";
   if (row.membership === "learner") return "learns";
   return row.state === "follower" ? "follows" : (row.state ?? "ready");
@@ -25,7 +25,7 @@ export function toneOf(row: ProcessRow, cluster: ClusterStatus): "leader" | "goo
 
 type LinkState = "works" | "slow" | "cut" | "none";
 
-function linkState(a: ProcessRow, b: ProcessRow, { links }: ClusterStatus): LinkState {
+export function linkState(a: ProcessRow, b: ProcessRow, { links }: ClusterStatus): LinkState {
   if (a.life !== "ready" || b.life !== "ready") return "none";
   const joins = ({ from, to }: { readonly from: string; readonly to: string }): boolean =>
     (from === a.name && to === b.name) || (from === b.name && to === a.name);
@@ -33,22 +33,40 @@ function linkState(a: ProcessRow, b: ProcessRow, { links }: ClusterStatus): Link
   return links?.slows.some(({ name }) => name === a.name || name === b.name) ? "slow" : "works";
 }
 
-const centre = (i: number, count: number): number => ((i + 0.5) * 100) / count;
+/** The middle of one of `count` equal columns, in percent. */
+export const centre = (i: number, count: number): number => ((i + 0.5) * 100) / count;
 
 /** The share of the newest position that a replica is known to have reached, in percent. */
 function reached({ position = 0 }: ProcessRow, newest: number): number {
   return (position * 100) / newest;
 }
 
-function Node({
-  row,
-  cluster,
-  newest,
-}: {
+/** A process with its name and state. */
+export function ProcessNode(props: {
   row: ProcessRow;
   cluster: ClusterStatus;
-  newest: number;
+  children: ComponentChildren;
 }): JSX.Element {
+  const { row, cluster, children } = props;
+  return (
+    <div class={`node ${toneOf(row, cluster)}`}>
+      <b>{row.name}</b>
+      <span>{stateText(row, cluster)}</span>
+      {children}
+    </div>
+  );
+}
+
+/** A stretched box for paths whose coordinates are percentages. */
+export function Lines({ children }: { children: ComponentChildren }): JSX.Element {
+  return (
+    <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
+      {children}
+    </svg>
+  );
+}
+
+function Position({ row, newest }: { row: ProcessRow; newest: number }): JSX.Element {
   const { position } = row;
   const behind = newest - (position ?? 0);
   const progress =
@@ -57,21 +75,13 @@ function Node({
       : behind > 0
         ? `${formatInteger(behind)} behind`
         : `at ${formatInteger(newest)}`;
-  // Recordings have no positions.
-  const showsPosition = row.role === "order" && newest > 0;
   return (
-    <div class={`node ${toneOf(row, cluster)}`}>
-      <b>{row.name}</b>
-      <span>{stateText(row, cluster)}</span>
-      {showsPosition && (
-        <>
-          <span class="bar">
-            <i style={{ width: `${reached(row, newest)}%` }} />
-          </span>
-          <small>{progress || "–"}</small>
-        </>
-      )}
-    </div>
+    <>
+      <span class="bar">
+        <i style={{ width: `${reached(row, newest)}%` }} />
+      </span>
+      <small>{progress || "–"}</small>
+    </>
   );
 }
 
@@ -86,7 +96,10 @@ export function Diagram({ cluster, flows }: { cluster: ClusterStatus; flows: boo
   const row = (rows: readonly ProcessRow[]): JSX.Element => (
     <div class="nodes">
       {rows.map((each) => (
-        <Node key={each.name} row={each} cluster={cluster} newest={newest} />
+        <ProcessNode key={each.name} row={each} cluster={cluster}>
+          {/* Recordings have no positions. */}
+          {each.role === "order" && newest > 0 && <Position row={each} newest={newest} />}
+        </ProcessNode>
       ))}
     </div>
   );
@@ -114,17 +127,12 @@ export function Diagram({ cluster, flows }: { cluster: ClusterStatus; flows: boo
       );
     }),
   );
-  const lines = (paths: readonly (JSX.Element | null)[]): JSX.Element => (
-    <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
-      {paths}
-    </svg>
-  );
   return (
     <div class="diagram" aria-hidden="true">
       {row(others)}
-      {lines(toLeader)}
+      <Lines>{toLeader}</Lines>
       {row(replicas)}
-      {replicas.length > 1 && lines(between)}
+      {replicas.length > 1 && <Lines>{between}</Lines>}
     </div>
   );
 }

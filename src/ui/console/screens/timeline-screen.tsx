@@ -11,10 +11,13 @@ const shownMax = 400;
 const atTopPixels = 8;
 
 /** The items of a list of events. */
-export function eventRows(events: readonly ShownEvent[]): readonly JSX.Element[] {
+export function eventRows(
+  events: readonly ShownEvent[],
+  formatTime: (at: number) => string = timeOfDay,
+): readonly JSX.Element[] {
   return events.map(({ at, process, tone, text }) => (
     <li key={`${at} ${process} ${text}`} class={`event ${tone}`}>
-      <time>{timeOfDay(at)}</time>
+      <time>{formatTime(at)}</time>
       <b>{process}</b>
       <span>{text}</span>
     </li>

@@ -1,0 +1,46 @@
+/** `playground`: writes a copy of the page that scripts/playground/build.ts has built, and prints its addresses. */
+import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
+import {
+  CommandFailure,
+  type ExitCode,
+  exitCodes,
+  usageFailure,
+} from "../../../src/lib/command-line/command-failure.ts";
+import { systemCode } from "../../../src/lib/failure.ts";
+import { makeDirectory } from "../../../src/lib/files/sync-directory.ts";
+import { programFolder } from "../../../src/lib/module-url.ts";
+import { storyTitles } from "../../playground/protocol.ts";
+
+const advice = "Name another file with --out.";
+
+const isPlayground = (path: string): boolean =>
+  statSync(path).isFile() && readFileSync(path).includes("<title>Bazaar playground");
+
+export async function run({ out }: FlagsOf<"playground">): Promise<ExitCode> {
+  const built = new URL("dist/playground.html", programFolder);
+  if (!existsSync(built))
+    throw new CommandFailure(exitCodes.failure, "The playground is not built.", [
+      "In a checkout, run `npm ci`.",
+    ]);
+  try {
+    if (existsSync(out) && !isPlayground(out))
+      throw usageFailure(`${out} exists and is not a playground, so it is not replaced.`, advice);
+    makeDirectory(dirname(out));
+    writeFileSync(out, readFileSync(built));
+  } catch (error) {
+    const code = systemCode(error);
+    if (code === undefined) throw error;
+    throw new CommandFailure(exitCodes.failure, `${out} cannot be written (${code}).`, [advice]);
+  }
+  const { href } = pathToFileURL(out);
+  const stories = Object.entries(storyTitles).map(
+    ([name, title]) => `  ${title.padEnd(28)} ${href}#story=${name}\n`,
+  );
+  process.stdout.write(
+    `Open this in a browser. It needs no server and no network:\n  ${href}\n\nOr begin with a story:\n${stories.join("")}`,
+  );
+  return exitCodes.ok;
+}

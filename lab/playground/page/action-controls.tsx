@@ -1,0 +1,79 @@
+/** What a visitor can do to both systems: shop, break and repair. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { plural } from "../../../src/ui/shared/format.ts";
+import { Select } from "../../../src/ui/shared/parts.tsx";
+import { type Action, buyersMax, type ItemName, itemNames, processNames, type Target } from "../protocol.ts";
+import type { PlayerProps } from "./player.ts";
+
+const optionsOf = (names: readonly string[]): (readonly [string, string])[] =>
+  names.map((name) => [name, name]);
+
+const crowds = Array.from(
+  { length: buyersMax + 1 },
+  (_, i) => [`${i}`, i === 0 ? "nobody" : plural(i, "buyer")] as const,
+);
+
+export function ActionControls({ player, view }: PlayerProps): JSX.Element {
+  const [item, setItem] = useState<ItemName>(itemNames[0]);
+  const [target, setTarget] = useState<Target>("leader");
+  const [peer, setPeer] = useState<Target | "all">("all");
+  const button = (label: string, action: Action, kind = "plain"): JSX.Element => (
+    <button type="button" class={kind} onClick={() => void player.act(action)}>
+      {label}
+    </button>
+  );
+  return (
+    <section class="card actions" aria-label="Actions in both shops">
+      <div class="row">
+        <Select
+          label="Item"
+          value={item}
+          options={optionsOf(itemNames)}
+          choose={(name) => setItem(name as ItemName)}
+        />
+        {button("Look up", { kind: "look-up", item })}
+        {button("Buy", { kind: "buy", item, quantity: 1 }, "primary")}
+        <Select
+          label="Crowd"
+          value={`${view.buyers}`}
+          options={crowds}
+          choose={(buyers) => void player.act({ kind: "crowd", buyers: Number(buyers) })}
+        />
+        <span class="muted">
+          {player.state.isStopped
+            ? "Time is stopped. Press Run to see what an action does."
+            : "Try this: buy, and kill the leader while the order travels."}
+        </span>
+      </div>
+      <div class="row">
+        <Select
+          label="Process"
+          value={target}
+          options={optionsOf(["leader", ...processNames])}
+          choose={(name) => setTarget(name as Target)}
+        />
+        {button("Kill", { kind: "kill", target }, "danger")}
+        {button("Pause", { kind: "pause", target }, "danger")}
+        {button("Wipe disk", { kind: "wipe", target }, "danger")}
+        <span class="action">
+          {button(
+            "Cut",
+            peer === "all" ? { kind: "isolate", target } : { kind: "cut", a: target, b: peer },
+            "danger",
+          )}
+          <Select
+            label="from"
+            value={peer}
+            options={[["all", "all others"], ...optionsOf(processNames)]}
+            choose={(name) => setPeer(name as Target | "all")}
+          />
+        </span>
+        {button("Restart", { kind: "restart", target })}
+        {button("Resume", { kind: "resume", target })}
+        {button("Heal links", { kind: "heal" })}
+        {button("Heal everything", { kind: "heal-all" })}
+      </div>
+    </section>
+  );
+}

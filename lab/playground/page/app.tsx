@@ -1,0 +1,78 @@
+/** The playground's page: the choice of a story, the controls, and both systems side by side. */
+import type { JSX } from "preact";
+import { Empty } from "../../../src/ui/shared/parts.tsx";
+import { storyTitles } from "../protocol.ts";
+import { ActionControls } from "./action-controls.tsx";
+import { Explanation } from "./explanation.tsx";
+import type { Player, PlayerProps } from "./player.ts";
+import { StoryIntroduction, StorySteps } from "./story.tsx";
+import { SystemDetails } from "./system-details.tsx";
+import { SystemPanel } from "./system-panel.tsx";
+import { systemNames } from "./systems.ts";
+import { TimeControls } from "./time-controls.tsx";
+
+function StoryLinks({ player }: { readonly player: Player }): JSX.Element {
+  const current = player.state.view?.story?.name ?? "";
+  return (
+    <nav aria-label="Stories">
+      {Object.entries({ "": "Free play", ...storyTitles }).map(([name, title]) => {
+        const link = name && `story=${name}`;
+        // A link to the current address causes no `hashchange`.
+        const restart = (): void => {
+          if (location.hash.slice(1) === link) void player.open(link);
+        };
+        return (
+          <a
+            key={name}
+            href={`#${link}`}
+            aria-current={name === current ? "page" : undefined}
+            onClick={restart}
+          >
+            {title}
+          </a>
+        );
+      })}
+    </nav>
+  );
+}
+
+function Run(props: PlayerProps): JSX.Element {
+  const { story } = props.view;
+  return (
+    <>
+      {story ? <StoryIntroduction story={story} /> : <ActionControls {...props} />}
+      <TimeControls {...props} />
+      <div class="sides aligned">
+        {systemNames.map((name) => (
+          <SystemPanel key={name} name={name} {...props} />
+        ))}
+      </div>
+      {story?.state === "ended" && <ActionControls {...props} />}
+      {story && <StorySteps story={story} />}
+      <div class="sides">
+        {systemNames.map((name) => (
+          <SystemDetails key={name} name={name} {...props} />
+        ))}
+      </div>
+    </>
+  );
+}
+
+export function App({ player }: { readonly player: Player }): JSX.Element {
+  const { view, failure } = player.state;
+  return (
+    <div class="app">
+      <header>
+        <h1>{document.title}</h1>
+        <p class="muted">
+          Two shops get the same faults. Their code is real; clock, network and disks are simulated.
+        </p>
+      </header>
+      <StoryLinks player={player} />
+      <main class="stack">
+        {view ? <Run player={player} view={view} /> : <Empty>{failure || "Starting both shops …"}</Empty>}
+        <Explanation view={view} />
+      </main>
+    </div>
+  );
+}

@@ -1,0 +1,120 @@
+/**
+ * Two rows of processes, and the messages that travel between them. As in the console's diagram, the links lie in stretched
+ * bands beside the rows, so all coordinates are percentages of a band. Screen readers get the list of messages instead.
+ */
+import type { JSX } from "preact";
+import { centre, Lines, linkState } from "../../../src/ui/console/screens/diagram.tsx";
+import { type MessageView, processNames, type SystemView } from "../protocol.ts";
+import { isInFlight, type Player } from "./player.ts";
+
+const names: readonly string[] = ["buyers", ...processNames];
+const perRow = 3;
+/** In real time, a link is marked for this long after it has carried a message. */
+const flowMs = 300;
+const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
+
+/** One coordinate of the four points of a cubic Bézier curve. */
+type Cubic = readonly [number, number, number, number];
+
+interface Link {
+  readonly a: string;
+  readonly b: string;
+  /** 0 is above the first row, 1 between the rows, and 2 below the second. */
+  readonly band: number;
+  readonly x: Cubic;
+  readonly y: Cubic;
+}
+
+function linkBetween(a: string, b: string): Link {
+  const [i, j] = [names.indexOf(a), names.indexOf(b)];
+  const [from, to] = [centre(i % perRow, perRow), centre(j % perRow, perRow)];
+  const band = Math.floor(i / perRow) + Math.floor(j / perRow);
+  const depth = 55 * (j - i);
+  const y: Cubic = band === 0 ? [100, 10, 10, 100] : band === 1 ? [0, 50, 50, 100] : [0, depth, depth, 0];
+  return { a, b, band, x: [from, from, to, to], y };
+}
+
+const links = [
+  linkBetween("buyers", "frontend-1"),
+  ...processNames.flatMap((a, i) => processNames.slice(i + 1).map((b) => linkBetween(a, b))),
+];
+
+const along = ([a, b, c, d]: Cubic, t: number): number =>
+  (1 - t) ** 3 * a + 3 * (1 - t) ** 2 * t * b + 3 * (1 - t) * t ** 2 * c + t ** 3 * d;
+
+function Message(props: {
+  readonly message: MessageView;
+  readonly link: Link;
+  readonly nowMs: number;
+}): JSX.Element {
+  const { message, link, nowMs } = props;
+  const { sentMs, arrivesMs = Number.POSITIVE_INFINITY, topic, label, isLost } = message;
+  const progress = reducedMotion.matches ? 0.5 : (nowMs - sentMs) / (arrivesMs - sentMs);
+  // Labels keep away from the ends, where the links meet. A lost message gets half of the way.
+  const share = 0.2 + progress * (isLost ? 0.3 : 0.6);
+  const isForward = message.from === link.a;
+  const t = isForward ? share : 1 - share;
+  const arrow = (link.band === 1 ? "↑↓" : "←→")[Number(isForward)];
+  const left = along(link.x, t);
+  return (
+    <span
+      class={`message ${isLost ? "lost" : topic}`}
+      style={{ left: `${left}%`, top: `${along(link.y, t)}%`, translate: `-${left}% -50%` }}
+    >
+      {isLost ? "✗" : arrow} {label}
+    </span>
+  );
+}
+
+export function MessageDiagram(props: {
+  readonly system: SystemView;
+  readonly player: Player;
+  readonly node: (name: string) => JSX.Element;
+}): JSX.Element {
+  const { system, player, node } = props;
+  const { cluster, nowMs } = system;
+  const isRealTime = player.rate === 1;
+  const shown = system.messages.filter(
+    (message) =>
+      (player.state.showsRoutine || message.topic !== "routine") &&
+      isInFlight(message, isRealTime ? nowMs - flowMs : nowMs),
+  );
+  const messagesOn = ({ a, b }: Link): readonly MessageView[] =>
+    shown.filter(({ from, to }) => (from === a && to === b) || (from === b && to === a));
+  const line = (link: Link): JSX.Element => {
+    const { x, y } = link;
+    const [a, b] = [link.a, link.b].map((name) => cluster.processes.find((row) => row.name === name));
+    const state = a && b ? linkState(a, b, cluster) : "works";
+    const path = `M${x[0]},${y[0]} C${x[1]},${y[1]} ${x[2]},${y[2]} ${x[3]},${y[3]}`;
+    return (
+      <path
+        key={path}
+        d={path}
+        class={`link ${state !== "cut" && messagesOn(link).length > 0 ? "flows" : state}`}
+      />
+    );
+  };
+  // Of several messages in one direction only the oldest has a label, because they would cover each other.
+  const labels = (link: Link): readonly JSX.Element[] =>
+    [link.a, link.b]
+      .flatMap((sender) => messagesOn(link).find(({ from }) => from === sender) ?? [])
+      .map((message) => <Message key={message.id} message={message} link={link} nowMs={nowMs} />);
+  const band = (number: number): JSX.Element => {
+    const own = links.filter((link) => link.band === number);
+    return (
+      <div class={`band band-${number}`} aria-hidden="true">
+        <Lines>{own.map(line)}</Lines>
+        {!isRealTime && own.flatMap(labels)}
+      </div>
+    );
+  };
+  return (
+    <div>
+      {band(0)}
+      <div class="nodes">{names.slice(0, perRow).map(node)}</div>
+      {band(1)}
+      <div class="nodes">{names.slice(perRow).map(node)}</div>
+      {band(2)}
+    </div>
+  );
+}

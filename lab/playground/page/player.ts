@@ -1,0 +1,183 @@
+/** Plays a run: decides how much simulated time passes in each frame, and keeps the run's link in the address. */
+import type { Action, MessageView, Request, SystemView, View } from "../protocol.ts";
+import type { Ask } from "./start-worker.ts";
+import { systemNames } from "./systems.ts";
+
+/** Simulated time per real time. `follow` is that slow only while a message travels, and there is no crowd. */
+export const speeds = {
+  follow: { label: "Slow for messages", rate: 1 / 70 },
+  real: { label: "Real time", rate: 1 },
+  slow: { label: "20 times slower", rate: 1 / 20 },
+  slowest: { label: "200 times slower", rate: 1 / 200 },
+} as const;
+export type Speed = keyof typeof speeds;
+
+export interface PlayerState {
+  /** `undefined` until the first run has started. */
+  readonly view: View | undefined;
+  readonly speed: Speed;
+  readonly isStopped: boolean;
+  /** The story or the replay runs to its end as fast as it can. */
+  readonly isSkipping: boolean;
+  readonly showsRoutine: boolean;
+  readonly waitsAfterSteps: boolean;
+  /** Why the last request was refused, or empty. */
+  readonly failure: string;
+}
+
+export interface PlayerProps {
+  readonly player: Player;
+  readonly view: View;
+}
+
+const advanceMsMax = 1_000;
+/** Nobody can follow a message in real time, so fewer frames suffice. */
+const realTimeFrameMs = 80;
+const seedMax = 1_000_000;
+
+export const isInFlight = ({ arrivesMs }: MessageView, nowMs: number): boolean =>
+  arrivesMs !== undefined && arrivesMs > nowMs;
+
+const hasTraffic = ({ messages, nowMs }: SystemView): boolean =>
+  messages.some((message) => message.topic !== "routine" && isInFlight(message, nowMs));
+
+export const isInStory = ({ story }: View): boolean => story !== undefined && story.state !== "ended";
+
+/** Whether a story or a replay decides what happens. */
+export const isScripted = (view: View): boolean => isInStory(view) || view.replay !== undefined;
+
+const awaitsStep = ({ story, replay }: View): boolean => story?.state === "waiting" && replay === undefined;
+
+/** How long a story rests after a step, so that its captions can be read. */
+function readingMs({ story }: View): number {
+  const step = story?.steps[story.begun - 1];
+  return step === undefined ? 0 : 3_000 + 15 * `${step.published}${step.bazaar}`.length;
+}
+
+export class Player {
+  #state: PlayerState = {
+    view: undefined,
+    speed: "follow",
+    isStopped: false,
+    isSkipping: false,
+    showsRoutine: false,
+    // On a narrow screen, the visitor needs time to scroll from one system to the other.
+    waitsAfterSteps: matchMedia("(width < 900px)").matches,
+    failure: "",
+  };
+  readonly #ask: Ask;
+  readonly #onChange: () => void;
+  /** Real time since the story's last step ended. */
+  #restedMs = 0;
+  #unanswered = 0;
+  /** The systems in which time passes. In a story one may wait for the other, even with a message in flight. */
+  #moving = systemNames;
+
+  constructor(ask: Ask, onChange: () => void) {
+    this.#ask = ask;
+    this.#onChange = onChange;
+  }
+
+  get state(): PlayerState {
+    return this.#state;
+  }
+
+  /** Simulated time per real time, at this moment. */
+  get rate(): number {
+    const { view, speed, isStopped, isSkipping } = this.#state;
+    if (view === undefined || isStopped || awaitsStep(view)) return 0;
+    const canFollow = view.buyers === 0 && this.#moving.some((name) => hasTraffic(view[name]));
+    return isSkipping || (speed === "follow" && !canFollow) ? 1 : speeds[speed].rate;
+  }
+
+  set(changes: Partial<PlayerState>): void {
+    this.#state = { ...this.#state, ...changes };
+    this.#onChange();
+  }
+
+  /** Starts the run of a URL fragment. If that is empty or refused, it starts a new run. */
+  async open(link: string): Promise<void> {
+    this.set({ failure: "", isSkipping: false });
+    const isOpen =
+      (link !== "" && (await this.#send({ kind: "open", link }))) ||
+      (await this.#send({ kind: "start", seed: Math.floor(Math.random() * seedMax) }));
+    this.#restedMs = 0;
+    this.set({ isStopped: !isOpen });
+  }
+
+  async act(action: Action): Promise<void> {
+    this.set({ failure: "", isSkipping: false });
+    if (await this.#send({ kind: "act", action })) this.saveLink();
+  }
+
+  async nextStep(): Promise<void> {
+    this.set({ isStopped: false });
+    await this.#beginStep();
+  }
+
+  async nextMessage(): Promise<void> {
+    this.set({ isStopped: true, isSkipping: false });
+    await this.#beginStep();
+    await this.#send({ kind: "next-message", skipsRoutine: !this.#state.showsRoutine });
+  }
+
+  /** Puts the link to the run so far into the address. Returns false if the run is too long for a link. */
+  saveLink(): boolean {
+    const link = this.#state.view?.link;
+    history.replaceState(null, "", `#${link ?? ""}`);
+    return link !== undefined;
+  }
+
+  /** Never ends. A hidden tab gets no frames, so its time stands still. */
+  async play(): Promise<never> {
+    for (let last = performance.now(); ; ) {
+      await new Promise(requestAnimationFrame);
+      const passedMs = performance.now() - last;
+      if (this.rate === 1 && !this.#state.isSkipping && passedMs < realTimeFrameMs) continue;
+      last += passedMs;
+      await this.#frame(Math.min(passedMs, advanceMsMax));
+    }
+  }
+
+  async #frame(passedMs: number): Promise<void> {
+    const { view, speed, isStopped, isSkipping, waitsAfterSteps } = this.#state;
+    // The answer to a visitor's request may outdate the view.
+    if (view === undefined || isStopped || this.#unanswered > 0) return;
+    if (awaitsStep(view)) {
+      this.#restedMs += passedMs;
+      if (isSkipping || view.story?.begun === 0 || (!waitsAfterSteps && this.#restedMs >= readingMs(view)))
+        await this.#beginStep();
+      return;
+    }
+    const ms = isSkipping ? advanceMsMax : passedMs * this.rate;
+    const stopsAtMessage = !isSkipping && speed === "follow" && view.buyers === 0;
+    const hasAdvanced = await this.#send({ kind: "advance", ms, stopsAtMessage });
+    const next = this.#state.view ?? view;
+    this.#moving = systemNames.filter((name) => next[name].nowMs !== view[name].nowMs);
+    const hasEnded = view.replay ? !next.replay : isInStory(view) && !isInStory(next);
+    if (hasEnded || !hasAdvanced) this.set({ isStopped: true, isSkipping: false });
+  }
+
+  async #beginStep(): Promise<void> {
+    const { view } = this.#state;
+    if (view === undefined || !awaitsStep(view) || this.#unanswered > 0) return;
+    this.#restedMs = 0;
+    await this.#send({ kind: "act", action: { kind: "next-step" } });
+  }
+
+  /** Returns whether the worker carried out the request. */
+  async #send(request: Request): Promise<boolean> {
+    this.#unanswered++;
+    if (request.kind !== "advance") this.#moving = systemNames;
+    try {
+      const response = await this.#ask(request);
+      this.set(response.kind === "view" ? { view: response.view } : { failure: response.message });
+      return response.kind === "view";
+    } catch (error) {
+      this.set({ isStopped: true, failure: `The simulation has failed. Reload the page. (${error})` });
+      return false;
+    } finally {
+      this.#unanswered--;
+    }
+  }
+}

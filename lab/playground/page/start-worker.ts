@@ -1,0 +1,26 @@
+/** Starts the worker, whose code is part of the page (scripts/pages.ts). */
+import type { Request, Response } from "../protocol.ts";
+
+/** Sends a request to the worker. Once the worker has failed, all requests are rejected. */
+export type Ask = (request: Request) => Promise<Response>;
+
+export function startWorker(): Ask {
+  const { script, version } = JSON.parse(document.getElementById("worker")?.textContent ?? "{}");
+  const url = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
+  const worker = new Worker(url, { name: version });
+  const waiting: PromiseWithResolvers<Response>[] = [];
+  let failure: Error | undefined;
+  worker.onmessage = ({ data }) => waiting.shift()?.resolve(data);
+  worker.onerror = ({ message }) => {
+    failure = new Error(message);
+    worker.terminate();
+    for (const { reject } of waiting.splice(0)) reject(failure);
+  };
+  return (request) => {
+    if (failure !== undefined) return Promise.reject(failure);
+    const response = Promise.withResolvers<Response>();
+    waiting.push(response);
+    worker.postMessage(request);
+    return response.promise;
+  };
+}

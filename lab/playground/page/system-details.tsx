@@ -1,0 +1,79 @@
+/** What has happened in one system: the checker's proof, the requests with their traces, the messages and the events. */
+import type { ComponentChildren, JSX } from "preact";
+import { useState } from "preact/hooks";
+import { eventRows } from "../../../src/ui/console/screens/timeline-screen.tsx";
+import { duration } from "../../../src/ui/shared/format.ts";
+import { Empty, Section, Table } from "../../../src/ui/shared/parts.tsx";
+import type { MessageView, RequestView } from "../protocol.ts";
+import type { SystemProps } from "./system-panel.tsx";
+import { systemTitles } from "./systems.ts";
+import { seconds } from "./time-controls.tsx";
+
+/** Renders its content only while it is open, because the page is rendered in every frame. */
+function Disclosure(props: {
+  readonly summary: string;
+  readonly children: () => ComponentChildren;
+}): JSX.Element {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>{props.summary}</summary>
+      {isOpen && props.children()}
+    </details>
+  );
+}
+
+const requestText = ({ text, answer }: RequestView): string =>
+  `${text}: ${answer ? `${answer.text}, after ${duration(answer.tookMs)}` : "waits …"}`;
+
+function messageState({ isLost, arrivesMs }: MessageView, nowMs: number): string {
+  if (isLost) return "lost";
+  if (arrivesMs === undefined) return "held up";
+  return arrivesMs > nowMs ? "travels" : "arrived";
+}
+
+export function SystemDetails({ name, player, view }: SystemProps): JSX.Element {
+  const { verdict, requests, messages, events, nowMs } = view[name];
+  const isBlamed = ({ id }: RequestView): boolean => verdict.requests.includes(id);
+  const listed = requests.filter((request) => request.by === "visitor" || isBlamed(request));
+  const messageTable = (): JSX.Element => (
+    <Table label={`${systemTitles[name]}: messages`} columns={["Sent", "From", "To", "Message", "State"]}>
+      {messages
+        .filter(({ topic }) => player.state.showsRoutine || topic !== "routine")
+        .toReversed()
+        .map((message) => (
+          <tr key={message.id} class={message.isLost ? "bad" : ""}>
+            <td>{seconds(message.sentMs)}</td>
+            <td>{message.from}</td>
+            <td>{message.to}</td>
+            <td class="wraps">{message.label}</td>
+            <td>{messageState(message, nowMs)}</td>
+          </tr>
+        ))}
+    </Table>
+  );
+  return (
+    <Section title={`${systemTitles[name]}: requests`}>
+      {listed.length === 0 && <Empty>Your requests appear here.</Empty>}
+      <ol class="requests">
+        {listed.map((request) => (
+          <li key={request.id} class={isBlamed(request) ? "blamed" : ""}>
+            {requestText(request)}
+            {request.trace.length > 0 && (
+              <Disclosure summary="Trace">
+                {() => <pre tabIndex={0}>{request.trace.join("\n")}</pre>}
+              </Disclosure>
+            )}
+          </li>
+        ))}
+      </ol>
+      {verdict.proof !== undefined && (
+        <Disclosure summary="The checker's proof">{() => <pre tabIndex={0}>{verdict.proof}</pre>}</Disclosure>
+      )}
+      <Disclosure summary="Messages, newest first">{messageTable}</Disclosure>
+      <Disclosure summary="Events, newest first">
+        {() => <ol class="events flat">{eventRows(events.toReversed(), seconds)}</ol>}
+      </Disclosure>
+    </Section>
+  );
+}

@@ -1,0 +1,126 @@
+/** One system at this moment: its stock, its processes with their caches and logs, and the checkers' verdict. */
+import type { JSX } from "preact";
+import { ProcessNode } from "../../../src/ui/console/screens/diagram.tsx";
+import { formatInteger } from "../../../src/ui/shared/format.ts";
+import { Section } from "../../../src/ui/shared/parts.tsx";
+import type { LogView, SystemName, SystemView } from "../protocol.ts";
+import { MessageDiagram } from "./message-diagram.tsx";
+import type { PlayerProps } from "./player.ts";
+import { systemTitles } from "./systems.ts";
+
+export interface SystemProps extends PlayerProps {
+  readonly name: SystemName;
+}
+
+const catalogTexts = {
+  published: "Keeps the stock, apart from the orders.",
+  bazaar: "Answers look-ups from a copy of the stock.",
+} as const;
+
+const verdictTexts = { holds: "✓ Correct so far.", broken: "✗ Violation.", undecided: "Undecided." } as const;
+
+const entriesShown = 4;
+const requestsShown = 2;
+
+function Buyers({ system }: { readonly system: SystemView }): JSX.Element {
+  return (
+    <div class="node buyers">
+      <b>buyers</b>
+      {system.requests.slice(-requestsShown).map(({ id, text, answer }) => (
+        <small key={id} class={system.verdict.requests.includes(id) ? "blamed" : ""}>
+          {text}: <strong>{answer?.text ?? "waits …"}</strong>
+        </small>
+      ))}
+    </div>
+  );
+}
+
+function Cache({ system }: { readonly system: SystemView }): JSX.Element {
+  const { items, lease } = system.cache;
+  const leaseText = lease && (lease.leftMs > 0 ? `${formatInteger(lease.leftMs)} ms` : "expired");
+  return (
+    <>
+      <small>
+        Cache:{" "}
+        <strong>
+          {items.map(({ item, quantity }) => `${item}\u00a0${formatInteger(quantity)}`).join(", ") || "empty"}
+        </strong>
+      </small>
+      <small>Lease: {leaseText ?? "none"}</small>
+      {lease && (
+        <span class="bar">
+          <i style={{ width: `${(100 * lease.leftMs) / lease.lengthMs}%` }} />
+        </span>
+      )}
+    </>
+  );
+}
+
+/** `blamed`: the ids of the requests that the verdict points at. */
+function Log({ log, blamed }: { readonly log: LogView; readonly blamed: readonly number[] }): JSX.Element {
+  const { process, commitIndex } = log;
+  const entries = log.entries.slice(-entriesShown);
+  const rows = entries.map(({ index, term, kind, label, requests }) => (
+    <li key={index} class={`entry ${kind}${requests.some((id) => blamed.includes(id)) ? " blamed" : ""}`}>
+      {term !== undefined && <i>{index}</i>}
+      {kind === "repeat" ? `repeat: ${label}` : label}
+    </li>
+  ));
+  if (commitIndex !== undefined) {
+    const committed = entries.filter(({ index }) => index <= commitIndex).length;
+    rows.splice(
+      committed,
+      0,
+      <li key="commit" class="commit">
+        ↑ committed
+      </li>,
+    );
+  }
+  return (
+    <ol class="log" aria-label={`Log of ${process}`}>
+      {rows.length > 0 ? rows : <li class="muted">The log is empty.</li>}
+    </ol>
+  );
+}
+
+export function SystemPanel({ name, player, view }: SystemProps): JSX.Element {
+  const system = view[name];
+  const { cluster, verdict } = system;
+  const { story } = view;
+  const node = (process: string): JSX.Element => {
+    const row = cluster.processes.find((each) => each.name === process);
+    if (row === undefined) return <Buyers key={process} system={system} />;
+    const log = system.logs.find((each) => each.process === process);
+    return (
+      <ProcessNode key={process} row={row} cluster={cluster}>
+        {row.role === "frontend" && <Cache system={system} />}
+        {row.role === "catalog" && <small>{catalogTexts[name]}</small>}
+        {log && <Log log={log} blamed={verdict.requests} />}
+      </ProcessNode>
+    );
+  };
+  const stock = (
+    <p class="stock">
+      In stock:
+      {system.stock.map(({ item, quantity }) => (
+        <span key={item}>
+          {item} <b>{formatInteger(quantity)}</b>
+        </span>
+      ))}
+    </p>
+  );
+  return (
+    <Section title={systemTitles[name]} aside={stock}>
+      <MessageDiagram system={system} player={player} node={node} />
+      <p class={story ? "caption" : ""} aria-live="polite">
+        {story?.steps[story.begun - 1]?.[name]}
+      </p>
+      <p class={`promise ${verdict.kind}`}>
+        <span class="verdict" role="status">
+          {verdict.kind === "holds" && story?.state === "ended" ? "✓ Survived." : verdictTexts[verdict.kind]}
+        </span>{" "}
+        {verdict.text}
+      </p>
+    </Section>
+  );
+}

@@ -1,0 +1,101 @@
+/** The playground's page in a real browser: from a file, without a network, and by keyboard. lab/playground tests every story. */
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { pathToFileURL } from "node:url";
+import { gzipSync } from "node:zlib";
+import { buildPlayground } from "../../scripts/playground/build.ts";
+import { assertAccessible, launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
+import { isFullDepth } from "./market.test-support.ts";
+
+test("the playground", { skip: withoutChromium }, async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "bazaar-playground-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, "playground.html");
+  const address = pathToFileURL(file).href;
+  await buildPlayground(file);
+  const browser = await launchChromium();
+  t.after(() => browser.close());
+  const page = await browser.newPage({
+    offline: true,
+    reducedMotion: "reduce",
+    viewport: { width: 360, height: 740 },
+  });
+  // A new run draws its seed.
+  await page.addInitScript("Math.random = () => 0.5");
+  const wrong: string[] = [];
+  watchPage(page, address, wrong);
+  const press = (name: string): Promise<void> =>
+    page.getByRole("button", { name, exact: true }).press("Enter");
+  const texts = (selector: string): Promise<string[]> => page.locator(selector).allTextContents();
+  const untilStopped = (): Promise<void> => page.getByRole("button", { name: "Run", exact: true }).waitFor();
+  const playStory = async (url: string): Promise<void> => {
+    await page.goto(url);
+    await press("Skip to the end");
+    await untilStopped();
+  };
+
+  await t.test("is less than 1 MB gzipped", () => assert(gzipSync(readFileSync(file)).length < 1_000_000));
+
+  await t.test("gives a story's verdicts, and points at the order, at the width of a phone", async () => {
+    await playStory(`${address}#story=leader-dies`);
+    assert.deepEqual(await texts(".verdict"), ["✗ Violation.", "✓ Survived."]);
+    assert.match((await texts(".requests .blamed")).join(), /Buy/);
+    for (const summary of await page.locator("summary").all()) await summary.press("Enter");
+    assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 360);
+    await assertAccessible(page, "a story");
+  });
+
+  await t.test("refuses a damaged link, keeps its text out of the page, and starts a new run", async () => {
+    await page.goto(`${address}#story=<img/src/onerror=alert(1)>`);
+    assert.match((await page.getByRole("alert").textContent()) ?? "", /link/);
+    await page.getByText("Try this").waitFor();
+    assert.equal(await page.locator("img").count(), 0);
+  });
+
+  await t.test("steps by one message, which does not move with reduced motion", async () => {
+    await page.setViewportSize({ width: 1280, height: 800 });
+    await page.emulateMedia({ colorScheme: "dark" });
+    await press("Stop");
+    await press("Buy");
+    await page.locator(".message").first().waitFor();
+    const [before = ""] = await texts("#clock");
+    await press("Next message");
+    await page.locator("#clock", { hasNotText: before }).waitFor();
+    assert.equal(await page.evaluate("document.getAnimations().length"), 0);
+    await assertAccessible(page, "free play");
+  });
+
+  await t.test("replays a link in a new page, with the same events", async () => {
+    await page.getByLabel("Speed").selectOption("real");
+    await press("Kill");
+    await press("Run");
+    await page
+      .getByLabel("Bazaar: requests")
+      .getByText(/, after/)
+      .waitFor();
+    await press("Stop");
+    // The worker answers in order, so once this action is shown, no frame is under way.
+    await press("Look up");
+    await page.getByLabel("Bazaar: requests").getByText("Look up Lamp:").waitFor();
+    await press("Copy link");
+    const state = "#hashes, #clock, .stock, .log";
+    const original = await texts(state);
+    await page.reload();
+    await press("Skip to the end");
+    await untilStopped();
+    assert.deepEqual(await texts(state), original);
+  });
+
+  if (isFullDepth)
+    await t.test("shows a violation on Bazaar's side with a deliberate bug built in", async () => {
+      const mutated = join(directory, "mutant.html");
+      await buildPlayground(mutated, "sessions-not-looked-up");
+      await playStory(`${pathToFileURL(mutated)}#story=reply-lost`);
+      assert.deepEqual(await texts(".verdict"), ["✗ Violation.", "✗ Violation."]);
+    });
+
+  assert.deepEqual(wrong, []);
+});
