@@ -43,6 +43,7 @@ test("a sale is created, shown, paused, resumed, ended and listed", async () => 
   );
   assert.match(await sale("show", "laces/2"), /^units +5 available, 0 held$/m);
   assert.match((await market().run("doctor")).stdout, /^notice +sales: The sale "laces\/2" may admit more/m);
+  assert.match(await sale("pace", "laces/2", "--pacing", "total"), /^pacing +by the total stock$/m);
   assert.match(await sale("pause", "laces/2"), /^sale laces\/2 is paused/);
   assert.equal(JSON.parse(await sale("resume", "laces/2", "--json")).status, "open");
   assert.match(await sale("end", "laces/2"), /^sale laces\/2 is ended/);
