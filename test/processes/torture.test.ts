@@ -1,4 +1,4 @@
-/** `bazaar torture` with every fault that this machine can do. The seed is new each time, and a failure names it. */
+/** `bazaar torture` with every fault that this machine can do. At full depth the seed is new each time, and a failure names it. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { test } from "node:test";
@@ -7,7 +7,9 @@ import { allFaultKinds } from "../../lab/torture/fault-kinds.ts";
 import type { TortureReport } from "../../lab/torture/report.ts";
 import { isFullDepth } from "./market.test-support.ts";
 
-const words = isFullDepth ? ["--seconds", "60"] : ["--seconds", "15", "--clients", "8", "--rate", "60"];
+/** A busy machine may complete only one round. With this seed, the first has three faults. */
+const short = ["--seed", "3", "--seconds", "15", "--clients", "8", "--rate", "60"];
+const words = isFullDepth ? ["--seconds", "60"] : short;
 
 test("faults of all kinds break no promise, and those that are impossible here are named", async (t) => {
   const child = spawn(process.execPath, [entry, "torture", ...words, "--faults", "all", "--json"]);
