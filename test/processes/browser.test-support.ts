@@ -69,14 +69,17 @@ export function watchPage(
 /** Runs axe-core in the page. The policy of the page allows no other script, so it is evaluated by the test. */
 export async function assertAccessible(page: Page, screen: string): Promise<void> {
   const { default: axe } = await import("axe-core");
-  await page.evaluate(axe.source);
+  if (!(await page.evaluate("'axe' in globalThis"))) await page.evaluate(axe.source);
   const found = await page.evaluate(async () => {
     const { axe: runner } = globalThis as unknown as {
       axe: {
-        run(): Promise<{ violations: { id: string; nodes: { html: string; failureSummary: string }[] }[] }>;
+        run(
+          options: object,
+        ): Promise<{ violations: { id: string; nodes: { html: string; failureSummary: string }[] }[] }>;
       };
     };
-    return (await runner.run()).violations.map(
+    // All rules still run, but axe does not describe each element that passes them.
+    return (await runner.run({ resultTypes: ["violations"] })).violations.map(
       ({ id, nodes }) => `${id}: ${nodes[0]?.html} ${nodes[0]?.failureSummary}`,
     );
   });

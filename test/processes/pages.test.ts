@@ -1,4 +1,5 @@
 /** Every page that a market and its console serve or save, in a real browser: none may have an error. */
+
 import assert from "node:assert/strict";
 import { after, type TestContext, test } from "node:test";
 import { pathToFileURL } from "node:url";
@@ -14,7 +15,7 @@ import {
   withoutChromium as skip,
   watchPage,
 } from "./browser.test-support.ts";
-import { shareMarket } from "./market.test-support.ts";
+import { isFullDepth, shareMarket } from "./market.test-support.ts";
 
 const market = shareMarket({
   orders: 1,
@@ -110,7 +111,11 @@ test("every page that the start page leads to opens without an error, and fits a
   const { page, wrong } = await open(t, url);
   await page.setViewportSize({ width: 360, height: 700 });
   const seen = new Set(["/", "/api"]);
+  // All pages of the manual have one frame and style, and html-pages.test.ts renders each of them.
+  const isSkipped = (path: string): boolean =>
+    !isFullDepth && path.endsWith(".md") && !/\/(README|measurements|api)\.md$/.test(path);
   for (const path of seen) {
+    if (isSkipped(path)) continue;
     const reply = await page.goto(url + path);
     if (reply?.headers()["content-type"]?.startsWith("text/html"))
       assert.ok(await page.evaluate("document.documentElement.scrollWidth <= 360"), `${path} is too wide`);
@@ -132,6 +137,9 @@ test("the start page, the manual and the reference are accessible, also dark on 
   const check = async (path: string): Promise<void> => {
     await page.goto(url + path);
     await page.locator("h2").first().waitFor();
+    // One function draws all requests of the reference, and axe takes long for each.
+    if (!isFullDepth)
+      await page.evaluate("document.querySelectorAll('.request').forEach((one, i) => i % 8 && one.remove())");
     await assertAccessible(page, path);
   };
   for (const path of ["/", "/docs/course/1-durable.md", "/openapi.html"]) await check(path);
@@ -170,7 +178,8 @@ const formOf = (page: Page, name: string): Locator => page.locator(`//h3[.="${na
 
 /** Sends a form of the reference, and returns the reply that it shows, which must have status 200. */
 async function send(form: Locator): Promise<string> {
-  await form.getByRole("button", { name: "Send" }).click();
+  // A real click scrolls and draws the long page. proxies.test.ts makes one.
+  await form.getByRole("button", { name: "Send" }).dispatchEvent("click");
   const shown = (await form.locator("[aria-live]").filter({ hasText: /\w/ }).textContent()) ?? "";
   assert.match(shown, /^200 /);
   return shown;

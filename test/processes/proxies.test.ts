@@ -164,9 +164,10 @@ for (const name of ["nginx", "caddy"] as const) {
         const page = await browser.newPage({ ignoreHTTPSErrors: true });
         const wrong: string[] = [];
         watchPage(page, origin, wrong);
-        for (const base of isFullDepth || name === "nginx" ? ["", "/api", "/api/-"] : [""]) {
+        for (const base of isFullDepth ? ["", "/api", "/api/-"] : [name === "nginx" ? "/api/-" : ""]) {
           await page.goto(`${origin}/bazaar${base}/openapi.html`);
-          const form = page.getByRole("form", { name: "GET /stocks/{name}", exact: true });
+          // `getByRole` would compute the name of every form of this long page, at each step.
+          const form = page.locator('//h3[.="GET /stocks/{name}"]/following::form[1]');
           await form.getByRole("button", { name: "Send" }).click();
           assert.match(
             (await form.locator("[aria-live]").filter({ hasText: /\w/ }).textContent()) ?? "",
@@ -188,7 +189,7 @@ for (const name of ["nginx", "caddy"] as const) {
         const browser = await launchChromium();
         t.after(() => browser.close());
         const page = await browser.newPage({ ignoreHTTPSErrors: true, bypassCSP: true });
-        await page.goto(`${origin}/bazaar/openapi.html`);
+        await page.goto(`${origin}/bazaar/livez`);
         await page.evaluate(`window.live = new Set();
         for (let i = 0; i < 8; i++) new EventSource("live?name=FishCo").onmessage = () => live.add(i);`);
         await eventually("an event in each stream", async () => (await page.evaluate("live.size")) === 8);
