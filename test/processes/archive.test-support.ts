@@ -1,8 +1,10 @@
 /** What every kind of archive must survive. */
+
 import assert from "node:assert/strict";
 import { globSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market, MarketOptions } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
@@ -57,6 +59,8 @@ function buy(hosts: readonly Market[]) {
   let isOver = false;
   const buyers = Array.from({ length: 8 }, async (_, buyer) => {
     for (let i = 0; !isOver; ) {
+      // Buyers without pauses would take the processors from the other tests.
+      if (!isFullDepth) await sleep(80);
       const reference = `buyer-${buyer}-${i}`;
       const body = { name: "FishCo", quantity: 1, type: i % 2 === 0 ? "sell" : "buy", reference };
       const url = `${hosts[buyer % hosts.length]?.url}/orders`;
@@ -87,7 +91,7 @@ export async function loseEverything(
   const [first] = hosts;
   const { acknowledged, stop } = buy(hosts);
   const more = (): Promise<unknown> => {
-    const goal = acknowledged.length + (isFullDepth ? 1_500 : 150);
+    const goal = acknowledged.length + (isFullDepth ? 1_500 : 50);
     return eventually("more orders", () => acknowledged.length >= goal, 60_000);
   };
   let [archivedMs, lostMs] = [0, 0];

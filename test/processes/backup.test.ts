@@ -174,9 +174,11 @@ test("a backup never replaces a file unasked, and an interrupted restore is done
   const started = await bazaar("up", "--data", directory, "--port", "0");
   assert.equal(started.code, 2);
   assert.match(started.stderr, /A backup was being restored in .*, and that was interrupted/);
-  const restored = await bazaar("restore", file, "--data", directory, "--orders", "3");
+  // The test above restores three replicas.
+  const replicas = isFullDepth ? 3 : 1;
+  const restored = await bazaar("restore", file, "--data", directory, "--orders", `${replicas}`);
   assert.equal(restored.code, 0, restored.stderr);
   const next = await startMarket(t, { catalogs: 0, prepare: (data) => renameSync(directory, data) });
   assert.equal((await order(next, "mine")).headers.get("idempotent-replayed"), "true");
-  assert.equal((await next.processes("order")).length, 3);
+  assert.equal((await next.processes("order")).length, replicas);
 });

@@ -1,10 +1,12 @@
 /** More connections than a process may have open files: idle ones make room, and only busy ones cause refusals. */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { call, dataOf, metric } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
+import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { startMarket } from "./market.test-support.ts";
 
 const openFilesMax = 320;
@@ -91,9 +93,13 @@ async function isServed(url: string): Promise<boolean> {
   );
 }
 
-test("with 4,096 open files, 6,000 waiting buyers are all answered, and so is the shop's next order", async (t) => {
-  await orderBehindCrowd(await startMarket(t, { openFilesMax: 4_096, standalone: true }), 6_000);
-});
+// The test below orders behind a smaller crowd.
+fullTest(
+  "with 4,096 open files, 6,000 waiting buyers are all answered, and so is the shop's next order",
+  async (t) => {
+    await orderBehindCrowd(await startMarket(t, { openFilesMax: 4_096, standalone: true }), 6_000);
+  },
+);
 
 test("two front-ends refuse connections only while all of theirs are busy", async (t) => {
   const market = await startMarket(t, { openFilesMax, frontends: 2, orders: 1, catalogs: 0 });

@@ -25,6 +25,7 @@ const items = [
 ];
 const market = shareMarket({
   definition: { name: "tickets", resource: "tickets", currency: "EUR", sides: ["buy", "sell"], items },
+  catalogs: 1,
   words: ["--control", "--lab"],
 });
 

@@ -3,9 +3,11 @@
  * also if the copy is interrupted on either side, and if its database was damaged. The long form:
  * `npm run proof -- catch-up`.
  */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { present } from "../../src/lib/assert.ts";
+import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { databaseDamages, surviveDatabaseDamage } from "./database-damage.test-support.ts";
 import { isFullDepth } from "./market.test-support.ts";
 import {
@@ -47,9 +49,9 @@ test("a replica that was down for longer than the log is kept copies another's s
   assert.match(market.said, said);
 });
 
+// copy-state.test.ts interrupts a copy on either side.
 for (const side of ["the source", "the replica itself"] as const) {
-  if (side === "the replica itself" && !isFullDepth) continue;
-  test(`a copy starts again if ${side} is killed in the middle`, async () => {
+  fullTest(`a copy starts again if ${side} is killed in the middle`, async () => {
     const { market, ledger } = scene();
     const timeline = await market.watch();
     const victim = present((await market.followers())[0], "a follower");

@@ -1,4 +1,5 @@
 /** `up --dialect NAME` answers the clients of a published system as its documents say. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
@@ -8,13 +9,19 @@ import { dialectNames } from "../../src/protocol/dialects.ts";
 import { orderTimes } from "../../src/protocol/request-deadlines.ts";
 import { ordersOf } from "../proof/large-market.ts";
 import { assertExchange, conversations } from "./documented-exchanges.test-support.ts";
-import { leaseWithinMs, startMarket } from "./market.test-support.ts";
+import { isFullDepth, leaseWithinMs, startMarket } from "./market.test-support.ts";
 import { publishedClients } from "./published-clients.test-support.ts";
 import { killLeader, Visitor } from "./visitor.test-support.ts";
 
 for (const dialect of dialectNames) {
+  // demo.test.ts and package.test.ts kill a leader under the clients of other dialects.
+  const hasFailover = isFullDepth || dialect === "asterix";
   test(`the clients of ${dialect} are answered as its documents say`, async (t) => {
-    const market = await startMarket(t, { catalogs: 1, words: ["--dialect", dialect] });
+    const market = await startMarket(t, {
+      orders: hasFailover ? 3 : 1,
+      catalogs: 1,
+      words: ["--dialect", dialect],
+    });
     const { url } = market;
     const { contentType, exchanges, leaderless } = conversations[dialect];
     const { resource } = await market.status();
@@ -39,17 +46,18 @@ for (const dialect of dialectNames) {
     assert.equal(missing.status, 404, "the API is complete under /api");
     assert.match(missing.body, /order-not-found/);
 
-    await t.test("`shop` in its words survives a killed leader, and no outcome is unknown", async (t) => {
+    const does = hasFailover ? "survives a killed leader" : "places orders";
+    await t.test(`\`shop\` in its words ${does}, and no outcome is unknown`, async (t) => {
       const before = await ordersOf(market);
       // Few at a time: of books there are 35 copies.
       const visitor = new Visitor(t, market, "--dialect", dialect, "--quantity", "1", "--rate", "10");
       await eventually("the first orders", async () => (await ordersOf(market)) > before + 1);
-      await killLeader(market, 1);
+      if (hasFailover) await killLeader(market, 1);
       const { ordersUnknown, ordersPlaced } = await visitor.leave();
       assert.deepEqual([ordersUnknown, ordersPlaced], [0, (await ordersOf(market)) - before]);
     });
 
-    for (const name of await market.followers()) await market.hold(name);
+    for (const name of hasFailover ? await market.followers() : ["order-1"]) await market.hold(name);
     // An order that comes earlier waits for the next leader, as it should.
     const isLost = async (): Promise<boolean> => {
       const { headers } = await call(`${url}/api/${resource}?consistency=stale`);

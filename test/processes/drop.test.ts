@@ -1,4 +1,5 @@
 /** The shop in examples/drop in a real browser, as docs/run-a-sale.md describes it. */
+
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -12,7 +13,7 @@ import { present } from "../../src/lib/assert.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { assertAccessible, launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
 import { startProgram } from "./drop.test-support.ts";
-import { cleanUp, temporaryDirectory } from "./market.test-support.ts";
+import { cleanUp, isFullDepth, temporaryDirectory } from "./market.test-support.ts";
 
 const withinMs = 60_000;
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
@@ -238,84 +239,87 @@ test("two buyers fight for the last pair, and every payment ends as one order or
   assert.deepEqual([drop.child.exitCode, existsSync(data)], [0, false]);
 });
 
-test("from payment to parcel, exchange and return, the stock equals the shelf and the report the balance", {
-  skip: withoutChromium,
-}, async (t) => {
-  const { drop, data, browser, marketUrl, standInUrl, token, operator, wrong, openTab, newBuyer } =
-    await startDrop(t, 0);
-  const today = (): string => new Date().toISOString().slice(0, 10);
-  const from = today();
-  const [small, large] = ["Tern 01 / 41", "Tern 01 / 42"] as const;
-  /** Each size has the pairs that lie on the shelf, and those of them that are not sold. */
-  const assertStock = async (...expected: (readonly [shelf: number, unsold: number])[]): Promise<void> => {
-    const items = (await operator.allItems()).filter(({ name }) => name === small || name === large);
-    assert.deepEqual(
-      items.map(({ onHand, quantity }) => [onHand, quantity]),
-      expected,
-    );
-  };
-  const ada = await newBuyer("light");
-  const payments = await openTab(ada.context(), standInUrl);
-  const assertBalance = async (cents: number): Promise<void> => {
-    await payments.reload();
-    const shown = await payments.getByText(/^Balance/).textContent();
-    const { total } = await operator.salesReport({ from, to: today() });
-    assert.deepEqual([Math.round(100 * Number(shown?.split("€")[1])), total.netMinor], [cents, cents]);
-  };
+// office.test.ts uses these screens, and drop-payments.test.ts has the shop's refunds.
+if (isFullDepth) {
+  test("from payment to parcel, exchange and return, the stock equals the shelf and the report the balance", {
+    skip: withoutChromium,
+  }, async (t) => {
+    const { drop, data, browser, marketUrl, standInUrl, token, operator, wrong, openTab, newBuyer } =
+      await startDrop(t, 0);
+    const today = (): string => new Date().toISOString().slice(0, 10);
+    const from = today();
+    const [small, large] = ["Tern 01 / 41", "Tern 01 / 42"] as const;
+    /** Each size has the pairs that lie on the shelf, and those of them that are not sold. */
+    const assertStock = async (...expected: (readonly [shelf: number, unsold: number])[]): Promise<void> => {
+      const items = (await operator.allItems()).filter(({ name }) => name === small || name === large);
+      assert.deepEqual(
+        items.map(({ onHand, quantity }) => [onHand, quantity]),
+        expected,
+      );
+    };
+    const ada = await newBuyer("light");
+    const payments = await openTab(ada.context(), standInUrl);
+    const assertBalance = async (cents: number): Promise<void> => {
+      await payments.reload();
+      const shown = await payments.getByText(/^Balance/).textContent();
+      const { total } = await operator.salesReport({ from, to: today() });
+      assert.deepEqual([Math.round(100 * Number(shown?.split("€")[1])), total.netMinor], [cents, cents]);
+    };
 
-  await press(ada, "Join the queue");
-  await choose(ada, 41);
-  await press(ada, "Put in the basket");
-  await press(ada, "Pay now");
-  await ada.getByLabel("Promotion code").fill("TEN");
-  await press(ada, "Apply");
-  await sees(ada, "€139");
-  await ada.getByLabel("Street").fill("Lindenweg 3");
-  await press(ada, "Pay by card");
-  await sees(ada, "They are yours");
-  await assertBalance(14_900 + 490 - 1_490);
+    await press(ada, "Join the queue");
+    await choose(ada, 41);
+    await press(ada, "Put in the basket");
+    await press(ada, "Pay now");
+    await ada.getByLabel("Promotion code").fill("TEN");
+    await press(ada, "Apply");
+    await sees(ada, "€139");
+    await ada.getByLabel("Street").fill("Lindenweg 3");
+    await press(ada, "Pay by card");
+    await sees(ada, "They are yours");
+    await assertBalance(14_900 + 490 - 1_490);
 
-  const office = await openTab(await browser.newContext({ locale: "en-GB" }), `${marketUrl}/office`);
-  const dialog = office.getByRole("dialog");
-  const follow = async (...names: string[]): Promise<void> => {
-    for (const name of names) await office.getByRole("link", { name, exact: true }).first().click();
-  };
-  const submit = async (action: string, fields: Record<string, string>, button = action): Promise<void> => {
-    await press(office, action);
-    for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label).first().fill(value);
-    if (action === "Exchange") await press(office, "Review");
-    await dialog.getByRole("button", { name: button, exact: true }).click();
-    await dialog.waitFor({ state: "hidden" });
-  };
-  await office.getByLabel("Your key").fill(token);
-  await office.keyboard.press("Enter");
+    const office = await openTab(await browser.newContext({ locale: "en-GB" }), `${marketUrl}/office`);
+    const dialog = office.getByRole("dialog");
+    const follow = async (...names: string[]): Promise<void> => {
+      for (const name of names) await office.getByRole("link", { name, exact: true }).first().click();
+    };
+    const submit = async (action: string, fields: Record<string, string>, button = action): Promise<void> => {
+      await press(office, action);
+      for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label).first().fill(value);
+      if (action === "Exchange") await press(office, "Review");
+      await dialog.getByRole("button", { name: button, exact: true }).click();
+      await dialog.waitFor({ state: "hidden" });
+    };
+    await office.getByLabel("Your key").fill(token);
+    await office.keyboard.press("Enter");
 
-  // Of nine pairs one is missing. Ada's is still on the shelf, and is counted.
-  await follow("Items", small);
-  await submit("Count", { "Units counted": "8" }, "Save");
-  await assertStock([8, 7], [12, 12]);
+    // Of nine pairs one is missing. Ada's is still on the shelf, and is counted.
+    await follow("Items", small);
+    await submit("Count", { "Units counted": "8" }, "Save");
+    await assertStock([8, 7], [12, 12]);
 
-  await follow("To ship", "#0");
-  await office.getByRole("heading", { name: /^Order #?0/ }).waitFor();
-  await office.getByText("Erika Muster, Lindenweg 3, Berlin, DE").waitFor();
-  await submit("Mark as fulfilled", { Tracking: "DHL 1" });
-  assert.equal((await bazaar("kill", "leader", "--data", data)).code, 0);
-  await assertStock([7, 7], [12, 12]);
-  await ada.reload();
-  await sees(ada, "On their way");
+    await follow("To ship", "#0");
+    await office.getByRole("heading", { name: /^Order #?0/ }).waitFor();
+    await office.getByText("Erika Muster, Lindenweg 3, Berlin, DE").waitFor();
+    await submit("Mark as fulfilled", { Tracking: "DHL 1" });
+    assert.equal((await bazaar("kill", "leader", "--data", data)).code, 0);
+    await assertStock([7, 7], [12, 12]);
+    await ada.reload();
+    await sees(ada, "On their way");
 
-  await submit("Exchange", { [small]: "1", "New items": large });
-  await drop.says(/thank you for order 1/);
-  await assertStock([8, 8], [12, 11]);
-  await assertBalance(13_900);
-  await submit("Mark as fulfilled", { Tracking: "DHL 2" });
-  await assertStock([8, 8], [11, 11]);
+    await submit("Exchange", { [small]: "1", "New items": large });
+    await drop.says(/thank you for order 1/);
+    await assertStock([8, 8], [12, 11]);
+    await assertBalance(13_900);
+    await submit("Mark as fulfilled", { Tracking: "DHL 2" });
+    await assertStock([8, 8], [11, 11]);
 
-  await follow("Orders", "#1");
-  await submit("Return units", { [large]: "1" }, "Return them");
-  await drop.says(/^refunded pi_\w+: order 1 has a return/m);
-  await assertStock([8, 8], [12, 12]);
-  await assertBalance(490);
-  assert.deepEqual(wrong, []);
-  assert.doesNotMatch(drop.output.stderr, /by hand/);
-});
+    await follow("Orders", "#1");
+    await submit("Return units", { [large]: "1" }, "Return them");
+    await drop.says(/^refunded pi_\w+: order 1 has a return/m);
+    await assertStock([8, 8], [12, 12]);
+    await assertBalance(490);
+    assert.deepEqual(wrong, []);
+    assert.doesNotMatch(drop.output.stderr, /by hand/);
+  });
+}

@@ -1,4 +1,5 @@
 /** `up --archive` on a data directory that was lost. */
+
 import assert from "node:assert/strict";
 import {
   cpSync,
@@ -22,7 +23,7 @@ import { compareWhileRunning } from "../../src/storage/archive/comparison/record
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
 import { acknowledgeWarnings, notesIn } from "../../src/storage/archive/shipping/local-notes.ts";
 import { backdateArchive, caughtUp } from "./archive.test-support.ts";
-import { cleanUp, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
+import { cleanUp, isFullDepth, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
 const buy = async ({ url }: Market) =>
   dataOf(await call(`${url}/orders`, { body: { name: "FishCo", quantity: 1 } })).number;
@@ -121,16 +122,19 @@ test("a market whose data is lost is not created again", async (t) => {
     assert.deepEqual([await acknowledged(), await acknowledged()], [1, 0]);
   });
 
-  await t.test("an unreadable archive gives a warning, and an alarm when it is back", async (t) => {
-    const mount = market.file("mount");
-    const second = await startMarket(t, { standalone: true, words: ["--archive", join(mount, "shop")] });
-    await eventually("the warning", () => /was not checked for sales/.test(second.said));
-    await buy(second);
-    mkdirSync(mount);
-    renameSync(copyOfArchive(), join(mount, "shop"));
-    await eventually("the alarm", () => /may be sold twice/.test(second.said), 90_000);
-    assert.match((await second.run("doctor")).stdout, new RegExp(`may be sold twice\\n.*${id}`));
-  });
+  // The step above raises the same alarm, and outdated-data.test.ts shows that a running market checks again.
+  if (isFullDepth) {
+    await t.test("an unreadable archive gives a warning, and an alarm when it is back", async (t) => {
+      const mount = market.file("mount");
+      const second = await startMarket(t, { standalone: true, words: ["--archive", join(mount, "shop")] });
+      await eventually("the warning", () => /was not checked for sales/.test(second.said));
+      await buy(second);
+      mkdirSync(mount);
+      renameSync(copyOfArchive(), join(mount, "shop"));
+      await eventually("the alarm", () => /may be sold twice/.test(second.said), 90_000);
+      assert.match((await second.run("doctor")).stdout, new RegExp(`may be sold twice\\n.*${id}`));
+    });
+  }
 
   await t.test(
     "the host of --create-on refuses and restores too",

@@ -1,8 +1,9 @@
 /**
  * The lessons of docs/course to the letter, one after the other on one market: every command is taken from its page and typed as
  * it stands there, and every line that a page shows must really appear, in `watch` or under a command, before the next command is
- * typed. Each lesson's check must fail before, and succeed after. Only the port is another, so that it is free.
+ * typed. A lesson's check must fail before, and succeed after. Only the port is another, so that it is free.
  */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
@@ -11,6 +12,7 @@ import { after, before, test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually, poll } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
+import { isFullDepth } from "./market.test-support.ts";
 import { root, Terminal, type Typed } from "./terminal.test-support.ts";
 
 const course = join(root, "docs/course");
@@ -86,8 +88,11 @@ for (const page of pages) {
       return code;
     };
 
-    assert.equal(await type(check), 3, "nothing was done yet");
-    await eventually("why", () => /No order names this lesson/.test(heard()));
+    // lab/lessons/progress.test.ts shows that no lesson is done by a part of its story.
+    if (isFullDepth || page === pages[0]) {
+      assert.equal(await type(check), 3, "nothing was done yet");
+      await eventually("why", () => /No order names this lesson/.test(heard()));
+    }
     for (const { kind, lines } of blocks.slice(0, -1)) {
       if (kind === "sh") for (const line of lines) assert.equal(await type(line), 0, `${line}\n${heard()}`);
       for (const line of kind === "text" ? lines : []) {

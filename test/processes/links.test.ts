@@ -74,7 +74,8 @@ test("a slow follower costs orders nothing, and a slow leader costs each of them
   await healed(market);
 });
 
-test("a follower that does not hear the leader deposes nobody, though it is heard", async () => {
+// The Raft scenario partitioned-replica-does-not-disturb.txt shows this, and lessons.test.ts cuts one direction.
+fullTest("a follower that does not hear the leader deposes nobody, though it is heard", async () => {
   const market = await undisturbed();
   const timeline = await market.watch();
   const [deaf] = followers;
@@ -91,7 +92,7 @@ test("a follower that does not hear the leader deposes nobody, though it is hear
   await healed(market);
 });
 
-// The test above cuts one direction, and the one below makes a leader step down.
+// The test below makes a leader step down too.
 fullTest("a leader that its followers do not reach steps down, though they hear it", async () => {
   const market = await undisturbed();
   for (const follower of followers) await succeed(market, "cut", follower, leader, "--one-way");
@@ -114,7 +115,7 @@ test("a leader that is cut off from both followers steps down, another one leads
   t.diagnostic(`another leader after ${Math.round(tookMs)} ms`);
   assert.ok(tookMs < failoverMsMax);
   await stepsDown(market, leader);
-  await theLedger().place(2_000);
+  await theLedger().place(isFullDepth ? 2_000 : 200);
   const behind = await market.process(leader);
   const ahead = await market.process(next);
   assert.ok((behind.position ?? 0) < (ahead.position ?? 0), "nothing reaches it");
@@ -127,7 +128,7 @@ test("a leader that is cut off from both followers steps down, another one leads
     return row.life === "ready" && row.pid !== behind.pid && row.state === "candidate" && row;
   });
   const lost = followers.map((follower) => timeline.of(follower, "peer-lost").length);
-  await theLedger().place(1_000);
+  await theLedger().place(isFullDepth ? 1_000 : 200);
   assert.equal((await market.process(leader)).position, again.position);
   const after = followers.map((follower) => timeline.of(follower, "peer-lost").length);
   assert.deepEqual(after, lost);

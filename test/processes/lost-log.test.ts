@@ -2,6 +2,7 @@
  * A log that has lost its data, or was replaced by an older copy. Nothing that an operator tries sells the same units
  * again, and the commands in the message of the failure lead to a market that has every order.
  */
+
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { cpSync, rmSync } from "node:fs";
@@ -21,7 +22,7 @@ import {
   skipWithoutPostgres,
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
-import { cleanUp, startMarket, succeed } from "./market.test-support.ts";
+import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-support.ts";
 import { empty } from "./recovery.test-support.ts";
 import { Terminal } from "./terminal.test-support.ts";
 
@@ -128,7 +129,8 @@ test("after PostgreSQL was restored from a dump, no replica leads on the older l
   await eventually("the new host to hear of it", () => /the log lacks entries/.test(b.said));
   assert.equal(await isLed(), false);
   await b.stop();
-  await rescue(t, a, "order-1", urlOf("second"));
+  // The test above follows the same advice on etcd.
+  if (isFullDepth) await rescue(t, a, "order-1", urlOf("second"));
 });
 
 test("a host that has continued alone on an older log stops when one returns that knows the lost entries", {

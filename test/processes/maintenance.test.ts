@@ -1,6 +1,8 @@
 /** `drain` and `doctor` on real processes. */
+
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { seriesOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
@@ -60,7 +62,10 @@ test("of three hosts under load, the leader's is drained and stopped, and no ord
   const outcomes: unknown[] = [];
   let isShopping = true;
   const shop = async (host: Market, goesOn = async () => isShopping): Promise<void> => {
-    while (await goesOn()) outcomes.push(await order(host).catch(String));
+    while (await goesOn()) {
+      outcomes.push(await order(host).catch(String));
+      if (!isFullDepth) await sleep(30);
+    }
   };
   // Like a load balancer, these clients leave a host that is not ready.
   const leaving = [a, a].map((host) => shop(host, async () => isShopping && (await readiness(host)) === 200));

@@ -1,8 +1,10 @@
 /** Order replicas are added and removed while orders continue: a lost one is replaced, a group grows and shrinks. */
+
 import assert from "node:assert/strict";
 import { readFileSync, rmSync } from "node:fs";
 import { test } from "node:test";
 import { eventually } from "../../lab/harness/wait.ts";
+import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { isFullDepth, succeed } from "./market.test-support.ts";
 import { agree, shareScene, whileOrdersFlow } from "./recovery.test-support.ts";
 
@@ -70,15 +72,19 @@ if (isFullDepth) {
   });
 }
 
-test("a supervisor that is killed while a replica is added leaves nothing that the next one does not finish", async () => {
-  const { market, ledger } = scene();
-  const adding = market.run("member", "add");
-  const isRecorded = () => readFileSync(market.file("data/cluster.json"), "utf8").includes('"joining"');
-  await eventually("the new replica to be recorded", isRecorded);
-  market.supervisor.kill("SIGKILL");
-  await market.exited;
-  await adding;
-  await market.up();
-  await eventually("the new member", async () => /^\d \d \d \d$/.test(await members()), 60_000);
-  await agree(market, ledger);
-});
+// replica-changes.test.ts continues the change of an earlier supervisor.
+fullTest(
+  "a supervisor that is killed while a replica is added leaves nothing that the next one does not finish",
+  async () => {
+    const { market, ledger } = scene();
+    const adding = market.run("member", "add");
+    const isRecorded = () => readFileSync(market.file("data/cluster.json"), "utf8").includes('"joining"');
+    await eventually("the new replica to be recorded", isRecorded);
+    market.supervisor.kill("SIGKILL");
+    await market.exited;
+    await adding;
+    await market.up();
+    await eventually("the new member", async () => /^\d \d \d \d$/.test(await members()), 60_000);
+    await agree(market, ledger);
+  },
+);

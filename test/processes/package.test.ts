@@ -3,6 +3,7 @@
  * `npx`. There the examples of docs/client.md and client-examples.md are compiled and run in their order at a new market.
  * Dependencies that are not in npm's cache come from its registry.
  */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import {
@@ -21,6 +22,7 @@ import { isAlive } from "../../lab/harness/processes.ts";
 import { isCi } from "../../scripts/test-file.ts";
 import { number, sheetXml, workbook } from "../../src/api/spreadsheets/xlsx/workbook.test-support.ts";
 import { BazaarClient } from "../../src/client/client.ts";
+import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { isFullDepth } from "./market.test-support.ts";
 import { root, signalGroup, Terminal } from "./terminal.test-support.ts";
 
@@ -194,7 +196,8 @@ test("both packages load as CommonJS, share their failures, and sign without the
   );
 });
 
-test("a simulated history goes the same way in the package as in a checkout", async () => {
+// The demo below runs lab/ from the package too, and test/sim replays histories.
+fullTest("a simulated history goes the same way in the package as in a checkout", async () => {
   const words = "sim --seed 8 --seconds 5";
   const last = (text: string): string | undefined => text.trimEnd().split("\n").at(-1);
   const here = last(await terminal.run(`node '${root}/bin/bazaar.mjs' ${words}`));
@@ -224,7 +227,7 @@ test("an older Node hands over to the project's own, or tells what is needed, wh
     await terminal.run(`${bazaar} verify 'no such file' 2>&1 || test $? -eq 2`),
     /no file no such file/,
   );
-  const up = await terminal.start(`exec ${bazaar} up --port 0 --orders 1 --catalogs 0`);
+  const up = await terminal.start(`exec ${bazaar} up --port 0 --standalone`);
   // As a service manager stops it: the signal goes to this process alone.
   up.child.kill("SIGTERM");
   assert.deepEqual(await once(up.child, "close"), [0, null]);

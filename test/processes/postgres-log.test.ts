@@ -1,4 +1,5 @@
 /** A market whose log is on real PostgreSQL servers. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "../../lab/harness/wait.ts";
@@ -6,7 +7,7 @@ import {
   hasPostgres,
   PostgresCluster,
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
-import { cleanUp, startMarket } from "./market.test-support.ts";
+import { cleanUp, isFullDepth, startMarket } from "./market.test-support.ts";
 
 const skip = hasPostgres ? false : "PostgreSQL is not installed";
 
@@ -14,7 +15,14 @@ test("a market with its log on PostgreSQL keeps every order when the primary die
   const postgres = await PostgresCluster.start("a", "b", "c");
   cleanUp(t, () => postgres.close());
   const market = await startMarket(t, { catalogs: 1, words: ["--log", postgres.url("sale")] });
-  const shopping = market.run("shop", "--url", market.url, "--seconds", "8");
+  const shopping = market.run(
+    "shop",
+    "--url",
+    market.url,
+    "--seconds",
+    "8",
+    ...(isFullDepth ? [] : ["--rate", "30"]),
+  );
   await eventually("the first orders", async () => {
     const { processes } = await market.status();
     return processes.some(({ orders }) => (orders ?? 0) > 5);

@@ -159,46 +159,52 @@ for (const damage of isFullDepth ? databaseDamages : databaseDamages.slice(0, 1)
   });
 }
 
-test("a replica that dies while it builds another database still reports it after the restart", async () => {
-  const { market, ledger } = scene();
-  const timeline = await market.watch();
-  await ledger.place(100);
-  await market.untilHealthy();
-  const victim = await follower(market);
-  const others = (await market.processes("order")).map(({ name }) => name).filter((name) => name !== victim);
-  await market.hold(victim);
-  const file = databaseOf(market, victim);
-  alterDatabase(file);
-  writeFileSync(file, readFileSync(file).fill(0xa5));
-  // Without a leader it does not learn what of its log is committed, so it builds nothing.
-  await market.pause(...others);
-  const finished = timeline.of(victim, "recovery-finished").length;
-  const started = timeline.of(victim, "recovery-started").length;
-  try {
-    const first = timeline.next(victim, "recovery-started");
-    await market.start(victim);
-    const { reason } = await first;
-    const second = timeline.next(victim, "recovery-started");
+// refill-note.test.ts restarts a store in this state.
+fullTest(
+  "a replica that dies while it builds another database still reports it after the restart",
+  async () => {
+    const { market, ledger } = scene();
+    const timeline = await market.watch();
+    await ledger.place(100);
+    await market.untilHealthy();
+    const victim = await follower(market);
+    const others = (await market.processes("order"))
+      .map(({ name }) => name)
+      .filter((name) => name !== victim);
+    await market.hold(victim);
+    const file = databaseOf(market, victim);
+    alterDatabase(file);
+    writeFileSync(file, readFileSync(file).fill(0xa5));
+    // Without a leader it does not learn what of its log is committed, so it builds nothing.
+    await market.pause(...others);
+    const finished = timeline.of(victim, "recovery-finished").length;
+    const started = timeline.of(victim, "recovery-started").length;
+    try {
+      const first = timeline.next(victim, "recovery-started");
+      await market.start(victim);
+      const { reason } = await first;
+      const second = timeline.next(victim, "recovery-started");
+      await market.kill(victim);
+      assert.equal((await second).reason, reason);
+      await eventually(`${victim} to say so`, async () => {
+        const { state, recovering = "" } = await market.process(victim);
+        return state === "recovering" && /database was set aside/.test(recovering);
+      });
+      assert.equal(timeline.of(victim, "recovery-finished").length, finished);
+    } finally {
+      await market.resume(...others);
+    }
+    await agree(market, ledger);
+    assert.equal(timeline.of(victim, "recovery-finished").length, finished + 1);
     await market.kill(victim);
-    assert.equal((await second).reason, reason);
-    await eventually(`${victim} to say so`, async () => {
-      const { state, recovering = "" } = await market.process(victim);
-      return state === "recovering" && /database was set aside/.test(recovering);
-    });
-    assert.equal(timeline.of(victim, "recovery-finished").length, finished);
-  } finally {
-    await market.resume(...others);
-  }
-  await agree(market, ledger);
-  assert.equal(timeline.of(victim, "recovery-finished").length, finished + 1);
-  await market.kill(victim);
-  await agree(market, ledger);
-  assert.equal(
-    timeline.of(victim, "recovery-started").length,
-    started + 2,
-    "it is whole and has forgotten it",
-  );
-});
+    await agree(market, ledger);
+    assert.equal(
+      timeline.of(victim, "recovery-started").length,
+      started + 2,
+      "it is whole and has forgotten it",
+    );
+  },
+);
 
 test("a replica whose state differs from the majority's builds another database by itself", async () => {
   const { market, ledger } = scene();

@@ -96,12 +96,14 @@ for (const { format, rules } of [
   { format: 7, rules: 9 },
   { format: "7-stocks", rules: 9 },
 ] as const) {
+  // The standard depth opens the other directory of format 7, and the archive of this one.
+  if (format === "7-stocks" && !isFullDepth) continue;
   test(`a data directory of format ${format} is opened whole, and answers as it did`, (t) =>
     opensWhole(t, format, rules));
 }
 
 // The standard depth restores one market of each format. An archive begins with a backup.
-for (const format of isFullDepth ? ([2, 6, 7, "7-stocks"] as const) : ([2, "7-stocks"] as const)) {
+for (const format of isFullDepth ? ([2, 6, 7, "7-stocks"] as const) : [2]) {
   test(`a backup of format ${format} is restored whole`, async (t) => {
     const backup = join(temporaryDirectory(t), "market.backup");
     writeFileSync(backup, gunzipSync(readFileSync(releasedFile(format, "market.backup.gz"))));

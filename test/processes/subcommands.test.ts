@@ -1,4 +1,5 @@
 /** A running market, operated and broken by the subcommands of the command line, and what it shows of itself. */
+
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -12,7 +13,7 @@ import { bazaar, entry, isAlive, outputOf } from "../../lab/harness/processes.ts
 import { eventually, poll } from "../../lab/harness/wait.ts";
 import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
-import { shareMarket, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
+import { isFullDepth, shareMarket, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
 const theMarket = shareMarket({ frontends: 2 });
 const names = ["order-1", "order-2", "order-3", "catalog-1", "catalog-2", "frontend-1", "frontend-2"];
@@ -216,6 +217,8 @@ test("a subcommand does to followers, frontends or all what it does to one, and 
   assert.equal((await market.run("resume", "all")).code, 0, "those that are not paused do not matter");
   assert.equal((await market.run("resume", "all")).code, 1, "none is paused");
 
+  // The first lesson in lessons.test.ts kills all processes too.
+  if (!isFullDepth) return;
   const before = new Set((await market.status()).processes.map(({ pid }) => pid));
   await succeed(market, "kill", "all");
   await eventually("all processes to be new", async () => {

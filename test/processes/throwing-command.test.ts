@@ -1,10 +1,11 @@
 /** A bug that crashes every replica at one entry of the log. Each way back keeps all acknowledged orders. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { entry } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { cleanUp, startMarket } from "./market.test-support.ts";
+import { cleanUp, isFullDepth, startMarket } from "./market.test-support.ts";
 import { Terminal } from "./terminal.test-support.ts";
 
 const bug = { NODE_OPTIONS: `--import ${new URL("throwing-order.test-support.ts", import.meta.url)}` };
@@ -16,7 +17,9 @@ test("after repeated crashes at one entry, up, status and doctor show it, and ev
   cleanUp(t, () => terminal.close());
   const typed = (line: string): string => `bazaar() { exec '${process.execPath}' '${entry}' "$@"; }; ${line}`;
   const archive = `${terminal.directory}/archive`;
-  const options = { catalogs: 0, words: ["--archive", archive] };
+  // Each replica starts several times before it counts as failed.
+  const orders = isFullDepth ? 3 : 1;
+  const options = { orders, catalogs: 0, words: ["--archive", archive] };
   const market = await startMarket(t, { ...options, environment: bug });
   await eventually(
     "a full copy",
@@ -28,7 +31,8 @@ test("after repeated crashes at one entry, up, status and doctor show it, and ev
   const unanswered = call(`${market.url}/orders`, poison).catch(() => undefined);
   const { name, failedEntry } = await eventually(
     "a majority to fail",
-    async () => (await market.processes("order")).filter(({ life }) => life === "failed")[1],
+    async () =>
+      (await market.processes("order")).filter(({ life }) => life === "failed")[Math.floor(orders / 2)],
     120_000,
   );
 

@@ -1,4 +1,5 @@
 /** Markets that speak TLS, with a self-signed certificate for another name than the one they listen on. */
+
 import assert from "node:assert/strict";
 import { copyFileSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,9 +9,10 @@ import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { makeCertificate, skipWithoutOpenssl as skip } from "../../src/lib/certificate.test-support.ts";
 import { callSecurely, shopName } from "./https.test-support.ts";
-import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
+import { isFullDepth, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
-for (const frontends of [1, 2]) {
+// In standalone.test.ts a single front-end speaks TLS.
+for (const frontends of isFullDepth ? [1, 2] : [2]) {
   test(`a market with ${frontends} of its front-ends speaks TLS, and follows its files`, {
     skip,
   }, async (t) => {
