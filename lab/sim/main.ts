@@ -21,6 +21,8 @@ export interface SimulateOptions {
   readonly faults: boolean;
   /** Whether an external engine keeps the log. */
   readonly hasEngine?: boolean;
+  /** The number of processes that run histories. Default: one for each processor. */
+  readonly workers?: number;
   readonly json: boolean;
 }
 
@@ -126,7 +128,13 @@ export async function simulate(
     sums.longestGapMs = Math.max(sums.longestGapMs, verdict.gapMs);
     return false;
   };
-  await runTasks({ tasks: tasksOf(options, endsAt), limitMs: historyLimitMs, answered });
+  const { workers } = options;
+  await runTasks({
+    tasks: tasksOf(options, endsAt),
+    ...(workers !== undefined && { workers }),
+    limitMs: historyLimitMs,
+    answered,
+  });
   const histories = outcomes.size;
   return {
     histories,

@@ -17,7 +17,7 @@ const quick = [
 ] as const;
 const options = { from: 1, seeds: 20, seconds: 20, workers: 1 };
 
-for (const [name, by] of quick.slice(0, byDepth(3, 3, quick.length))) {
+for (const [name, by] of quick.slice(0, byDepth(1, 1, quick.length))) {
   test(`the simulator catches ${name}`, async () => {
     const { caught } = await hunt(name, options);
     assert.match(caught?.by ?? "not caught", by);

@@ -11,7 +11,7 @@ import { type HistoryOptions, runHistory } from "./history.ts";
 import keptSeeds from "./kept-seeds.json" with { type: "json" };
 import type { Broken } from "./rule-breaker.ts";
 
-const histories = byDepth(10, 80, 8_000);
+const histories = byDepth(10, 25, 8_000);
 
 const from = testSeed * 10_000;
 

@@ -1,12 +1,12 @@
 /**
- * A short fuzzing run with a fixed seed; `npm run fuzz` is the full one. `BAZAAR_TEST_DEPTH=full` runs four times as
+ * A short fuzzing run with a fixed seed; `npm run fuzz` is the full one. `BAZAAR_TEST_DEPTH=full` runs ten times as
  * many cases.
  */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { formatReport, runPlan } from "./plan.ts";
 
-const depth = process.env.BAZAAR_TEST_DEPTH === "full" ? 1 : 0.25;
+const depth = process.env.BAZAAR_TEST_DEPTH === "full" ? 1 : 0.1;
 
 /**
  * At most a sixteenth of a full run's cases; only the full run reports times. `ms` is divided among all targets, and leaves

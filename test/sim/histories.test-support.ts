@@ -26,6 +26,8 @@ export function testHistories({ from, seeds, seconds, hasEngine }: Histories): v
       faults: true,
       hasEngine,
       json: false,
+      // Each worker compiles the whole system, which costs more than a few histories.
+      ...(!isFullDepth && { workers: 1 }),
     };
     const { failures, missing, replayed, orders } = await simulate(options, () => {});
     const messages = failures.map(({ message, replay }) => `${replay}\n${message}`);

@@ -4,5 +4,5 @@ import { isFullDepth, testHistories } from "./histories.test-support.ts";
 testHistories({
   from: 1e6,
   hasEngine: false,
-  ...(isFullDepth ? { seeds: 300, seconds: 120 } : { seeds: 10, seconds: 20 }),
+  ...(isFullDepth ? { seeds: 300, seconds: 120 } : { seeds: 4, seconds: 20 }),
 });

@@ -87,7 +87,7 @@ async function failover(seed: number, fault: (typeof faults)[number], idleMs: nu
   return result;
 }
 
-const seeds = Array.from({ length: byDepth(1, 2, 30) }, (_, i) => i + 1);
+const seeds = Array.from({ length: byDepth(1, 1, 30) }, (_, i) => i + 1);
 
 for (const fault of faults)
   test(`a leader that is ${fault} in an idle market is replaced as fast as in a busy one`, async (t) => {

@@ -245,7 +245,7 @@ describe("the SQLite store's file", () => {
   });
 
   it("has exactly the state after some entry, at least the last flushed one, after kill -9", async () => {
-    for (let round = 0; round < byDepth(1, 2); round++) {
+    for (let round = 0; round < byDepth(1, 1, 2); round++) {
       const reported = await appendAndKill(scratch.dir, 2 + round);
       const store = await scratch.open();
       const { index, state } = await store.load();

@@ -84,9 +84,14 @@ const filters: readonly Omit<OrderFilter, "limit">[] = [
   { until: 5 },
 ];
 
-export async function assertSameOrders(store: Store, model: Store): Promise<void> {
+/** Compares the results of each filter, once for each of the `limits`. */
+export async function assertSameOrders(
+  store: Store,
+  model: Store,
+  limits: readonly number[] = byDepth([7], [7], [1, 7, 100_000]),
+): Promise<void> {
   for (const filter of filters) {
-    for (const limit of byDepth([7], [7, 100_000], [1, 7, 100_000])) {
+    for (const limit of limits) {
       const asked = { ...filter, limit };
       assert.deepEqual(await findOrders(store, asked), await findOrders(model, asked), JSON.stringify(asked));
     }
@@ -188,9 +193,10 @@ export function describeStore(name: string, subject: StoreSubject): void {
     });
 
     it("filters orders, newest first, whether they are on disk, in memory, or both", async () => {
-      await assertSameOrders(store, model);
+      const limits = byDepth([7], [7, 100_000], [1, 7, 100_000]);
+      await assertSameOrders(store, model, limits);
       await store.flush();
-      await assertSameOrders(store, model);
+      await assertSameOrders(store, model, limits);
     });
 
     it("returns every change once, in order, to a reader that continues after `next`", async () => {
