@@ -15,7 +15,7 @@ const quick = [
   ["cancellation-returns-the-last-line", /were supplied|units, but supplied|by the orders|the shelf of/],
   ["admission-used-again", /taken without an admission \(used\)/],
 ] as const;
-const options = { from: 1, seeds: 20, seconds: 20, workers: 1 };
+const options = { from: 1, seeds: 60, seconds: 20, workers: 1 };
 
 for (const [name, by] of quick.slice(0, byDepth(1, 1, quick.length))) {
   test(`the simulator catches ${name}`, async () => {
