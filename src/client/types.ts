@@ -348,8 +348,8 @@ export interface ImportOptions {
   readonly dryRun?: boolean;
   /** Quantities replace the stock of existing items. */
   readonly setStock?: boolean;
-  /** Whether rows that look like existing items with corrected titles are those items. By default the import asks. */
-  readonly similar?: "same" | "new";
+  /** What to do with rows that look like items with corrected titles (docs/files.md). Default: the market's `--import-similar`. */
+  readonly similar?: "warn" | "ask" | "same" | "new";
   /** What separates the decimals of numbers, if the file does not tell. */
   readonly decimal?: "comma" | "point";
   /** Which heading of the file is which column, such as `{ price: "Regular price" }`. `""`: the file has none. */

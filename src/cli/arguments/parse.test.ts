@@ -48,6 +48,7 @@ test("flags are parsed by their kinds, and missing ones have their defaults", as
     "offer-seconds": undefined,
     access: undefined,
     "min-access": undefined,
+    "import-similar": undefined,
     "trust-proxy": [],
     orders: undefined,
     log: { engine: "embedded" },

@@ -23,6 +23,8 @@ const settings = `{
   "market": "${shopPaths.market}",
   // Orders need a key. Every start closes an open market again, and leaves a private one private.
   "min-access": "shop",
+  // An import asks before it adds a row that looks like an item with a corrected title.
+  "import-similar": "ask",
   // A continuous backup. Before a real sale, name a directory on another disk, or s3://BUCKET/PATH.
   "archive": "${shopPaths.archive}"
 }

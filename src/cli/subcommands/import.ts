@@ -2,7 +2,7 @@
 import { openAsBlob } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { readNamedColumns } from "../../api/spreadsheets/columns/named-columns.ts";
-import type { importSubcommands } from "../../features/imports/subcommands.ts";
+import type { importSubcommands } from "../../features/imports/operation.ts";
 import {
   CommandFailure,
   type ExitCode,

@@ -11,6 +11,7 @@ import { integritySince, journalSince } from "../../market/versions.ts";
 import { locationAdded } from "../items/add-location.ts";
 import { itemAdded, itemChanged } from "../items/changes.ts";
 import { decodeImportRows, importRows, rulesOfRows } from "./import-rows.ts";
+import { importSettings, importSubcommands } from "./operation.ts";
 import {
   applyImport,
   commitImport,
@@ -20,7 +21,6 @@ import {
   importRules,
   stageImport,
 } from "./rules.ts";
-import { importSubcommands } from "./subcommands.ts";
 import { importerTable, partsTable } from "./tables.ts";
 
 const common = { since: journalSince, loads: nothing, replies: [importReply] } as const;
@@ -111,5 +111,6 @@ export const imports = {
   commands: [stage, commit, carryOut],
   queries: [linkedQuery],
   subcommands: importSubcommands,
+  settings: importSettings,
   tick: { changes: [], affects: noItems, run: dropIdleImport },
 } as const satisfies Feature;

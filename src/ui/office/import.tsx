@@ -129,7 +129,7 @@ function Preview({ plan, carryOut }: { readonly plan: Plan; carryOut(): Promise<
 
 function FileImport({ file }: { readonly file: File }): JSX.Element {
   const { request, done, go } = useOffice();
-  const [settings, setSettings] = useState<Choices>({});
+  const [settings, setSettings] = useState<Choices>({ similar: "ask" });
   const [assigned, setAssigned] = useState<Choices>({});
   const [latest, setLatest] = useState<Pick<Plan, "columns" | "ignoredColumns" | "format">>();
   const sending = useRef<Promise<unknown>>(Promise.resolve());
@@ -199,7 +199,7 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
             ["true", "replace it by the file's"],
           ])}
           {setting("Rows that resemble an item", "similar", [
-            ["", "ask"],
+            ["ask", "ask"],
             ["same", "are the same item"],
             ["new", "are new items"],
           ])}

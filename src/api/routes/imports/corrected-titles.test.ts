@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { ItemRow } from "../../../market/tables/rows.ts";
 import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { allItems, exportOf, imported, refusal, warningsOf } from "./import.test-support.ts";
+import { CorrectedTitles } from "./corrected-titles.ts";
+import { allItems, asking, exportOf, imported, refusal, warningsOf } from "./import.test-support.ts";
+import { importLimits } from "./limits.ts";
+import type { FindItems } from "./source-lookup.ts";
 import { spellingIndex } from "./spelling-index.ts";
 
 test("a title is found by another spelling, but not by another number, size or word", () => {
@@ -26,19 +30,17 @@ test("a title is found by another spelling, but not by another number, size or w
 });
 
 test("the import asks about a new row if the file omits an item that is spelt almost the same", async (t) => {
-  const world = await worldFor(t);
+  const world = await worldFor(t, asking);
   const headings = "name,color,sku,price,quantity,retired\n";
   const others = Array.from({ length: 260 }, (_, i) => `Pin ${i},,,1,1\n`).join("");
   await imported(
     world,
     `${headings}${others}Kettel,,,9,5\nPolo,gren,,9,1\nPolo,red,,9,1\nLantren,,,9,1,yes\nTaepot,,A,9,1`,
   );
-  const warnings = (rows: string) => warningsOf(world, headings + rows, "?dryRun=true");
   const answer = (rows: string) => refusal(world, headings + rows);
-  for (const row of ["Kettle,,,8,5", "Kettle,,K,8,5", "Kettal,,,9,5", "Kett-el,,,8,5"])
+  for (const row of ["Kettle,,,8,5", "Kettle,,K,8,5", "Kettal,,,30,5", "Kettel.,,,8,5", "Kett-el,,,8,5"])
     assert.match(await answer(row), /"Kett.*" may be "Kettel"/);
   assert.match(await answer("Polo,green,,9,1"), /"Polo - green" may be "Polo - gren"/);
-  assert.match(await warnings("Kittel,,,30,5"), /^"Kittel" is added beside "Kettel"/);
   for (const rows of ["Kettle,,,9,5\nKettel,,,9,5", "Teapot,,B,9,5", "Lantern,,,9,1", "Polo,blue,,9,1"])
     assert.doesNotMatch(
       JSON.stringify(await imported(world, headings + rows, "?dryRun=true")),
@@ -51,8 +53,35 @@ test("the import asks about a new row if the file omits an item that is spelt al
   assert.match(await refusal(world, `${headings}Kettl,,,9,5`, "?similar=same"), /"Kettel" or "Kettle"/);
 });
 
-test("under a corrected title, a new size joins the product that the market has", async (t) => {
+test("unless questions are turned on, a similar row is added with a warning that names the option", async (t) => {
   const world = await worldFor(t);
+  await imported(world, "name,price\nShirt,9\nBlue LP,9");
+  for (const name of ["Skirt", "Ｂｌｕｅ ＬＰ", "Blue LP."]) {
+    const file = `name,price\n${name},9`;
+    assert.match(await refusal(world, file, "?similar=ask"), /with a corrected title/);
+    assert.match(await warningsOf(world, file), /is added beside .*--similar same.*--similar ask/);
+    assert.equal((await allItems(world)).at(-1)?.name, name);
+  }
+});
+
+test("a large market or file is never compared in part without a word", async () => {
+  const many = importLimits.titlesCompared + 1;
+  const check = async (similar: "ask" | "warn", rows: number, items: number): Promise<string> => {
+    const titles = new CorrectedTitles(false, similar);
+    for (let line = 1; line <= rows; line++)
+      titles.add({ line, name: line < rows ? `${line}` : "Kettle", sku: `${line}` });
+    const find: FindItems = async ({ ids }) =>
+      ids.filter((id) => id <= items).map((id) => ({ id, name: id < items ? `${id}` : "Kettel" }) as ItemRow);
+    return JSON.stringify(await titles.check(() => false, find, undefined));
+  };
+  assert.match(await check("ask", 1, many), /"problem".*Kettle.* may be .*Kettel/);
+  assert.match(await check("ask", many, 1), /"problem".*too many to compare/);
+  assert.match(await check("warn", 1, many), /"warning":"Only 20000 titles/);
+  assert.equal(await check("ask", many, 0), "[]");
+});
+
+test("under a corrected title, a new size joins the product that the market has", async (t) => {
+  const world = await worldFor(t, asking);
   await imported(world, "name,size,price\nCalender,S,5\nCalender,M,6");
   const file = "name,size,price\nCalendar,XL,9\nCalendar,M,6";
   assert.partialDeepStrictEqual(await imported(world, file, "?similar=same"), { added: 1, changed: 0 });
@@ -60,7 +89,7 @@ test("under a corrected title, a new size joins the product that the market has"
 });
 
 test("new goods with similar titles are added without a question", async (t) => {
-  const world = await worldFor(t);
+  const world = await worldFor(t, asking);
   const file = (...rows: readonly string[]) => `name,size,price\n${rows.map((row) => `${row},9`).join("\n")}`;
   await imported(
     world,
@@ -73,7 +102,7 @@ test("new goods with similar titles are added without a question", async (t) => 
 });
 
 test("a reworded listing of Etsy is recognised by its description and price", async (t) => {
-  const world = await worldFor(t);
+  const world = await worldFor(t, asking);
   const file = (title: string) =>
     `TITLE,DESCRIPTION,PRICE,CURRENCY_CODE,MATERIALS,IMAGE1\n${title},Thrown by hand,9`;
   await imported(world, file("Mug"));
@@ -84,7 +113,7 @@ test("a reworded listing of Etsy is recognised by its description and price", as
 });
 
 test("a variant is recognised with its options in another form, without them, and in a respelt product", async (t) => {
-  const world = await worldFor(t);
+  const world = await worldFor(t, asking);
   await imported(world, "product,options,sku,price\nShoe,size=42; color=red,A,9");
   for (const file of [
     "product,options,price\nShoe,color=red; size=42,9",
@@ -96,7 +125,7 @@ test("a variant is recognised with its options in another form, without them, an
 });
 
 test("a shop's row asks before it repeats an item whose id the market has not stored", async (t) => {
-  const world = await worldFor(t);
+  const world = await worldFor(t, asking);
   await imported(world, "name,size,price\nKettel,S,2\nKettel,L,3");
   const file = "Token,Item Name,Variation Name,Price\nA,Kettle,S,2\nB,Kettle,L,3";
   assert.match(await refusal(world, file), /may be "Kettel - S"/);

@@ -1,9 +1,10 @@
 /**
  * A row without a known sku or id cannot find its item once its title is corrected, and adds that item again. So new
- * rows are compared with the items that the file omits. Similar titles may be different goods, so the user decides:
- * a likely correction is a question, and any other likeness is a warning.
+ * rows are compared with the items that the file omits. Similar titles may be different goods, so the user decides.
+ * Every likeness is a warning, and a likely correction is a question if the user has turned questions on.
  */
 import { setImmediate } from "node:timers/promises";
+import type { SimilarRows } from "../../../features/imports/operation.ts";
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
@@ -17,16 +18,17 @@ import { hasOtherSku, isSame, productOf } from "./item-likeness.ts";
 import { importLimits } from "./limits.ts";
 import { quoted } from "./quoted.ts";
 import type { FindItems, FindSources } from "./source-lookup.ts";
-import { differInMarks, haveSameLetters, spellingIndex } from "./spelling-index.ts";
+import { differInMarks, spellingIndex } from "./spelling-index.ts";
 
 const { titlesCompared, rowsPerComparison } = importLimits;
 
 const incomplete: FileWarning = {
-  warning: `The file adds items without a sku, and only ${titlesCompared} titles were compared for corrected spellings. If you have corrected a title, check that its item does not exist twice.`,
+  warning: `Only ${titlesCompared} titles were compared for corrected spellings. If you have corrected a title, check that its item does not exist twice.`,
 };
 
-/** What the user has said about the rows that may be existing items under corrected titles. */
-export type SimilarRows = "same" | "new";
+const tooManyTitles: FileProblem = {
+  problem: `The file has more than ${titlesCompared} new titles, which are too many to compare with the market's. If you have corrected titles, import those rows first. If all are new, say --similar new.`,
+};
 
 /** What a second comparison of the file needs, so that rows find the items that the first has recognised. */
 export interface Corrections {
@@ -63,10 +65,14 @@ function question({ row, item, titles, isVariant }: Likeness): FileProblem {
   };
 }
 
-const warning = ({ line, name = "" }: ItemFileRow, item: ItemRow): FileWarning => ({
-  line,
-  warning: `${quoted(name)} is added beside ${quoted(item.name)}, which is very similar. If both are the same goods, units may count twice or escape their sale. Use the market's spelling, or rename the item first. If the import is done, retire one of them.`,
+const warning = ({ row, item }: Likeness, advice: string): FileWarning => ({
+  line: row.line,
+  warning: `${quoted(row.name ?? "")} is added beside ${quoted(item.name)}, which is very similar. If both are the same goods, units may count twice or escape their sale. ${advice} If the import is done, retire one of them.`,
 });
+
+const useSpelling = "Use the market's spelling, or rename the item first.";
+const useOption =
+  "Say --similar same to read the row as that item, or --similar ask to be asked first (by HTTP, the parameter similar).";
 
 /** It is the same in any order of the options, and for `42.0` as for `42`. */
 const variantKey = (product: string, options: readonly Pair[] = []): string =>
@@ -85,15 +91,21 @@ export class CorrectedTitles {
   readonly #inFile = new Set<string>();
   readonly #inMarket = new Set<string>();
   readonly #hasNoIds: boolean;
-  readonly #answer: SimilarRows | undefined;
+  readonly #similar: SimilarRows;
+  /** Whether a doubt may refuse the file. */
+  readonly #mayAsk: boolean;
+  /** Whether a new row or an omitted item has no sku. */
   #lacksSku = false;
+  #hasSkippedRows = false;
+  #respelling: ReturnType<typeof spellingIndex> | undefined;
   /** Filled by `check`. */
   readonly corrections: Corrections = { titles: new Map(), items: new Map() };
 
   /** `hasNoIds` is that of the shop's format. */
-  constructor(hasNoIds: boolean, answer: SimilarRows | undefined) {
+  constructor(hasNoIds: boolean, similar: SimilarRows = "warn") {
     this.#hasNoIds = hasNoIds;
-    this.#answer = answer;
+    this.#similar = similar;
+    this.#mayAsk = similar === "ask" || similar === "same";
   }
 
   /** Call it for each row that has found its item. */
@@ -108,7 +120,8 @@ export class CorrectedTitles {
   add(row: ItemFileRow): void {
     const { name = "", sku, product, options } = row;
     this.#lacksSku ||= sku === undefined;
-    if (this.#rows.size > titlesCompared) return;
+    this.#hasSkippedRows = this.#rows.size >= titlesCompared;
+    if (this.#hasSkippedRows) return;
     for (const title of [name, product]) if (title && !this.#rows.has(title)) this.#rows.set(title, row);
     if (row.title)
       this.#descriptions.set(nameKey(row.title), this.#descriptions.has(nameKey(row.title)) ? null : row);
@@ -122,10 +135,9 @@ export class CorrectedTitles {
     findSources: FindSources | undefined,
   ): Promise<readonly (FileWarning | FileProblem)[] | undefined> {
     if (this.#rows.size === 0) return [];
-    const omitted = await omittedItems(isInFile, find);
-    if (omitted === undefined) return undefined;
-    if (omitted.length === 0) return [];
-    const likenesses = await this.#likenesses(omitted.filter((item) => !isRetired(item)));
+    const search = await this.#search(omittedItems(isInFile, find));
+    if (search === undefined) return undefined;
+    const { likenesses, isComplete } = search;
     const hasId = ({ row }: Likeness): boolean => row.source !== undefined && !this.#hasNoIds;
     const ids = likenesses.filter(hasId).map(({ item }) => item.id);
     const found = findSources && ids.length > 0 ? await findSources({ ids, handles: [], products: [] }) : [];
@@ -134,22 +146,25 @@ export class CorrectedTitles {
     const isLikely = (one: Likeness): boolean =>
       one.degree !== "possible" &&
       !(hasId(one) && (!findSources || hasOtherId(one.row, sources.get(one.item.id))));
-    const doubts = [...Map.groupBy(likenesses, ({ row }) => row)].flatMap<FileWarning | FileProblem>(
-      ([row, all]) =>
-        all.some(isLikely)
-          ? (this.#decide(all.filter(isLikely)) ?? [])
-          : all.slice(0, 1).map(({ item }) => warning(row, item)),
+    const doubts = [...Map.groupBy(likenesses, ({ row }) => row).values()].flatMap<FileWarning | FileProblem>(
+      (all) => {
+        const likely = all.filter(isLikely);
+        if (likely.length === 0) return all.slice(0, 1).map((one) => warning(one, useSpelling));
+        const problem = this.#decide(likely);
+        if (problem === undefined) return [];
+        return this.#mayAsk ? problem : likely.slice(0, 1).map((one) => warning(one, useOption));
+      },
     );
-    const isCut = Math.max(omitted.length, this.#rows.size) > titlesCompared;
-    return isCut && this.#lacksSku ? [incomplete, ...doubts] : doubts;
+    if (isComplete || !(this.#mayAsk || this.#lacksSku)) return doubts;
+    return [this.#mayAsk && this.#lacksSku ? tooManyTitles : incomplete, ...doubts];
   }
 
-  /** Takes the likenesses of one row. A recognised row remains a problem until the file is compared again. */
+  /** Takes the likenesses of one row, and returns its question. A recognised row has one until the file is compared again. */
   #decide(all: readonly Likeness[]): FileProblem | undefined {
     const certain = all.filter(({ degree }) => degree === "certain");
     const chosen = certain.length === 1 ? certain : all;
     const [first] = chosen;
-    if (first === undefined || (chosen !== certain && this.#answer === "new")) return undefined;
+    if (first === undefined || (chosen !== certain && this.#similar === "new")) return undefined;
     const { row, item } = first;
     const variant = chosen.find(({ isVariant }) => isVariant);
     const family = (one: ItemRow): string => productOf(one) ?? one.name;
@@ -161,7 +176,7 @@ export class CorrectedTitles {
         line: row.line,
         problem: `${quoted(row.name ?? "")} may be ${quoted(item.name)} or ${quoted(rival.item.name)} with a corrected title. If it is one of them, use the market's spelling. If it is new, say --similar new.`,
       };
-    if (chosen === certain || this.#answer === "same") {
+    if (chosen === certain || this.#similar === "same") {
       for (const { titles } of chosen) if (titles) this.corrections.titles.set(nameKey(titles[0]), titles[1]);
       const product = productOf(item);
       if (product && row.product) this.corrections.titles.set(nameKey(row.product), product);
@@ -174,19 +189,41 @@ export class CorrectedTitles {
     return question(variant ?? first);
   }
 
-  async #likenesses(items: readonly ItemRow[]): Promise<readonly Likeness[]> {
-    const respelling = spellingIndex(this.#rows.keys());
-    for (const item of items) this.#inMarket.add(nameKey(productOf(item) ?? item.name));
-    for (const [description, all] of Map.groupBy(items, ({ title = "" }) => nameKey(title)))
-      if (all.length > 1) this.#descriptions.delete(description);
-    const found: Likeness[] = [];
-    for (const [i, item] of items.entries()) {
-      if (i % rowsPerComparison === 0) await setImmediate();
-      found.push(...this.#byOptions(item), ...this.#byDescription(item));
-      for (const title of [item.name, productOf(item)]) {
-        const similar = title && respelling(title);
-        if (similar) found.push(...this.#bySpelling(item, title, similar));
+  /** Keeps only the items that resemble a row, because a market may have too many for the memory. */
+  async #search(pages: ItemPages): Promise<{ likenesses: Likeness[]; isComplete: boolean } | undefined> {
+    const candidates: ItemRow[] = [];
+    const descriptions = new Set<string>();
+    let compared = 0;
+    let hasSkippedItems = false;
+    for await (const page of pages) {
+      if (page === undefined) return undefined;
+      hasSkippedItems = !this.#mayAsk && compared >= titlesCompared;
+      if (hasSkippedItems) break;
+      compared += page.length;
+      for (const item of page.filter((one) => !isRetired(one))) {
+        this.#lacksSku ||= item.sku === undefined;
+        this.#inMarket.add(nameKey(productOf(item) ?? item.name));
+        const description = nameKey(item.title ?? "");
+        if (descriptions.has(description)) this.#descriptions.delete(description);
+        if (this.#descriptions.has(description)) descriptions.add(description);
+        if (this.#likenessesOf(item).length > 0) candidates.push(item);
       }
+    }
+    // A likeness also depends on the titles and descriptions of later pages.
+    const likenesses: Likeness[] = [];
+    for (const [i, item] of candidates.entries()) {
+      if (i % rowsPerComparison === 0) await setImmediate();
+      likenesses.push(...this.#likenessesOf(item));
+    }
+    return { likenesses, isComplete: compared === 0 || !(hasSkippedItems || this.#hasSkippedRows) };
+  }
+
+  #likenessesOf(item: ItemRow): readonly Likeness[] {
+    this.#respelling ??= spellingIndex(this.#rows.keys());
+    const found = [...this.#byOptions(item), ...this.#byDescription(item)];
+    for (const title of [item.name, productOf(item)]) {
+      const similar = title && this.#respelling(title);
+      if (similar) found.push(...this.#bySpelling(item, title, similar));
     }
     return found;
   }
@@ -199,9 +236,7 @@ export class CorrectedTitles {
     const [now, before] = [row.product ?? similar, productOf(item) ?? title];
     const areBothKnown =
       !isSame(now, before) && (this.#inMarket.has(nameKey(now)) || this.#inFile.has(nameKey(before)));
-    const isLikely =
-      !(areBothKnown || hasOtherSku(item, row) || differInMarks(title, similar)) &&
-      (row.priceMinor === item.priceMinor || haveSameLetters(title, similar));
+    const isLikely = !(areBothKnown || hasOtherSku(item, row) || differInMarks(title, similar));
     const isVariant = row.product !== undefined && title === item.name && similar === row.name;
     return [{ row, item, degree: isLikely ? "likely" : "possible", titles: [similar, title], isVariant }];
   }
@@ -237,20 +272,16 @@ export class CorrectedTitles {
   }
 }
 
-/** Stops soon after `titlesCompared` items. */
-async function omittedItems(
-  isInFile: (id: number) => boolean,
-  find: FindItems,
-): Promise<readonly ItemRow[] | undefined> {
-  const items: ItemRow[] = [];
-  for (let id = 1; items.length <= titlesCompared; ) {
+/** A page is `undefined` if it could not be read. */
+type ItemPages = AsyncIterable<readonly ItemRow[] | undefined>;
+
+async function* omittedItems(isInFile: (id: number) => boolean, find: FindItems): ItemPages {
+  for (let id = 1; ; ) {
     const ids: number[] = [];
     for (; ids.length < rowsPerComparison; id++) if (!isInFile(id)) ids.push(id);
     const page = await find({ ids, names: [], skus: [] });
-    if (page === undefined) return undefined;
-    items.push(...page);
+    if (page?.length !== 0) yield page;
     // Ids have no gaps.
-    if (page.length < ids.length) break;
+    if (page === undefined || page.length < ids.length) return;
   }
-  return items;
 }

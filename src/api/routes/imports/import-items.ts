@@ -5,8 +5,10 @@
 
 import { setImmediate } from "node:timers/promises";
 import { latestRules, rulesOf } from "../../../app/schema.ts";
+import { importSettings, similarRows } from "../../../features/imports/operation.ts";
 import { foundSource } from "../../../features/imports/sources.ts";
 import type { Codec } from "../../../lib/codec.ts";
+import { settingsOf } from "../../../lib/command-line/setting.ts";
 import type { Position } from "../../../lib/units.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import { itemsTable } from "../../../market/tables/rows.ts";
@@ -51,8 +53,8 @@ export const importOptions = {
   dryRun: parameter("Only say what would happen, and list every problem.", toggle),
   setStock: parameter("Quantities replace the stock of existing items.", toggle),
   similar: parameter(
-    "Whether rows that look like existing items with corrected titles are the `same` items, or `new` ones. By default the import asks.",
-    word("same", "new"),
+    "For rows that look like existing items with corrected titles: `warn` adds them with a warning, `ask` refuses the file, and `same` or `new` says what they are. Default: `warn`, unless the market runs with `--import-similar ask`.",
+    word(...similarRows),
   ),
   decimal: parameter(
     "What separates the decimals of numbers, if the file does not tell.",
@@ -128,7 +130,7 @@ export class ItemImports {
       dryRun = false,
       setStock = false,
       decimal,
-      similar,
+      similar = settingsOf(importSettings, this.#context.config).importSimilar,
       note,
       column: namedColumns = new Map(),
       ...others

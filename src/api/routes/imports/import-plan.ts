@@ -3,6 +3,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { ImportRow } from "../../../features/imports/import-rows.ts";
 import { importRow } from "../../../features/imports/import-rows.ts";
+import type { SimilarRows } from "../../../features/imports/operation.ts";
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { ByteWriter } from "../../../lib/bytes.ts";
 import type { ItemId } from "../../../lib/units.ts";
@@ -16,7 +17,7 @@ import type { FileStock, ItemFileRow, TableVariant } from "../../spreadsheets/co
 import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
 import { endOfTurn } from "../../spreadsheets/data-records.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
-import { CorrectedTitles, type Corrections, type SimilarRows } from "./corrected-titles.ts";
+import { CorrectedTitles, type Corrections } from "./corrected-titles.ts";
 import { ImportLinks } from "./import-links.ts";
 import { ImportLocations } from "./import-locations.ts";
 import {

@@ -24,6 +24,9 @@ export interface Item {
   readonly requiresShipping?: true;
 }
 
+/** The options of a world that runs with `--import-similar ask`. */
+export const asking = { config: { importSimilar: "ask" } };
+
 export const setStock = "?setStock=true";
 
 export const send = (world: World, body: string, query = "") =>

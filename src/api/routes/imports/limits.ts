@@ -9,7 +9,7 @@ export const importLimits = {
   variantsPerTurn: 25,
   /** Ids, names and other keys in one query. */
   keysPerQuery: 2_000,
-  /** New titles, and items that the file omits, among which corrected spellings are searched. */
+  /** New titles that are checked for corrected spellings. An import that only warns also reads at most as many omitted items. */
   titlesCompared: 20_000,
   /** A file is compared again when corrected titles were recognised, and once more for the options of those products. */
   repeatedComparisons: 2,

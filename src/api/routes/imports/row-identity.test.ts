@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { type World, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { shopNames } from "../../spreadsheets/shops/shop-header.ts";
-import { allItems, exportOf, type Item, imported, refusal, setStock } from "./import.test-support.ts";
+import { allItems, asking, exportOf, type Item, imported, refusal, setStock } from "./import.test-support.ts";
 import { type FileFormat, fileFormats, type Variant, writeFile } from "./shop-files.test-support.ts";
 
 const sizes = ["S", "M", "L", "XL"] as const;
@@ -110,7 +110,7 @@ test("after some of its rows, a corrected title or an added variant, no item exi
   );
   for (const format of fileFormats)
     await t.test(`${format.name}: ${format.headings.slice(0, 30)}`, async (t) => {
-      const world = await worldFor(t);
+      const world = await worldFor(t, asking);
       const sample = writeFile(format, [{ product: 1, id: 2, title: "A", size: "", sku: "a", units: 1 }]);
       assert.equal((await imported(world, sample, "?dryRun=true")).format, format.name);
       let runs = 0;

@@ -61,18 +61,11 @@ export const isSimilar = (a: string, b: string): boolean => isRespelling(spellin
 /** These tell goods apart by one character: `AB` and `BA`, `VII` and `VIII`, `A+` and `A`, and ideographs. */
 const marks = /(?<!\p{L})(?:\p{Lu}{2}|[IVX]{2,})(?!\p{L})|[+#\p{Script=Han}\p{Script=Hangul}]/gu;
 
+const marksOf = (title: string): string => `${title.normalize("NFKC").toUpperCase().match(marks)}`;
+
 /** Of two similar titles: whether they differ in a way that suggests different goods. */
 export const differInMarks = (a: string, b: string): boolean =>
-  wordsOf(a).length === wordsOf(b).length &&
-  `${a.toUpperCase().match(marks)}` !== `${b.toUpperCase().match(marks)}`;
-
-/** Of two similar titles: whether letters were only swapped, doubled or accented. That seldom makes another word. */
-export function haveSameLetters(a: string, b: string): boolean {
-  const [first = "", second = ""] = [a, b].map((title) => wordsOf(title).join(""));
-  const sorted = (text: string): string => [...text].sort().join("");
-  const undoubled = (text: string): string => text.replace(/(.)\1+/gu, "$1");
-  return sorted(first) === sorted(second) || undoubled(first) === undoubled(second);
-}
+  wordsOf(a).length === wordsOf(b).length && marksOf(a) !== marksOf(b);
 
 /** The titles must be distinct. The returned function never finds the title that it is given. */
 export function spellingIndex(titles: Iterable<string>): (title: string) => string | undefined {

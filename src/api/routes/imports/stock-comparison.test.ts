@@ -48,9 +48,14 @@ for (const [heading, path] of [
     assert.equal(await count(counted(6)), 6);
   });
 
-test("a column `counted` is never passed over, unless it has no numbers", async (t) => {
+test("a column `counted` is read, or yields to another quantity with a warning", async (t) => {
   const { world, count } = await shelf(t);
-  assert.match(await refusal(world, "sku,quantity,counted\nM,10,9", setStock), /Both "quantity".* "counted"/);
+  for (const other of ["quantity", "stock"])
+    assert.match(
+      await warningsOf(world, `sku,${other},counted\nM,10,9`, setStock),
+      /was read\. Both .* and "counted"/,
+    );
+  assert.equal(await count("sku,total qty,counted\nM,8,"), 5);
   assert.equal(await count("sku,expected,counted\nM,10,9"), 6);
   for (const cell of ["", "x", "2027-03-01"]) assert.equal(await count(`sku,stock,counted\nM,10,${cell}`), 7);
   const sheet = (await exportOf(world)).replace("quantity", "counted");

@@ -166,11 +166,15 @@ function bothMayBe(column: ItemColumn, places: readonly number[], headings: read
 
 export const isCountHeading = (heading = ""): boolean => countHeadings.includes(foldHeading(heading));
 
-/** A count never yields to another heading, which may be over the quantities that were expected. */
-function mostCertain(places: readonly number[], { headings, meanings }: TableStart): readonly number[] {
-  const ranked = matches.map((match) => places.filter((i) => meanings[i]?.match === match));
-  const best = ranked.find((some) => some.length > 0) ?? [];
-  return places.filter((i) => best.includes(i) || isCountHeading(headings[i]));
+/** A count such as `counted` yields to an equally certain heading, and to any heading if it is empty. */
+function mostCertain(places: readonly number[], { headings, meanings, rows }: TableStart): readonly number[] {
+  const counts = places.filter((i) => isCountHeading(headings[i]));
+  const others = places.filter((i) => !counts.includes(i));
+  const filled = counts.filter((i) => filledCells(i, rows).length > 0);
+  const ranked = matches.flatMap((match) =>
+    [others, filled].map((some) => some.filter((i) => meanings[i]?.match === match)),
+  );
+  return ranked.find((some) => some.length > 0) ?? counts;
 }
 
 const salePrice = /sales? ?price/;

@@ -1,6 +1,23 @@
-/** The command line for imports. */
+/** The subcommand and the setting of imports. */
+
 import { choice, text, texts, toggle } from "../../lib/command-line/flags.ts";
+import type { Settings } from "../../lib/command-line/setting.ts";
 import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
+
+export const similarRows = ["warn", "ask", "same", "new"] as const;
+
+/** What an import does with rows that may be existing items under corrected titles. */
+export type SimilarRows = (typeof similarRows)[number];
+
+export const importSettings = {
+  importSimilar: {
+    flag: "import-similar",
+    ...choice(
+      ["warn", "ask"],
+      "what an import does if a new row looks like an item with a corrected title (default: warn)",
+    ),
+  },
+} satisfies Settings;
 
 export const importSubcommands = {
   import: {
@@ -10,8 +27,8 @@ export const importSubcommands = {
       "dry-run": toggle("only show what would change, and every problem with its line"),
       "set-stock": toggle("replace the stock of existing items by the file's quantities"),
       similar: choice(
-        ["same", "new"],
-        "whether rows that look like existing items with corrected titles are those items; default: ask",
+        similarRows,
+        "for rows that look like items with corrected titles: add them with a warning, ask first, or say what they are; default: the market's --import-similar",
       ),
       decimal: choice(
         ["comma", "point"],
