@@ -1,9 +1,10 @@
 /**
- * A program that plays a growing crowd of browsers on loopback. Each joins the queue after a preflight, obeys `retryIn`, and
+ * A program that plays a crowd of browsers on loopback. Each sends one preflight, obeys `retryIn`, and
  * keeps its connection until the market closes it. Every TLS handshake is a full one.
  *
- * New buyers join as fast as the market answers them, and those who wait return on time, whatever is unanswered. The program's first
- * message ends the warm-up, and its second is the result.
+ * First the crowd gathers, and the program says when that is done. Its second message is the result of the time after that. Buyers
+ * return on time throughout, whatever is unanswered. Most pauses outlast the measurement, so new browsers join during it until there
+ * are as many polls as the crowd needs in the long run. Joining costs the market more than a poll.
  */
 import { connect, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -32,11 +33,13 @@ export interface CrowdResult {
   readonly errors: number;
 }
 
-const buyersMax = 1_000_000;
+/** The crowd gathers until it has this size, or for so many times as long as the measurement. */
+const gathering = { buyers: 250_000, times: 2.5 } as const;
+/** Buyers who join together return together, so in a second the crowd grows by at most the greater of these. */
+const growth = { buyers: 600, share: 0.05 } as const;
 const inFlightMax = 2_000;
 /** While so many requests are unanswered, nobody joins. */
 const joiningMax = 32;
-const warmUpMs = 3_000;
 const lateMs = 3_000;
 const tickMs = 5;
 
@@ -48,6 +51,7 @@ interface Buyer {
   demand: number;
   socket: Socket | undefined;
   dueMs: number;
+  hasSentPreflight: boolean;
   awaits: "preflight" | "poll" | undefined;
 }
 
@@ -124,36 +128,75 @@ function visit(buyer: Buyer): void {
     return;
   }
   inFlight++;
-  send(buyer, buyer.ticket === undefined ? "preflight" : "poll");
+  send(buyer, buyer.hasSentPreflight ? "poll" : "preflight");
+  buyer.hasSentPreflight = true;
 }
 
-async function play(durationMs: number): Promise<void> {
-  const beganMs = performance.now();
-  Object.assign(counts, { polls: 0, connections: 0 });
-  for (let nowMs = beganMs; nowMs < beganMs + durationMs; nowMs = performance.now()) {
+/** The idle connections of the shop's server. */
+const shopSockets: Socket[] = [];
+
+/** The shop's server gets the buyer's first ticket, which takes a fraction of a browser's time. */
+function joinThroughShop(buyer: Buyer): void {
+  const socket = shopSockets.shift() ?? connect(port, "127.0.0.1").on("error", () => undefined);
+  inFlight++;
+  socket.write(pollRequest(secret, `{"customer":"browser-${buyer.number}"}`), "latin1");
+  socket.once("data", (chunk: Buffer) => {
+    shopSockets.push(socket);
+    received(buyer, chunk.toString("latin1"));
+  });
+}
+
+function newBuyer(): Buyer {
+  const number = counts.buyers++;
+  const token = buyerToken(secret, `browser-${number}`, Date.now() + 3_600_000);
+  return {
+    token,
+    number,
+    ticket: undefined,
+    demand: 0,
+    socket: undefined,
+    dueMs: performance.now(),
+    hasSentPreflight: false,
+    awaits: undefined,
+  };
+}
+
+/** Sends the polls that are due. About every millisecond, it yields the seconds since the last time. */
+async function* play(durationSeconds: number): AsyncGenerator<number> {
+  let nowMs = performance.now();
+  for (const endMs = nowMs + 1_000 * durationSeconds; nowMs < endMs; await sleep(1)) {
+    const lastMs = nowMs;
+    nowMs = performance.now();
     for (; nextTick <= nowMs / tickMs; nextTick++) {
       dueByTick.get(nextTick)?.forEach(visit);
       dueByTick.delete(nextTick);
     }
-    while (inFlight < joiningMax && counts.buyers < buyersMax) {
-      const number = counts.buyers++;
-      const token = buyerToken(secret, `browser-${number}`, Date.now() + 3_600_000);
-      visit({
-        token,
-        number,
-        ticket: undefined,
-        demand: 0,
-        socket: undefined,
-        dueMs: nowMs,
-        awaits: undefined,
-      });
-    }
-    await sleep(1);
+    yield (nowMs - lastMs) / 1_000;
+  }
+}
+
+async function gather(): Promise<void> {
+  // With TLS, a crowd must not grow faster than this machine can shake hands with it.
+  const join = secureContext ? visit : joinThroughShop;
+  let allowed = 0;
+  for await (const passed of play(gathering.times * seconds)) {
+    if (counts.buyers >= gathering.buyers) return;
+    allowed = Math.min(joiningMax, allowed + passed * Math.max(growth.buyers, growth.share * counts.buyers));
+    for (; allowed >= 1 && inFlight < joiningMax; allowed--) join(newBuyer());
+  }
+}
+
+async function measure(): Promise<void> {
+  Object.assign(counts, { polls: 0, connections: 0 });
+  let needed = 0;
+  for await (const passed of play(seconds)) {
+    needed += passed * counts.demand;
+    while (inFlight < joiningMax && counts.polls + inFlight < needed) visit(newBuyer());
   }
 }
 
 process.once("disconnect", () => process.exit(0));
-await play(warmUpMs);
-process.send?.({ isWarm: true });
-await play(1_000 * seconds);
+await gather();
+process.send?.({ hasGathered: true });
+await measure();
 process.send?.({ ...counts, buyers: counts.buyers - counts.errors - inFlight } satisfies CrowdResult);

@@ -25,6 +25,7 @@ const tokenLifeMs = 3_600_000;
 /** More than a front-end remembers tokens of, so that each poll's token is verified, as in a large crowd. */
 const pollingBuyers = 110_000;
 const checkoutEveryMs = 50;
+const warmUpCheckouts = 100;
 
 /** Resolves to the reply's `data`. The connection is kept for later calls unless `isNew`. */
 async function post(
@@ -130,7 +131,7 @@ async function checkOut(server: Server, secret: string): Promise<readonly number
 export const crowd: Work["measure"] = async (server, seconds) => {
   const secret = present(server.secret, "a key");
   const options: CrowdOptions = { port: Number(new URL(server.url).port), secret, ca: server.ca, seconds };
-  await checkOut(server, secret);
+  for (let i = 0; i < warmUpCheckouts; i++) await checkOut(server, secret);
   const browsers = startProgram("./browsers.ts", [JSON.stringify(options)]);
   try {
     await browsers.reply();
