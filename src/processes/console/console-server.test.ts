@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { request } from "node:http";
 import { type TestContext, test } from "node:test";
+import { isBazaarError } from "../../client/bazaar-error.ts";
 import { createConsoleServer } from "./console-server.ts";
 import { LiveMarket } from "./live-market.ts";
 
@@ -79,6 +80,12 @@ test("without rights nothing can be changed or broken", async (t) => {
   assert.equal((await control("/api/market/orders", { authorization }, "POST")).status, 200);
   assert.equal((await control("/api/lab/fault", { authorization }, "POST")).status, 403);
   assert.deepEqual(asked, ["POST orders"]);
+});
+
+test("the page can tell the console's refusal of a change from a proxy's error", async (t) => {
+  const send = await serve(t, []);
+  const { status, text } = await send("/api/market/orders", {}, "POST");
+  assert.ok(isBazaarError(JSON.parse(text).error, status), text);
 });
 
 test("a request for the market stays in its API, whose reads change nothing", async (t) => {

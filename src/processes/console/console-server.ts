@@ -41,8 +41,9 @@ function answer(response: ServerResponse, status: number, body: unknown): void {
   response.end(JSON.stringify(body));
 }
 
+/** Without a `reason`, the page would take the error for that of a proxy, and the outcome for unknown. */
 const refuse = (response: ServerResponse, status: number, message: string): void =>
-  answer(response, status, { error: { code: status, message } });
+  answer(response, status, { error: { code: status, reason: "console-error", message } });
 
 function stream(live: LiveMarket, response: ServerResponse): void {
   response.setHeader("content-type", "application/x-ndjson");
