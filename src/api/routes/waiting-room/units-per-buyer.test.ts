@@ -202,6 +202,12 @@ test("the scarcest item is kept while a hold can swap to it, and goes to the nex
   assert.deepEqual([wait(590), wait(15), buy(2, 2)], [2, 3, "placed"]);
 });
 
+test("paced by the scarcest item, a hold can still shrink after its admission", () => {
+  const { wait, hold, swap, pace } = queueFor(2, 30, 2, ["LP", "CD"]);
+  pace("scarcest");
+  assert.deepEqual([wait(8), hold(0, 2), wait(admissionSeconds + 5), swap(0, 1)], [1, "hold", 1, "hold"]);
+});
+
 test("a pacing is set at creation or later, and the strict one needs units per buyer", async (t) => {
   const { ok, refused } = await shopFor(t);
   const [sale, strict] = [{ name: "drop", items: ["FishCo"] }, { pacing: "scarcest" }];

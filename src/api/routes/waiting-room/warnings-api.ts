@@ -44,7 +44,7 @@ const texts: Readonly<
     title: `${quote(item)} slows the sale ${quote(name)} down`,
     meaning:
       "Only as many buyers are admitted as could all get this item, and none while its last units are held. The sale may take hours.",
-    advice: `Retire the item for now, or change the pacing to "total", which lets buyers who are admitted together compete for it. ${howToPace(name, "total")}`,
+    advice: `Retire the item, and bring it back before the others run out, or the queue is told that all is sold. Or change the pacing to "total", which lets buyers who are admitted together compete for it. ${howToPace(name, "total")}`,
   }),
   "bypassed-terms": ({ name, item }) => ({
     title: `Bundles bypass the limits or sale dates of ${quote(name)}`,
