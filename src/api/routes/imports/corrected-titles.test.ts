@@ -64,6 +64,22 @@ test("unless questions are turned on, a similar row is added with a warning that
   }
 });
 
+test("a trailing period or full-width letters in one row do not split a product", async (t) => {
+  const world = await worldFor(t, asking);
+  for (const stray of ["Vest.", "Ｖｅｓｔ"]) {
+    const file = `name,size,price\n${stray},S,9\nVest,XL,12`;
+    assert.match(await refusal(world, file), /Line 2: The file has both .* and "Vest"/);
+    assert.match(await warningsOf(world, file, "?similar=warn&dryRun=true"), /has both .*--similar same/);
+    assert.deepEqual((await imported(world, file, "?similar=new&dryRun=true")).problems, []);
+    await imported(world, file, "?similar=same");
+    assert.deepEqual(
+      (await allItems(world)).slice(-2).map(({ name }) => name),
+      ["Vest - S", "Vest - XL"],
+    );
+  }
+  for (const query of ["?similar=new", ""]) await imported(world, "name,price\nCap,1\nCap.,2", query);
+});
+
 test("a large market or file is never compared in part without a word", async () => {
   const many = importLimits.titlesCompared + 1;
   const check = async (similar: "ask" | "warn", rows: number, items: number): Promise<string> => {

@@ -19,6 +19,7 @@ import { importLimits } from "./limits.ts";
 import { quoted } from "./quoted.ts";
 import type { FindItems, FindSources } from "./source-lookup.ts";
 import { differInMarks, spellingIndex } from "./spelling-index.ts";
+import { type StraySpelling, StraySpellings } from "./stray-spellings.ts";
 
 const { titlesCompared, rowsPerComparison } = importLimits;
 
@@ -57,11 +58,13 @@ function hasOtherId({ source, usesPool }: ItemFileRow, stored: ItemSource | unde
   );
 }
 
+const answers = "If both are the same, say --similar same. If it is new, say --similar new.";
+
 function question({ row, item, titles, isVariant }: Likeness): FileProblem {
   const [now, before] = titles && !isVariant ? titles : [row.name ?? "", item.name];
   return {
     line: row.line,
-    problem: `${quoted(now)} may be ${quoted(before)} with a corrected title, so its units may count twice. If both are the same, say --similar same. If it is new, say --similar new.`,
+    problem: `${quoted(now)} may be ${quoted(before)} with a corrected title, so its units may count twice. ${answers}`,
   };
 }
 
@@ -72,7 +75,7 @@ const warning = ({ row, item }: Likeness, advice: string): FileWarning => ({
 
 const useSpelling = "Use the market's spelling, or rename the item first.";
 const useOption =
-  "Say --similar same to read the row as that item, or --similar ask to be asked first (by HTTP, the parameter similar).";
+  "Say --similar same to read both as one, or --similar ask to be asked first (by HTTP, the parameter similar).";
 
 /** It is the same in any order of the options, and for `42.0` as for `42`. */
 const variantKey = (product: string, options: readonly Pair[] = []): string =>
@@ -90,6 +93,7 @@ export class CorrectedTitles {
   /** The `nameKey` of each title that variants share, in the rows that have found their items, and in the market. */
   readonly #inFile = new Set<string>();
   readonly #inMarket = new Set<string>();
+  readonly #spellings = new StraySpellings();
   readonly #hasNoIds: boolean;
   readonly #similar: SimilarRows;
   /** Whether a doubt may refuse the file. */
@@ -109,7 +113,9 @@ export class CorrectedTitles {
   }
 
   /** Call it for each row that has found its item. */
-  addKnown({ variant, product = variant?.name, title }: ItemFileRow, item: ItemRow): void {
+  addKnown(row: ItemFileRow, item: ItemRow): void {
+    const { variant, product = variant?.name, title } = row;
+    if (!this.#hasId(row)) this.#spellings.add(row, false);
     if (title && this.#hasNoIds) this.#descriptions.set(nameKey(title), null);
     if (product === undefined) return;
     this.#inFile.add(nameKey(product));
@@ -119,6 +125,7 @@ export class CorrectedTitles {
   /** Call it for each row that adds an item. */
   add(row: ItemFileRow): void {
     const { name = "", sku, product, options } = row;
+    if (!this.#hasId(row)) this.#spellings.add(row, true);
     this.#lacksSku ||= sku === undefined;
     this.#hasSkippedRows = this.#rows.size >= titlesCompared;
     if (this.#hasSkippedRows) return;
@@ -137,8 +144,10 @@ export class CorrectedTitles {
     if (this.#rows.size === 0) return [];
     const search = await this.#search(omittedItems(isInFile, find));
     if (search === undefined) return undefined;
-    const { likenesses, isComplete } = search;
-    const hasId = ({ row }: Likeness): boolean => row.source !== undefined && !this.#hasNoIds;
+    const strays = this.#similar === "new" ? [] : this.#spellings.found();
+    const strayLines = new Set(strays.map(({ line }) => line));
+    const likenesses = search.likenesses.filter(({ row }) => !strayLines.has(row.line));
+    const hasId = ({ row }: Likeness): boolean => this.#hasId(row);
     const ids = likenesses.filter(hasId).map(({ item }) => item.id);
     const found = findSources && ids.length > 0 ? await findSources({ ids, handles: [], products: [] }) : [];
     if (found === undefined) return undefined;
@@ -155,8 +164,21 @@ export class CorrectedTitles {
         return this.#mayAsk ? problem : likely.slice(0, 1).map((one) => warning(one, useOption));
       },
     );
-    if (isComplete || !(this.#mayAsk || this.#lacksSku)) return doubts;
+    for (const stray of strays) doubts.push(this.#decideStray(stray));
+    if (search.isComplete || !(this.#mayAsk || this.#lacksSku)) return doubts;
     return [this.#mayAsk && this.#lacksSku ? tooManyTitles : incomplete, ...doubts];
+  }
+
+  #hasId({ source }: ItemFileRow): boolean {
+    return source !== undefined && !this.#hasNoIds;
+  }
+
+  #decideStray({ line, stray, usual }: StraySpelling): FileWarning | FileProblem {
+    if (this.#similar === "same") this.corrections.titles.set(nameKey(stray), usual);
+    const doubt = `The file has both ${quoted(stray)} and ${quoted(usual)}, so units may count twice or escape their sale.`;
+    return this.#mayAsk
+      ? { line, problem: `${doubt} ${answers}` }
+      : { line, warning: `${doubt} ${useOption}` };
   }
 
   /** Takes the likenesses of one row, and returns its question. A recognised row has one until the file is compared again. */

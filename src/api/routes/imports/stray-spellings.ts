@@ -1,0 +1,48 @@
+/**
+ * Finds a title that one file spells in two ways: with and without a trailing period or full-width letters. The stray
+ * spelling would make a second item, or a second product that escapes the sale of the first.
+ */
+import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
+import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
+
+interface Title {
+  readonly text: string;
+  readonly line: number;
+  /** Whether all its rows add items. */
+  isNew: boolean;
+}
+
+export interface StraySpelling {
+  readonly line: number;
+  readonly stray: string;
+  readonly usual: string;
+}
+
+const plainKey = (title: string): string => nameKey(title.normalize("NFKC").replace(/[.。]$/, ""));
+
+export class StraySpellings {
+  /** By `nameKey`. */
+  readonly #titles = new Map<string, Title>();
+  readonly #unusual: Title[] = [];
+
+  add({ line, name, sku, variant, product = variant?.name }: ItemFileRow, isNew: boolean): void {
+    // Skus tell items apart, but not products.
+    const text = product ?? (sku === undefined ? name : undefined);
+    if (text === undefined) return;
+    const key = nameKey(text);
+    const title = this.#titles.get(key) ?? { text, line, isNew };
+    title.isNew &&= isNew;
+    if (!this.#titles.has(key) && plainKey(text) !== key) this.#unusual.push(title);
+    this.#titles.set(key, title);
+  }
+
+  /** A spelling that the market already has is never the stray one. */
+  found(): readonly StraySpelling[] {
+    return this.#unusual.flatMap((title) => {
+      const plain = this.#titles.get(plainKey(title.text));
+      if (plain === undefined) return [];
+      const [stray, usual] = title.isNew ? [title, plain] : [plain, title];
+      return stray.isNew ? { line: stray.line, stray: stray.text, usual: usual.text } : [];
+    });
+  }
+}
