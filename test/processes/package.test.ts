@@ -212,6 +212,13 @@ test("the demo runs from the package", async () => {
   );
 });
 
+test("the package writes the playground, and replaces no other file", async () => {
+  const command = "node_modules/.bin/bazaar playground --out";
+  const [address = ""] = /file:\S+/.exec(await terminal.run(`${command} 'my site/#1.html'`)) ?? [];
+  assert(readFileSync(new URL(address)).includes('id="worker"'));
+  assert.match(await terminal.run(`${command} package.json 2>&1 || test $? -eq 2`), /is not replaced/);
+});
+
 test("an older Node hands over to the project's own, or tells what is needed, what there is and what to do", async (t) => {
   const older = `Object.defineProperty(process, "versions", { value: { ...process.versions, node: "22.1.0" } });
     process.execPath = "/usr/bin/node";`;
@@ -265,7 +272,7 @@ if (isFullDepth) {
       readonly devDependencies: Readonly<Record<string, string>>;
     };
     const tools = Object.entries(manifest.devDependencies).filter(([name]) =>
-      /^(typescript|esbuild|preact|@types\/.*)$/.test(name),
+      /^(typescript|esbuild|preact|buffer|crc-32|dequal|events|pathe|@noble\/hashes|@types\/.*)$/.test(name),
     );
     const slim = { ...manifest, devDependencies: Object.fromEntries(tools) };
     writeFileSync(join(repository, "package.json"), JSON.stringify(slim));
