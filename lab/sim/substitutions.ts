@@ -2,6 +2,7 @@
  * What the simulator replaces in production code. hooks.ts applies this as Node loads the modules, and
  * scripts/playground/simulation-bundle.ts as it bundles them for a browser. Replacements are given as URLs.
  */
+import { posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { moduleUrl } from "../../src/lib/module-url.ts";
 
@@ -63,6 +64,23 @@ export function production(url: string | undefined): string | undefined {
   return folder && path.slice(folder.length).replace(/\.js$/, ".ts");
 }
 
+/**
+ * Makes dynamic imports of replaced modules static. Node's loader and a bundle need different numbers of microtasks for
+ * `import()`. That would reorder the promises within an event, and give a seed another history in a browser.
+ */
+function withStaticImports(file: string, text: string): string {
+  const imports: string[] = [];
+  const body = text.replace(/\bawait import\("([^"]+)"\)/g, (original, specifier: string) => {
+    const path = posix.join(file, "..", specifier).replace(/\.js$/, ".ts");
+    const url = replacedPackages[specifier] ?? replacedFiles[path];
+    if (url === undefined) return original;
+    const name = `simulatedModule${imports.length}`;
+    imports.push(`import * as ${name} from "${url}"; `);
+    return `await ${name}`;
+  });
+  return imports.join("") + body;
+}
+
 /** Gives a production file the simulated clock. The import goes on the first line, so that line numbers do not change. */
 export function simulated(file: string, text: string): string {
   if (escapes.test(text))
@@ -71,5 +89,6 @@ export function simulated(file: string, text: string): string {
     const used = new RegExp(String.raw`\b${name}\b`).test(text);
     return used && !new RegExp(String.raw`import \{[^}]*\b${name}\b`).test(text);
   });
-  return taken.length === 0 ? text : `import { ${taken.join(", ")} } from "${own("clock.ts")}"; ${text}`;
+  const body = withStaticImports(file, text);
+  return taken.length === 0 ? body : `import { ${taken.join(", ")} } from "${own("clock.ts")}"; ${body}`;
 }
