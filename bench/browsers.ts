@@ -14,7 +14,7 @@ import { pollRequest, preflight } from "./page-requests.ts";
 
 export interface CrowdOptions {
   readonly port: number;
-  /** Of the key that signs tokens. */
+  /** The secret of the key that signs tokens. */
   readonly secret: string;
   /** The market's certificate, if it speaks TLS. */
   readonly ca: string | undefined;
@@ -22,7 +22,7 @@ export interface CrowdOptions {
 }
 
 export interface CrowdResult {
-  /** Those who got every answer in time. */
+  /** The number of buyers who got every answer in time. */
   readonly buyers: number;
   readonly polls: number;
   /** The polls a second that the final crowd sends if nobody joins. It follows from the last `retryIn` of each buyer. */

@@ -14,7 +14,7 @@ import {
 } from "./report.ts";
 
 export interface HeadlineRow {
-  /** For `--only`. */
+  /** The name that `--only` selects. */
   readonly name: string;
   readonly title: string;
   /** The name of a work that only one group has, and of systems in that group. */

@@ -21,7 +21,7 @@ export interface Load {
 
 export interface Measured {
   readonly requestsPerSecond: number;
-  /** Of what the script has counted, if it counts. */
+  /** The rate of the operations that the script has counted, or `null` if it counts none. */
   readonly operationsPerSecond: number | null;
   readonly p50Ms: number;
   readonly p99Ms: number;

@@ -4,7 +4,7 @@ export interface Measured {
   /** Orders, reads or other operations that succeeded. */
   readonly operations: number;
   readonly seconds: number;
-  /** Of a request, which may have many operations. */
+  /** The median latency of a request, which may have many operations. */
   readonly p50Ms?: number;
   readonly p99Ms?: number;
   /** Requests that were refused or not answered. */

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 
 export interface ProcessorTime {
   readonly userSeconds: number;
-  /** In the kernel: sockets, files, scheduling. */
+  /** The time spent in the kernel: sockets, files, scheduling. */
   readonly systemSeconds: number;
 }
 
@@ -35,7 +35,7 @@ export function processTree(root: number): readonly number[] {
   return tree;
 }
 
-/** Of these processes so far, and of their children that have ended. */
+/** The processor time of these processes so far, and of their children that have ended. */
 export function processorTime(pids: readonly number[]): ProcessorTime {
   let [user, system] = [0, 0];
   for (const pid of pids) {
@@ -60,7 +60,7 @@ export function memoryMiB(pids: readonly number[]): number {
   return kibibytes / 1_024;
 }
 
-/** Of all processors of this machine since it started, with the time that the host gave to others. */
+/** The time of all processors of this machine since it started, with the time that the host gave to others. */
 export function machineTime(): { readonly busySeconds: number; readonly totalSeconds: number } {
   const line = readFileSync("/proc/stat", "latin1").split("\n", 1)[0] ?? "";
   // user, nice, system, idle, iowait, irq, softirq, steal

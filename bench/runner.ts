@@ -9,7 +9,7 @@ import type { Work } from "./works.ts";
 
 export interface RunOptions {
   readonly rounds: number;
-  /** Of most works. Some take a multiple. */
+  /** The duration of most workloads. Some take a multiple of it. */
   readonly seconds: number;
   /** Called with each line of progress. */
   readonly log: (line: string) => void;

@@ -15,7 +15,7 @@ export interface Group {
   readonly title: string;
   /** The first is the one that the others are compared with. */
   readonly systems: readonly System[];
-  /** For a group whose round takes minutes. */
+  /** Limits the rounds for a group whose round takes minutes. */
   readonly roundsMax?: number;
   readonly works: readonly Work[];
 }

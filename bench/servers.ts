@@ -12,12 +12,12 @@ export interface Server {
   readonly url: string;
   /** The processes by their task. */
   parts(): Promise<ReadonlyMap<string, readonly number[]>>;
-  /** Of Bazaar only. */
+  /** Set only if the server is Bazaar. */
   readonly market?: Market;
   readonly startSeconds?: number;
   /** How many items it has, if that is not `itemCount`. */
   readonly items?: number;
-  /** Of the key that confirms holds and signs the tokens of buyers. */
+  /** The secret of the key that confirms holds and signs the tokens of buyers. */
   readonly secret?: string;
   /** Its certificate, if it speaks TLS. */
   readonly ca?: string;

@@ -17,7 +17,7 @@ export const customerCount = 100_000;
 /** Where the pages of the buyers come from. */
 export const shopOrigin = "https://shop.example";
 
-/** So many units of each item that none runs out. PostgreSQL's `integer` must hold it. */
+/** Enough units of each item that none runs out. PostgreSQL's `integer` must hold it. */
 export const unitsOfEach = 1_000_000_000;
 
 /** `length` different numbers below `count`, neighbours far apart. `count` must not be divisible by 7,919. */

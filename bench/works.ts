@@ -10,7 +10,7 @@ import { itemCount, type Request } from "./workload.ts";
 export interface Work {
   readonly name: string;
   readonly title: string;
-  /** Only these systems, by name; default: all of the group. */
+  /** The names of the systems to run. The default is all systems of the group. */
   readonly systems?: readonly string[];
   /** How much longer than others it takes. */
   readonly times?: number;

@@ -100,7 +100,7 @@ const block = (lines: readonly string[], indent = ""): string =>
   `{\n${lines.map((line) => `${indent}  ${line},\n`).join("")}${indent}}`;
 
 export function generateParsers(schemas: Readonly<Record<string, Schema>>): string {
-  /** By name. Each follows those that it uses. */
+  /** The declarations, keyed by name. Each follows those that it uses. */
   const declarations = new Map<string, string>();
   const named = (name: string): Schema => present(schemas[name], `the schema ${name}`);
 

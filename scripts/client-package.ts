@@ -63,7 +63,7 @@ const clientManifest = {
   type: "module",
   sideEffects: false,
   engines: { node: ">=20" },
-  // For tools that do not read `exports`.
+  // This serves tools that do not read `exports`.
   main: "./commonjs/src/client/index.js",
   types: "./src/client/index.d.ts",
   exports: { ".": Object.fromEntries(conditions), "./package.json": "./package.json" },

@@ -75,7 +75,7 @@ export const groups: readonly Group[] = [
 /** Signs that a test file changes or measures its whole process. */
 const needsOwnProcess = /process\.env\.\w+ = |"node:v8"|\/hooks\.ts"|^\/\/ Needs its own process/m;
 
-/** So many of the shorter files in test/ share a process. More would leave one process running alone at the end. */
+/** This many of the shorter files in test/ share a process. More would leave one process running alone at the end. */
 const filesPerProcess = 5;
 
 /** Divide a group's files among processes. Unit tests share one with the others of a folder such as `src/market`. */
@@ -90,7 +90,7 @@ export function processesOf(group: string, files: readonly string[]): readonly (
   return [...Map.groupBy(files, keyOf).values()];
 }
 
-/** After the static checks. They need nothing but npm's packages. */
+/** These stages run after the static checks. They need nothing but npm's packages. */
 export const quickStages: readonly Stage[] = [
   { groups: ["conformance", "cluster", "unit", "readme", "simulator"], concurrency: 3 },
 ];
@@ -100,7 +100,7 @@ export const slowStages: readonly Stage[] = [
   { groups: ["servers", "faults", "processes", "long-unit"], concurrency: 3 },
 ];
 
-/** Only for `npm run prove`. Some need programs that CI does not install, so all their tests may be skipped. */
+/** Only `npm run prove` runs these stages. Some need programs that CI does not install, so all their tests may be skipped. */
 export const proveStages: readonly Stage[] = [
   { groups: ["variants", "archives", "containers", "toolchains"], concurrency: 1 },
 ];

@@ -6,7 +6,7 @@ export const { values: options } = parseArgs({
   options: {
     items: { type: "string", default: `${itemCount}` },
     units: { type: "string", default: `${unitsOfEach}` },
-    /** Of the shop's key, which confirms holds and signs the buyers' tokens. Without it there are no holds. */
+    /** The secret of the shop's key, which confirms holds and signs the buyers' tokens. Without it there are no holds. */
     secret: { type: "string" },
     /** SQLite only: a larger cache and fewer checkpoints than by default. */
     tuned: { type: "boolean", default: false },

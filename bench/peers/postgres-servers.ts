@@ -13,7 +13,7 @@ import { PostgresConnection } from "./postgres-client.ts";
 import { connected, type DatabaseServer, startServer } from "./programs.ts";
 
 export interface PostgresServers {
-  /** Of the primary, which accepts connections. */
+  /** The port of the primary, which accepts connections. */
   readonly port: number;
   readonly pids: Started["pids"];
   close(): Promise<void>;

@@ -14,9 +14,9 @@ const integer = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const units = v.pipe(integer, v.minValue(1), v.maxValue(1_000));
 const list = <Schema extends v.GenericSchema>(schema: Schema) => v.pipe(v.array(schema), v.readonly());
 
-/** By location, without zeros. */
+/** Unit counts by location, without zeros. */
 const counts = v.record(text, integer);
-/** By item. */
+/** The used units, by item. */
 const uses = v.record(text, units);
 const limits = { maxPerOrder: integer, maxPerCustomer: integer };
 const location = { location: text, sells: v.boolean() };
@@ -79,16 +79,16 @@ export type ShownItem = v.InferOutput<typeof shownItem>;
 
 const answer = v.partial(
   v.object({
-    /** Of a refusal, with the item or product that it names, what was available, and what others hold. */
+    /** The reason of a refusal, with the item or product that it names, what was available, and what others hold. */
     reason: text,
     name: text,
     available: integer,
     held: integer,
-    /** Of a hold. */
+    /** A hold's id. */
     hold: text,
     state: text,
     version: integer,
-    /** Of a hold or a new order. */
+    /** The lines of a hold or a new order. */
     lines: list(line),
     items: list(shownItem),
     /** How many holds were released, or are listed. */
@@ -101,7 +101,7 @@ const call = v.object({ request, answer: optional(answer) });
 export type LinkedCall = v.InferOutput<typeof call>;
 
 const start = v.object({
-  /** In the order of their creation, `default` first. */
+  /** The locations in the order of their creation, `default` first. */
   locations: list(v.object(location)),
   /** One without `free` has no stock of its own. */
   items: list(v.object({ ...itemFacts, free: optional(counts) })),

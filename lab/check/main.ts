@@ -20,7 +20,7 @@ import { timeline } from "./timeline.ts";
 import { type Counts, countOf, rules, type Verdict, type Violation } from "./verdict.ts";
 
 export interface BadLine {
-  /** From 1. */
+  /** The line number, from 1. */
   readonly line: number;
   readonly reason: string;
 }

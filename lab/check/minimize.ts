@@ -111,7 +111,7 @@ function linesOf(units: readonly Unit[]): Operation[] {
   return units.flatMap(({ lines }) => lines).sort((a, b) => a.start - b.start);
 }
 
-/** By start. */
+/** Groups the operations into units, sorted by start time. */
 function unitsOf(operations: readonly Operation[]): Unit[] {
   const byName = Map.groupBy(operations, (operation) => (isWrite(operation) && operation.key) || operation);
   return withHoldsWhole([...byName.values()].map(unitOf)).sort((a, b) => a.start - b.start);

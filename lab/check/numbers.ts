@@ -31,7 +31,7 @@ export function checkNumbers(history: Recording, requests: Requests, findings: F
 const positionOf = ({ operation }: Write): number => operation.position ?? -1;
 const numberOf = ({ operation }: Write): number => operation.number ?? -1;
 
-/** Also an order that only a query reports. */
+/** Whether the write is an order, including one that only a query reports. */
 const isOrder = ({ operation }: Write): boolean => placesOrder(operation) || operation.op === "query";
 
 function checkSequence(inOrder: readonly Write[], findings: Findings): void {

@@ -6,7 +6,7 @@ import { type Contradiction, checkLinearizable } from "./linearizable.ts";
 import { describeFields } from "./timeline.ts";
 import type { Violation } from "./verdict.ts";
 
-/** Of a larger history, only the contradicting operations and their neighbours are drawn. */
+/** If a history is larger than this, only the contradicting operations and their neighbours are drawn. */
 const drawnMax = 40;
 
 interface ProofText {

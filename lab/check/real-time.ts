@@ -66,13 +66,13 @@ class Sweep {
   #highest: Operation | undefined;
   /** For each item, the completed operation that reported its latest change. */
   readonly #seen = new Map<string, Operation>();
-  /** By order number, the first completed operation that reported its cancellation. */
+  /** For each order number, the first completed operation that reported its cancellation. */
   readonly #cancelled = new Map<number | undefined, Operation>();
   /** All lines that report changes, by position; those up to the latest position have moved to `#changed`. */
   readonly #changes: Cursor<Operation>;
-  /** By hold, the confirmation or release that took effect. */
+  /** For each hold, the confirmation or release that took effect. */
   readonly #holdEnds = new Map<string | undefined, Operation>();
-  /** By hold: the highest position that was seen before it could expire. */
+  /** For each hold: the highest position that was seen before it could expire. */
   readonly #heldUntil = new Map<string | undefined, number>();
   /** For each item, the expired hold of which an answer told, and a position before its units came back. */
   readonly #expired = new Map<string, { readonly after: number; readonly told: Operation }>();

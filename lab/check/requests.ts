@@ -28,7 +28,7 @@ export interface Requests {
   readonly writes: readonly Write[];
   /** Orders that were placed, by number; also those that only queries report: their `operation` is the first query. */
   readonly orders: ReadonlyMap<number, Write>;
-  /** By order number: the cancellation that took effect, or else the first query that reports its position. */
+  /** For each order number: the cancellation that took effect, or else the first query that reports its position. */
   readonly cancellations: ReadonlyMap<number, Operation>;
   readonly contradictions: readonly Contradiction[];
 }

@@ -34,7 +34,7 @@ export interface Task {
 export interface Shape {
   /** Units that one of them adds to the stock; negative if it removes them. */
   readonly units: number;
-  /** By start. */
+  /** The orders, sorted by start time. */
   readonly orders: readonly Operation[];
 }
 
@@ -43,7 +43,7 @@ export interface ItemTasks {
   /** Whether values are checked exactly. */
   readonly isExact: boolean;
   readonly initial: ItemState;
-  /** By start. */
+  /** The tasks, sorted by start time. */
   readonly tasks: readonly Task[];
   readonly shapes: readonly Shape[];
 }

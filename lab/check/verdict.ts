@@ -110,7 +110,7 @@ export function countOf({ header, operations }: Recording) {
     queries: count("query"),
     lists: count("list"),
     cancellations: count("cancel"),
-    /** Of items, and returns of units. */
+    /** Counts changes of items and returns of units. */
     changes: count("change") + count("return"),
     /** Requests about holds, queries included. */
     holds: operations.filter(({ op }) => op.endsWith("hold")).length,

@@ -89,7 +89,7 @@ class Attacker {
 
 const kill = (name: string, stayDown = false) => ({ verb: "kill", name, stayDown }) as const;
 
-/** In the order of the lessons. */
+/** One attack for each lesson, in the order of the lessons. */
 const attacks: readonly ((attacker: Attacker) => Promise<unknown>)[] = [
   async (attacker) => {
     await attacker.order();

@@ -21,7 +21,7 @@ const pingWithinMs = 500;
 
 export interface FrontEndParts {
   readonly labels: Labels;
-  /** By id. */
+  /** The links to the order replicas, keyed by id. */
   readonly orders: ReadonlyMap<number, Link>;
   readonly catalog: Link;
   /** Maximum number of cached items; 0 disables the cache. */

@@ -5,7 +5,7 @@
 import type { Side } from "../../src/market/definition/definition.ts";
 
 export interface CourseItem {
-  /** From 1, in the order of the market's definition. */
+  /** Ids count from 1, in the order of the market's definition. */
   readonly id: number;
   readonly name: string;
   readonly title?: string;
@@ -23,7 +23,7 @@ export interface CourseOrder {
   readonly name: string;
   readonly side: Side;
   readonly quantity: number;
-  /** Of one unit. */
+  /** The price of one unit. */
   readonly priceMinor: number;
   readonly reference?: string;
 }

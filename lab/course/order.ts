@@ -39,7 +39,7 @@ export interface ReplicaParts {
 
 export class OrderReplica {
   readonly #parts: ReplicaParts;
-  /** By number, in the order of the file. Numbers may be missing. */
+  /** The orders, keyed by number, in the order of the file. Numbers may be missing. */
   readonly #orders = new Map<number, CourseOrder>();
   readonly #hash = new HashSum();
   readonly #encoder = new TextEncoder();

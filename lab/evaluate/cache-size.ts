@@ -15,7 +15,7 @@ const scales = {
   quick: { sizes: [10, 50], lookUps: 100 },
 } as const;
 
-/** Of the run with orders: the probability that a look-up is followed by an order of the same item. */
+/** The probability that a look-up is followed by an order of the same item, in the run with orders. */
 const orderProbability = 0.2;
 
 const loads = ["popular", "uniform", "ordering"] as const;

@@ -124,7 +124,7 @@ function readChart(title: string, hit: ReadTimes, firstRead: ReadTimes): BarChar
   return { kind: "bars", title, unit: "ms", groups };
 }
 
-/** In percent; positive: slower with caches. */
+/** The overhead of caching in percent. It is positive if the tier is slower with caches. */
 function overhead(cached: TierTimes, uncached: TierTimes, tier: (typeof tiers)[number]): number | undefined {
   const [on, off] = [cached[tier], uncached[tier]];
   return on === undefined || off === undefined ? undefined : (on / off - 1) * 100;

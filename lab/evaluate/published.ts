@@ -35,6 +35,6 @@ export const asterixRequests = {
 /** The leader was killed while a client ordered. */
 export const toyStoreLeaderKilled = {
   failedOrders: 1,
-  /** From the failed order to the first look-up after the election, so an upper bound. The log has whole seconds. */
+  /** The time from the failed order to the first look-up after the election, so an upper bound. The log has whole seconds. */
   seconds: 3,
 } as const;

@@ -3,13 +3,13 @@ import { Agent, request } from "node:http";
 
 /** Milliseconds. A tier that was not involved is absent. */
 export interface TierTimes {
-  /** From the moment when the front-end asks a catalog until it has the answer. */
+  /** The time from the moment when the front-end asks a catalog until it has the answer. */
   readonly catalog?: number;
   /** The same for the order replicas. */
   readonly order?: number;
-  /** From the request's arrival at the front-end until its reply is ready, including the tiers behind it. */
+  /** The time from the request's arrival at the front-end until its reply is ready, including the tiers behind it. */
   readonly frontend: number;
-  /** From before the request is sent until its whole reply has been read. */
+  /** The time from before the request is sent until its whole reply has been read. */
   readonly client: number;
 }
 

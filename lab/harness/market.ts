@@ -62,7 +62,7 @@ export interface MarketOptions {
   readonly directory?: string;
   /** The maximum number of open files and connections of each process (`ulimit -n`). */
   readonly openFilesMax?: number;
-  /** In addition to the environment of this process. */
+  /** Variables to add to the environment of this process. */
   readonly environment?: Readonly<Record<string, string>>;
   /** For a market that will not become ready: the output of `up` that ends the start instead. It has no `url` then. */
   readonly isReadyWhen?: RegExp;

@@ -30,7 +30,7 @@ export interface Placed extends Request {
 
 export interface Evidence {
   readonly events: EventHistory;
-  /** In log order. */
+  /** The requests in log order. */
   readonly requests: readonly Request[];
   readonly cluster: ClusterStatus;
 }

@@ -157,7 +157,7 @@ export interface EntryView {
 export interface RequestView {
   readonly id: number;
   readonly by: "visitor" | "crowd";
-  /** For example `Buy 1 Lamp`. */
+  /** Describes the request, as in `Buy 1 Lamp`. */
   readonly text: string;
   readonly sentMs: number;
   /** `undefined`: the buyer still waits. */

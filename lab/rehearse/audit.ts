@@ -28,13 +28,13 @@ export interface Evidence {
   /** The items of the sale, and those that they use. */
   readonly before: readonly StockOf[];
   readonly after: readonly StockOf[];
-  /** Since `before`. */
+  /** The orders placed since `before`. */
   readonly orders: readonly AuditedOrder[];
   readonly changes: readonly FeedChange[];
   readonly payments: readonly Payment[];
 }
 
-/** Of an item with stock of its own: `before` + `restocked` = `sold` + `left`. */
+/** The balance of an item with stock of its own: `before` + `restocked` = `sold` + `left`. */
 export interface UnitAccount {
   readonly item: string;
   readonly before: number;

@@ -31,7 +31,7 @@ export interface ConnectionCounts {
   readonly opened: number;
   /** The most that were open to one front-end at once. */
   readonly peak: number;
-  /** Those that a front-end answered with 503, because it had too many. */
+  /** The connections that a front-end answered with 503, because it had too many. */
   readonly refused: number;
 }
 

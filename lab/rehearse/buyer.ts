@@ -19,7 +19,7 @@ export interface Stage {
   readonly items: readonly string[];
   /** Unix milliseconds. */
   readonly opensMs: number;
-  /** From the sale's creation to its opening. */
+  /** The time from the sale's creation to its opening. */
   readonly leadMs: number;
   /** Equally many buyers want each number of units from 1 to this. */
   readonly wantsMax: number;

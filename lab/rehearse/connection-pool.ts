@@ -31,7 +31,10 @@ export class ConnectionPool {
   readonly #url: URL;
   readonly #connectionsMax: number;
   readonly #open = new Set<Connection>();
-  /** By client. The first has been idle longest, and is closed if another client needs its file descriptor. */
+  /**
+   * The idle connections, keyed by client. The first has been idle longest, and is closed if another client needs its
+   * file descriptor.
+   */
   readonly #idle = new Map<string, Connection>();
   /** Oldest first. Each buyer has at most a few requests here. */
   readonly #backlog = { polls: new Set<Pending>(), others: new Set<Pending>() };

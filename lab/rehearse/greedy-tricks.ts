@@ -2,9 +2,9 @@
 import type { Buyer, Stage, Tricks } from "./buyer.ts";
 import type { Cheat } from "./tally.ts";
 
-/** At each front-end. */
+/** How many tickets a greedy buyer takes at each front-end. */
 const ticketsOnArrival = 2;
-/** For each time that a patient buyer asks. */
+/** How many extra polls a greedy buyer sends for each poll of a patient one. */
 const extraQuestions = 2;
 
 export function greedyTricks(buyer: Buyer, { api, tally, frontends, opensMs }: Stage): Tricks {

@@ -4,13 +4,13 @@
 export interface Shares {
   readonly greedy: number;
   readonly leave: number;
-  /** Of those who hold a unit. */
+  /** A share of the buyers who hold a unit. */
   readonly payLate: number;
   readonly payTwice: number;
   readonly payNever: number;
-  /** Of those who get nothing. */
+  /** A share of the buyers who get nothing. */
   readonly waitingList: number;
-  /** Of the orders. */
+  /** A share of the orders. */
   readonly cancel: number;
 }
 

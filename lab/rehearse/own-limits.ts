@@ -2,7 +2,7 @@
 import { httpLimits } from "../../src/api/http/exchange/limits.ts";
 import type { RehearsalOptions } from "./options.ts";
 
-/** For everything but the buyers' connections. */
+/** File descriptors for everything but the buyers' connections. */
 const reservedFiles = 256;
 /** A market needs so many open files to run. */
 const copyFilesMin = 320;

@@ -34,9 +34,9 @@ export interface Setting {
 
 export interface Played {
   readonly tally: Tally;
-  /** From the opening until every buyer had left the queue and paid. */
+  /** The time from the opening until every buyer had left the queue and paid. */
   readonly queueSeconds: number;
-  /** From the sale's creation to the end. */
+  /** The time from the sale's creation to the end. */
   readonly seconds: number;
   /** The time of the last order before any was cancelled, in Unix milliseconds. */
   readonly lastOrderMs: number | undefined;

@@ -17,7 +17,7 @@ export interface RankCheck {
   readonly buyers: number;
   /** Those of them with a ticket from before the opening. */
   readonly early: number;
-  /** Those with any rank that does not follow from the published seed. */
+  /** The number of buyers with any rank that does not follow from the published seed. */
   readonly wrong: number;
 }
 
@@ -28,9 +28,9 @@ export interface RehearsalReport {
   readonly items: readonly string[];
   readonly admissionSeconds: number;
   readonly unitsPerBuyer: number | null;
-  /** That could be bought at the beginning. */
+  /** The units that could be bought at the beginning. */
   readonly units: number;
-  /** In orders that are not cancelled. */
+  /** The units in orders that are not cancelled. */
   readonly sold: number;
   readonly killedLeader: string | null;
   /** `lastOrder` and `lastAnswer` count from the opening, `all` from the sale's creation. */
@@ -72,9 +72,9 @@ export interface Observations extends Pick<RehearsalReport, "connections" | "own
   readonly options: RehearsalOptions;
   readonly items: readonly string[];
   readonly units: number;
-  /** As it is in the end. */
+  /** The sale's final state. */
   readonly sale: Sale;
-  /** As it was published before the opening. */
+  /** The seed's hash as it was published before the opening. */
   readonly seedHash: string;
   readonly played: Played;
   readonly orders: readonly Order[];
@@ -95,7 +95,7 @@ function checkRanks(seed: string, stories: readonly Story[]): RankCheck {
   };
 }
 
-/** Also counts those whose turn came, but who asked only when everything was gone. */
+/** Counts the buyers who found nothing left, including those whose turn came, but who asked only when everything was gone. */
 function foundNothing({ stories, admittedRank }: Tally): number {
   return count(
     stories,

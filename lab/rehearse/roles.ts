@@ -14,17 +14,17 @@ export interface Role {
   readonly leaves: number | undefined;
   readonly pays: "on-time" | "late" | "twice" | "never";
   readonly joinsWaitingList: boolean;
-  /** In [0, 1): which item the buyer tries first. */
+  /** A number in [0, 1) that decides which item the buyer tries first. */
   readonly taste: number;
-  /** In [0, 1): how long the buyer takes to pay. */
+  /** A number in [0, 1) that decides how long the buyer takes to pay. */
   readonly slowness: number;
   /** Counted from 0. */
   readonly number: number;
 }
 
-/** Of the buyers who are not greedy. */
+/** A share of the buyers who are not greedy. */
 const afterOpeningShare = 0.1;
-/** Of those who leave. */
+/** A share of the buyers who leave. */
 const leavesWhenAdmittedShare = 0.25;
 
 /** The choice whose share contains `draw`, if the shares lie side by side from 0 on. */

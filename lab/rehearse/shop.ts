@@ -14,7 +14,7 @@ export class Shop {
   readonly payments: Payment[] = [];
   /** The feed since the rehearsal began. */
   readonly changes: Change[] = [];
-  /** By customer: what to do with their offer. */
+  /** For each customer: what to do with their offer. */
   readonly awaitedOffers = new Map<string, { readonly item: string; readonly take: (offer: Hold) => void }>();
   readonly #client: BazaarClient;
   readonly #sleep: Sleep;

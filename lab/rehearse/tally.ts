@@ -27,13 +27,13 @@ export interface Story {
 export class Tally {
   readonly stories: Story[] = [];
   readonly holds = new Histogram();
-  /** From the time at which a buyer was to ask the queue until the answer. */
+  /** The time from the time at which a buyer was to ask the queue until the answer. */
   readonly polls = new Histogram();
-  /** From the opening, or a later arrival. */
+  /** The time until admission, from the opening or from a later arrival. */
   readonly untilAdmitted = new Histogram();
   readonly untilSoldOut = new Histogram();
   readonly cheats: Partial<Record<Cheat, { tried: number; succeeded: number }>> = {};
-  /** Of holds and entries of the waiting list, by reason. */
+  /** Counts the refusals of holds and entries of the waiting list, by reason. */
   readonly refusals: Record<string, number> = {};
   finished = 0;
   missed = 0;

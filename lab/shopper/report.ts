@@ -11,11 +11,11 @@ export interface ShopReport {
   readonly mode: ShopMode;
   readonly clients: number;
   readonly seed: number;
-  /** From the first round to the last, without the final verification. */
+  /** The time from the first round to the last, without the final verification. */
   readonly seconds: number;
   readonly rounds: number;
   readonly roundsPerSecond: number;
-  /** Only kinds that occurred. Latencies include retries and their pauses. */
+  /** The latencies of each kind of request that occurred. Latencies include retries and their pauses. */
   readonly requests: Partial<Record<RequestKind, LatencySummary>>;
   readonly ordersPlaced: number;
   readonly ordersRefused: Readonly<Record<string, number>>;

@@ -25,7 +25,7 @@ export interface Mutant extends Edit {
   readonly needsShipping?: true;
 }
 
-/** By name. */
+/** Deliberate bugs, keyed by name. */
 export type MutantTable = Readonly<Record<string, Omit<Mutant, "name">>>;
 
 export const ofScarceGoods = (table: MutantTable): MutantTable =>

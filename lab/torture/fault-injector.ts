@@ -20,7 +20,7 @@ import type { WallClock } from "./wall-clock.ts";
 
 /** What some faults need besides the market. */
 export interface FaultTools {
-  /** By replica; empty if the replicas share the machine's disk. */
+  /** Each replica's own disk. The map is empty if the replicas share the machine's disk. */
   readonly disks?: ReadonlyMap<string, ResizableDisk>;
   readonly clock?: WallClock | undefined;
 }
@@ -55,7 +55,7 @@ const leftBytesMax = 256 * 1024;
 /** What a fault is applied to. */
 interface FaultContext {
   readonly kind: FaultKind;
-  /** At least one. */
+  /** This list is never empty. */
   readonly rows: readonly ProcessRow[];
   readonly cluster: ClusterStatus;
   readonly random: Random;

@@ -26,7 +26,7 @@ export interface LinkFaultPlan {
 const slowMs = { low: 5, high: 400 } as const;
 const lossMax = 0.3;
 
-/** For the replica `name`; `others` are all processes that it communicates with, at least one. */
+/** Plans a link fault for the replica `name`; `others` are all processes that it communicates with, at least one. */
 export function planLinkFault(
   kind: LinkFaultKind,
   name: string,

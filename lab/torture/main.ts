@@ -37,7 +37,7 @@ const gapWithinNs = 5e9;
 const diskMebibytes = 4_096;
 const directReaders = { items: hotItems, readersPerReplica: 2, askEveryMs: 40 } as const;
 /**
- * As little log as possible, in small files, so that replicas copy each other's states and disks fill up quickly; and
+ * Keeps as little log as possible, in small files, so that replicas copy each other's states and disks fill up quickly; and
  * caches that hold fewer entries than there are items, so that entries are evicted.
  */
 const tightLimits = { logKeep: 0, logSegment: 0.0625, cache: 64 } as const;

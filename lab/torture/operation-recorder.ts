@@ -117,7 +117,7 @@ function refusalOf({ reason, available }: Refused, { lines = [] }: OrderFacts): 
 }
 
 export class OperationRecorder {
-  /** At least one. */
+  /** This list is never empty. */
   readonly endpoints: readonly Endpoint[];
   readonly #recorder: Recorder;
   /** When changes were answered, refusals included; nanoseconds. */

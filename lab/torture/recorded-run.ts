@@ -41,7 +41,7 @@ export interface Running {
 export interface RecordedRun {
   readonly recorder: OperationRecorder;
   readonly load: LoadGenerator;
-  /** From the first order until the last fault was over. */
+  /** The time from the first order until the last fault was over. */
   readonly seconds: number;
   readonly directReads: number;
   /** Operations in the history, and those without an answer. */

@@ -12,7 +12,7 @@ export interface Gaps {
 
 export interface TortureReport {
   readonly seed: number;
-  /** From the first fault to the end of the last one. */
+  /** The time from the first fault to the end of the last one. */
   readonly seconds: number;
   readonly shape: { readonly orders: number; readonly frontends: number; readonly catalogs: number };
   /** Where the replicas' files were stored. */
@@ -41,7 +41,7 @@ export interface TortureReport {
     readonly deliveries: number;
     readonly ordersResent: number;
   };
-  /** After each fault that affected the leader. */
+  /** The gaps in service after each fault that affected the leader. */
   readonly leaderGaps: Gaps;
   readonly longestGapMs: number;
   readonly warnings: readonly string[];

@@ -35,7 +35,7 @@ export interface PlannedFault {
 }
 
 export interface Round {
-  /** At least one, ordered by start time. */
+  /** A round has at least one fault. They are ordered by start time. */
   readonly faults: readonly PlannedFault[];
   /** Whether the next round waits until all replicas are healthy. */
   readonly waitsForRecovery: boolean;

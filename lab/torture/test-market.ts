@@ -15,7 +15,7 @@ const items = Array.from({ length: topics.length * itemsPerTopic }, (_, i) => {
   return { name, topic, priceMinor: 100 + 7 * i, quantity: number === itemsPerTopic ? few : plenty };
 });
 
-/** In the format of a market file. */
+/** The market's definition, in the format of a market file. */
 export const testMarket = { name: "wares", resource: "wares", sides: ["buy", "sell"], items } as const;
 
 export const itemNames: readonly string[] = items.map(({ name }) => name);

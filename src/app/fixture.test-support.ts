@@ -53,7 +53,7 @@ export class Shop {
   readonly sessionAnswers = new Map<string, StoredReply>();
   readonly closed: number[] = [];
   lastRows: RowChanges | undefined;
-  /** Those that the last entry changed. */
+  /** The items that the last entry changed. */
   lastItems: readonly ItemRow[] = [];
   readonly #known = new StoredRowCache(schema);
 
@@ -81,7 +81,7 @@ export class Shop {
     this.market.rules = { ...this.market.rules, ...rules };
   }
 
-  /** As a store has them. */
+  /** Returns a table's rows as a store would have them. */
   rowsOf<Row>({ name }: Table<Row>): KeyedRows<Row> {
     return this.tables.get(name) as KeyedRows<Row>;
   }

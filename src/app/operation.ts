@@ -5,7 +5,7 @@ import type { Family } from "../lib/metric.ts";
 import type { Feature } from "../market/core/feature.ts";
 import { features } from "./features.ts";
 
-/** In the order in which help texts list them. */
+/** The features in the order in which help texts list them. */
 const newestFirst: readonly Feature[] = features.toReversed();
 
 /** The entries of one table of all features, each with its key and the name of its feature. */

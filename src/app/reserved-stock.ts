@@ -18,7 +18,7 @@ export type { HoldRow };
 
 type Commands = Iterable<AnyCommand & Readonly<Record<string, unknown>>>;
 
-/** By the id as text, oldest first. The map follows later commands. */
+/** The active holds, keyed by the id as text, oldest first. The map follows later commands. */
 export const activeHolds = (market: Market): ReadonlyMap<string, HoldRow> =>
   indexOf(market, holdsTable).active.byId;
 

@@ -89,7 +89,7 @@ export function commandWork(command: AnyCommand, market?: Market): number {
   return (typeof work === "number" ? work : work(command)) + ((market && workIn?.(market, command)) ?? 0);
 }
 
-/** For `log show`. */
+/** Formats a command for `log show`. */
 export function commandText(command: AnyCommand): string {
   const { key, buyer } = command.by ?? {};
   const by = key === undefined ? "" : `, by ${buyer === undefined ? "" : "a buyer of "}key ${key.name}`;

@@ -41,7 +41,7 @@ test("the known item paths are tried if a proxy guards `/cluster` of an older se
   assert.equal(await client.resource(), "stocks");
 });
 
-/** To this client each look at its clock is 0.6 s later than the last. */
+/** Creates a client whose clock advances by 0.6 s each time it is read. */
 function hurried(t: TestContext, url: string): BazaarClient {
   let ns = 0;
   const client = new BazaarClient({ url, clock: () => (ns += 600_000_000) });

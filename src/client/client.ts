@@ -352,7 +352,7 @@ export class BazaarClient {
     );
   }
 
-  /** Also finds a hold that has ended. An older service forgets those after a day. */
+  /** Finds a hold by its id, even one that has ended. An older service forgets those after a day. */
   async holdById(id: string): Promise<T.HoldQueryResult> {
     return reply.hold(await this.#api.read(holdPath(id)));
   }

@@ -48,7 +48,7 @@ export class ClientFailure extends Error {
   readonly status: number | undefined;
   /** The `Idempotency-Key` of the change. */
   readonly key: string | undefined;
-  /** With `state-lost` from a read of changes: the `after` with which to continue. */
+  /** The `after` with which to continue, if a read of changes failed with `state-lost`. */
   readonly next: string | undefined;
   readonly #body: string | undefined;
 

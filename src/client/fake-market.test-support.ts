@@ -100,7 +100,7 @@ export class FakeMarket {
     return order;
   }
 
-  /** Of the order's only line. */
+  /** Takes back units of the order's only line. */
   takeBack(
     number: number,
     {

@@ -53,7 +53,7 @@ export class Requester {
     return await this.sender.send(what, { kind: "read" }, times);
   }
 
-  /** As `get`, and remember the position of the reply. Throws if the market was restored to an earlier one. */
+  /** Works like `get`, and remembers the position of the reply. Throws if the market was restored to an earlier one. */
   async readCurrent(path: string, query?: Query, times?: CallTimes, headers?: Headers): Promise<FinalReply> {
     const reply = await this.get(path, query, times, headers);
     const { status } = reply.answer;
@@ -67,7 +67,7 @@ export class Requester {
     return reply;
   }
 
-  /** As `readCurrent`, with the consistency of this client. */
+  /** Works like `readCurrent`, with the consistency of this client. */
   async read(path: string, query: Query = {}, headers?: Headers): Promise<FinalReply> {
     return await this.readCurrent(path, { ...query, ...this.#freshness() }, {}, headers);
   }

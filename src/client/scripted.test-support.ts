@@ -14,7 +14,7 @@ export const refusal = (status: number, reason: string, facts: object = {}): Ans
 export interface Scripted {
   readonly client: BazaarClient;
   readonly requests: readonly SeenRequest[];
-  /** Of the requests that were answered without a fault. */
+  /** The bodies of the requests that were answered without a fault. */
   readonly bodies: readonly unknown[];
 }
 

@@ -81,7 +81,7 @@ const counterOf = {
 export interface CallTimes {
   /** A shorter deadline. */
   readonly withinMs?: number | undefined;
-  /** For how long the service was asked to delay its reply. Both time limits are so much longer. */
+  /** How long the service was asked to delay its reply. Both time limits are extended by this much. */
   readonly delayMs?: number | undefined;
   /** Ends the call, which then throws the signal's reason. A request that was sent is not taken back. */
   readonly signal?: AbortSignal | undefined;
@@ -250,7 +250,7 @@ export class Sender {
     await this.#wait(ms, { definite: true, key: undefined, signal });
   }
 
-  /** As `pause`, for a random time, so that the clients of a dead front-end do not all return at once. */
+  /** Works like `pause`, for a random time, so that the clients of a dead front-end do not all return at once. */
   async pauseAfterInterruption(signal: AbortSignal | undefined): Promise<void> {
     await this.pause(interruptionMsMax * this.#options.random(), signal);
   }

@@ -35,7 +35,7 @@ export interface ReplyFacts {
   readonly attempts: number;
 }
 
-/** Of these, a service that knows locations sends `unitsSold`, unless it hides sales figures. */
+/** An item's stock fields. A service that knows locations sends `unitsSold`, unless it hides sales figures. */
 type StockFields =
   | "unitsSold"
   | "hidden"
@@ -218,34 +218,34 @@ export interface Refused {
   readonly name?: string;
   /** The product whose limit was reached, or that does not exist. */
   readonly product?: string;
-  /** Of `insufficient-stock`: the line's item, if `name` is one that it uses. */
+  /** Set for `insufficient-stock`: the line's item, if `name` is one that it uses. */
   readonly usedBy?: string;
-  /** Of `insufficient-stock`: units that are held for others, and may come back. */
+  /** Set for `insufficient-stock`: units that are held for others, and may come back. */
   readonly held?: number;
   /** The location that does not exist, does not sell, or exists already. */
   readonly location?: string;
-  /** Of `hold-changed`: the hold's present version. */
+  /** Set for `hold-changed`: the hold's present version. */
   readonly version?: number;
-  /** Of `hold-changed`: the hold's present total. */
+  /** Set for `hold-changed`: the hold's present total. */
   readonly totalMinor?: number;
-  /** Of `hold-changed`: that total with the adjustments. */
+  /** Set for `hold-changed`: the hold's present total, including adjustments. */
   readonly grandTotalMinor?: number;
-  /** Of `difference-changed`: what the exchange would cost. */
+  /** Set for `difference-changed`: what the exchange would cost. */
   readonly differenceMinor?: number;
-  /** Of a refusal about shipped units: the order's line, from 0. */
+  /** The index of the order's line, from 0, if the refusal is about shipped units. */
   readonly line?: number;
-  /** Of `return-ambiguous`: the line's units that were shipped, and those that were not. */
+  /** Set for `return-ambiguous`: the line's units that were shipped, and those that were not. */
   readonly fulfilled?: number;
   readonly unfulfilled?: number;
   /** The sale that the refusal is about. */
   readonly sale?: string;
-  /** Of `not-admitted`: `no-ticket`, `other-customer`, `waiting`, `missed` or `used`. */
+  /** Set for `not-admitted`: `no-ticket`, `other-customer`, `waiting`, `missed` or `used`. */
   readonly why?: string;
-  /** Of `refund-due`: why the units could not be taken again. */
+  /** Set for `refund-due`: why the units could not be taken again. */
   readonly cause?: string;
-  /** Of `buyer-limit`: `units`, `seconds` or `items`. */
+  /** Set for `buyer-limit`: `units`, `seconds` or `items`. */
   readonly limit?: string;
-  /** Of `buyer-limit`: after how long the limit ends by itself. */
+  /** Set for `buyer-limit`: after how long the limit ends by itself. */
   readonly retryAfterMs?: number;
 }
 
@@ -305,9 +305,9 @@ export type ReturnResult = ({ readonly kind: "returned"; readonly order: Order }
 export interface Webhook extends Pick<Read<Api["Webhook"]>, "id" | "url" | "delivered" | "error"> {
   /** `active`, `failing` or `failed`. */
   readonly status: string;
-  /** Only in the results of `addWebhook` and `rotateWebhook`. */
+  /** The signing secret. It appears only in the results of `addWebhook` and `rotateWebhook`. */
   readonly secret: string | undefined;
-  /** After a rotation: until when the earlier secret signs too. */
+  /** Until when the previous secret also signs deliveries after a rotation. */
   readonly overlapEndsAt?: string;
 }
 
@@ -358,7 +358,7 @@ export interface ImportOptions {
   readonly location?: string;
   /** Which sheet of a workbook has the items, if several may. */
   readonly sheet?: string;
-  /** Of a file that is given as bytes, such as `windows-1250`, if it cannot be recognised. */
+  /** The encoding of a file that is given as bytes, such as `windows-1250`. Set it if the encoding cannot be recognised. */
   readonly encoding?: string;
   /** Why the stock changes. The feed shows it. */
   readonly note?: string;
@@ -368,7 +368,7 @@ export interface ImportOptions {
 export interface Imported
   extends Pick<Api["Imported"], "added" | "changed" | "unchanged" | "ignoredColumns">,
     Partial<Pick<Api["Imported"], "format" | "sheet" | "skipped" | "addedLocations">> {
-  /** Of a dry run; otherwise a file with problems is refused. */
+  /** The problems that a dry run found. A real import refuses a file with problems. */
   readonly problems: readonly Read<Api["FileProblem"]>[];
   /** What is imported, but perhaps not as you meant it, such as new items without stock. At most 100. */
   readonly warnings: readonly Read<Api["FileWarning"]>[];
@@ -411,13 +411,13 @@ export type ProductResult =
 /** Selects the items of a list. */
 export interface ItemFilter {
   readonly topic?: string;
-  /** Only the variants of this product. */
+  /** Selects only the variants of this product. */
   readonly product?: string;
   /** Text that the name or title must contain. */
   readonly q?: string;
   /** `stock`: the lowest first. `sales`: the highest first. Default: `id`. */
   readonly sort?: "id" | "name" | "stock" | "sales";
-  /** Only items of which at most so many units can be bought. */
+  /** Selects only items of which at most this many units can be bought. */
   readonly maxQuantity?: number;
   /** `true`: the retired items instead of the others. */
   readonly retired?: boolean;
@@ -427,21 +427,21 @@ export interface ItemFilter {
 
 /** Selects the orders of a list. */
 export interface OrderFilter {
-  /** Only orders of the item with this name. */
+  /** Selects only orders of the item with this name. */
   readonly name?: string;
   /** Like `name`, but also the orders of bundles that took units of the item. Requires the scope `read`. */
   readonly uses?: string;
-  /** With `uses`: only orders that still have units which were sold while the item did not require shipping. */
+  /** Narrows `uses` to orders that still have units which were sold while the item did not require shipping. */
   readonly shippingMissed?: boolean;
   readonly customer?: string;
   readonly reference?: string;
-  /** Only orders with a higher number. */
+  /** Selects only orders with a higher number. */
   readonly after?: number;
-  /** Only orders with a lower number. The `next` of a page gives the following page. */
+  /** Selects only orders with a lower number. The `next` of a page gives the following page. */
   readonly before?: number | string;
-  /** Only orders from this time on, such as `2027-03-01T09:00:00Z`. */
+  /** Selects only orders from this time on, such as `2027-03-01T09:00:00Z`. */
   readonly since?: string;
-  /** Only orders before this time. */
+  /** Selects only orders before this time. */
   readonly until?: string;
   readonly status?: "filled" | "cancelled";
   /** `unfulfilled`, `partial` or `fulfilled`, or several with commas between them. */
@@ -454,7 +454,7 @@ export interface OrderFilter {
 /** Selects the active holds of a list. */
 export interface HoldFilter {
   readonly customer?: string;
-  /** Only holds with units of the item with this name, also through `uses`. */
+  /** Selects only holds with units of the item with this name, also through `uses`. */
   readonly name?: string;
   /** The size of a page, from 1 to 1,000; default 100. */
   readonly limit?: number;
@@ -462,9 +462,9 @@ export interface HoldFilter {
 
 /** Selects changes of the market. */
 export interface ChangeFilter {
-  /** Only changes after this position. The `next` of a page gives the following page. */
+  /** Selects only changes after this position. The `next` of a page gives the following page. */
   readonly after?: number | string;
-  /** Only changes that moved the stock of the item with this name. */
+  /** Selects only changes that moved the stock of the item with this name. */
   readonly name?: string;
   /** The size of a page, from 1 to 1,000; default 100. */
   readonly limit?: number;

@@ -20,7 +20,7 @@ import {
 } from "./versions.ts";
 
 export interface RuleSet<T extends object = object> {
-  /** Under version 1. */
+  /** The values under version 1 of the rules. */
   readonly first: T;
   /** What each later version has changed. */
   readonly changes: Readonly<Record<number, Partial<T>>>;

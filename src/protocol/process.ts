@@ -358,7 +358,7 @@ export type ToProcess =
   | { readonly kind: "start"; readonly config: ProcessConfig; readonly hearsSignals?: true }
   /** Replace the rules for injected link faults. `self`: the name of this process. Sent before `start` if there are any. */
   | { readonly kind: "links"; readonly self: string; readonly rules: LinkRules }
-  /** To order replicas, before `start` and at every change: see `ProcessHost`. */
+  /** Sent to order replicas, before `start` and at every change: see `ProcessHost`. */
   | { readonly kind: "highest-position"; readonly position: number }
   | { readonly kind: "fitness"; readonly fitness: Fitness }
   /** Whether the host is draining. Sent to front-ends before `start` and at every change. */

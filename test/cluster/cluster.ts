@@ -50,7 +50,7 @@ export class LogCluster implements SimulatedSystem {
   readonly compaction: { readonly chance: number; readonly kept: number };
   /** The longest time for copying a snapshot. */
   readonly copyMs: number;
-  /** From each replica to each other one. */
+  /** The channels from each replica to each other one. */
   readonly #channels: readonly (readonly Channel[])[];
   #sessions = 0;
   /** What crashes may lose. */

@@ -9,7 +9,7 @@ import type { SimReplica } from "./replica.ts";
 
 export class LeaseServer {
   readonly #replica: SimReplica;
-  /** Those that the core may still renew. */
+  /** The sessions that the core may still renew. */
   readonly #sessions = new Set<LeaseSession>();
   #granted: number | undefined;
   /** The last proposed entry. Holders are not told of membership entries. */

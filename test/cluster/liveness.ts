@@ -146,7 +146,7 @@ function agreedLeader(cluster: LogCluster): SimReplica | undefined {
     : undefined;
 }
 
-/** In ascending order of ids. */
+/** Returns the members in ascending order of ids. */
 function membersOf({ replicas }: LogCluster, leader: SimReplica): readonly SimReplica[] {
   const { members } = leader.running.log;
   return replicas.filter(({ id }) => members?.some((member) => member.id === id));

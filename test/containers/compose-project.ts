@@ -60,7 +60,7 @@ export class ComposeProject {
     return project;
   }
 
-  /** Those that `down --volumes` removes. */
+  /** The volumes that `down --volumes` removes. */
   get ownVolumes(): readonly string[] {
     return Object.entries(this.#model.volumes).flatMap(([name, { external }]) => (external ? [] : [name]));
   }

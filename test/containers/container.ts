@@ -13,11 +13,11 @@ import { limits, output, podman, podmanFlags, succeeds } from "./podman.ts";
 
 export const image = "localhost/bazaar-test";
 
-/** On a busy machine. */
+/** This timeout allows for a busy machine. */
 export const withinMs = 90_000;
 
 export interface ContainerSpec {
-  /** For `podman run`. */
+  /** The flags for `podman run`. */
   readonly flags: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   /** What follows the image's name. */
@@ -86,7 +86,7 @@ export class Container {
     return JSON.parse(await this.exec("sh", "-c", 'cat "$BAZAAR_DATA/cluster.json"')).cluster;
   }
 
-  /** By the image's health check. */
+  /** Runs the image's health check. */
   isHealthy(): Promise<boolean> {
     return succeeds(podman("healthcheck", "run", this.name));
   }

@@ -27,7 +27,7 @@ export async function output(
 
 export const podmanFlags = ["--runtime=runc", "--cgroup-manager=cgroupfs"];
 
-/** For `run` and `build`. */
+/** Resource limits for `podman run` and `podman build`. */
 export const limits = ["--ulimit=nofile=4096:4096", "--ulimit=nproc=4096:4096"];
 
 export const podman = (...words: readonly string[]): Promise<string> =>

@@ -87,7 +87,7 @@ export class Release {
     return await Container.start(t, this.#spec(this.pod.containers[0], ordinal));
   }
 
-  /** As for `kubectl delete pod`. Resolves to the exit code. */
+  /** Stops and removes a pod as `kubectl delete pod` does. Resolves to the exit code. */
   async delete(pod: Container): Promise<number> {
     await pod.exec(...this.pod.containers[0].lifecycle.preStop.exec.command);
     const code = await pod.stop(this.pod.terminationGracePeriodSeconds);

@@ -15,7 +15,7 @@ import { StoredRowCache } from "../../src/market/state/stored-rows.ts";
 import { openSqliteStore } from "../../src/storage/sqlite/open-sqlite-store.ts";
 
 export interface Summary {
-  /** After every hundredth entry, and after the last. */
+  /** The state hash after every hundredth entry, and after the last. */
   readonly stateHashes: readonly string[];
   /** Digests of encodings, and of the rows of each table of the database. */
   readonly digests: Readonly<Record<string, string>>;

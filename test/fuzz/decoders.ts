@@ -120,7 +120,7 @@ export function decoderTargets(): Target[] {
     caseTarget(name, "frames", count, given instanceof fc.Arbitrary ? given : mutated(given), (bytes) => {
       return decoded(() => read(new ByteReader(bytes))) !== undefined;
     });
-  /** For decoders that take bytes. */
+  /** Adapts a decoder that takes bytes to one that takes a reader. */
   const all =
     (decode: (bytes: Uint8Array) => unknown) =>
     (reader: ByteReader): unknown =>

@@ -9,8 +9,8 @@ import { formatReport, runPlan } from "./plan.ts";
 const depth = process.env.BAZAAR_TEST_DEPTH === "full" ? 1 : 0.1;
 
 /**
- * At most a sixteenth of a full run's cases; only the full run reports times. `ms` is divided among all targets, and leaves
- * each decoder about half a minute, so that a busy machine cuts none short.
+ * This runs at most a sixteenth of a full run's cases; only the full run reports times. `ms` is divided among all
+ * targets, and leaves each decoder about half a minute, so that a busy machine cuts none short.
  */
 const plan = { seed: 1, share: 0.0625 * depth, ms: 2_400_000, skip: ["crowding", "store/sqlite-copies"] };
 

@@ -14,7 +14,7 @@ import type { Reply } from "./replies.ts";
 import type { FuzzRequest } from "./requests.ts";
 
 const plenty = 1_000_000_000;
-/** Without names that differ only in case, and without the last one, which must not exist. */
+/** The market's items, without names that differ only in case, and without the last one, which must not exist. */
 const wares = itemNames
   .filter((name) => name !== "lamp" && name !== "Nothing")
   .map((name, i) => ({
@@ -96,7 +96,7 @@ export class Ledger {
   readonly added = new Set<number>();
   /** Orders and items that may have been added: their requests had no answer, or an unknown outcome. */
   unknown = 0;
-  /** By item: units added or removed by changes. */
+  /** The units that changes added or removed, by item. */
   readonly #adjusted = new Map<number, number>();
   /** The idempotency keys of the changes in `#adjusted`. */
   readonly #keys = new Set<string>();

@@ -29,7 +29,7 @@ interface Visit {
   readonly role: Role;
   readonly hello: "right" | "wrong" | "none";
   readonly frames: readonly Uint8Array[];
-  /** With frame lengths, or as raw bytes. */
+  /** Whether the data is sent with frame lengths, or as raw bytes. */
   readonly framing: "frames" | "bytes";
   readonly cuts: readonly number[];
 }

@@ -48,7 +48,7 @@ const definition: MarketDefinition = {
 
 export interface History {
   readonly outcomes: readonly Outcome[];
-  /** Those of the last command. */
+  /** The faults of the last command. */
   readonly faults: readonly string[];
 }
 

@@ -67,13 +67,13 @@ export interface Model {
   /** The catalog before the accepted import, until that has finished. Meanwhile a purchase may follow either. */
   former: Catalog | undefined;
   staged: (readonly ImportRow[])[];
-  /** Those that have not ended, by name. */
+  /** The sales that have not ended, by name. */
   readonly sales: Map<string, Sale>;
-  /** By the joined words of their ids. */
+  /** The holds, keyed by the joined words of their ids. */
   readonly holds: Map<string, Hold>;
   readonly orders: (Purchase & { readonly reference: string | undefined })[];
   entries: Entry[];
-  /** By hold and reference. */
+  /** The payments, keyed by hold and reference. */
   readonly payments: Map<string, { readonly outcome: string; refundsInFeed: number }>;
   areOffersPaused: boolean;
   secondsPerItem: number;

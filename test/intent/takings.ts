@@ -18,7 +18,7 @@ import { type Model, type Purchase, purchasesOf, type Sale } from "./model.ts";
 export interface Taking {
   readonly how: "a request" | "an offer" | "a late payment";
   readonly command: Command;
-  /** With the new units. */
+  /** The purchase, including the new units. */
   readonly purchase: Purchase;
   /** The lines of the items of which it has gained units. */
   readonly added: readonly OrderLine[];
@@ -147,7 +147,7 @@ export function* takingFaults(model: Model, taking: Taking): Iterable<string> {
   }
 }
 
-/** For an order or a new hold that was refused because of a limit per customer. */
+/** Checks an order or a new hold that was refused because of a limit per customer. */
 export function* limitRefusalFaults(model: Model, command: Command): Iterable<string> {
   if ((command.kind !== "place" && command.kind !== "hold") || model.former) return;
   const { catalog } = model;

@@ -50,7 +50,7 @@ test("a market is closed, started again and restored", async (t) => {
     const ask = await openConsole(t, market);
     assert.equal(outcome(await ask("market/stocks")), "200");
     await market.stop();
-    // As a start on a public address leaves it.
+    // A start on a public address leaves such a file.
     writeFileSync(join(market.data, "token"), "no longer valid\n");
     await market.up(small);
     assert.match(market.said, /^access +private: /m);

@@ -129,7 +129,7 @@ test("orders go on while the archive is missing, and it becomes whole again", as
   await caughtUp(market);
   assert.equal(await restorable(), "2");
 
-  // So many orders that the log cannot keep them, and then none.
+  // The test places more orders than the log can keep, and then none.
   renameSync(archive, `${archive}.away`);
   const timeline = await market.watch();
   const { lastIndex = 0 } = await market.process("order-1");

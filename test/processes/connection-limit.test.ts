@@ -50,7 +50,7 @@ async function occupy(
   throw new Error(`${busy.length} connections were served, and ${most} are the most`);
 }
 
-/** So many buyers ask once and keep their connections. Then the shop orders. */
+/** The given number of buyers ask once and keep their connections. Then the shop orders. */
 async function orderBehindCrowd({ url, port }: { url: string; port: number }, buyers: number): Promise<void> {
   dataOf(await call(`${url}/stocks`, { body: { name: "LP", priceMinor: 1, quantity: 300 } }));
   // Before an opening buyers are told to wait long. In a short queue they are not, so their connections must be evicted.

@@ -180,7 +180,7 @@ async function ask(
       connection: "close",
       ...(body !== undefined && contentType !== undefined && { "content-type": contentType }),
     },
-    // As bytes, for which `fetch` does not make up a type.
+    // The body is sent as bytes, for which `fetch` does not make up a type.
     ...(body !== undefined && { body: Buffer.from(JSON.stringify(body)) }),
   });
   const text = await reply.text();

@@ -20,7 +20,7 @@ const readsMax = 15;
 
 const theMarket = shareMarket({ frontends: 2, catalogs: 1 });
 let ledger: Ledger | undefined;
-/** Of all orders, until the first test that orders without it. */
+/** The ledger of all orders, until the first test that orders without it. */
 const theLedger = (): Ledger => {
   ledger ??= new Ledger(theMarket());
   return ledger;

@@ -14,7 +14,7 @@ import { present } from "../../src/lib/assert.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { cleanUp, isFullDepth, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
-/** For the attempts themselves, after the longest pause before the first one that can succeed. */
+/** The time allowed for the attempts themselves, after the longest pause before the first one that can succeed. */
 const deliveriesWithinMs = 30_000;
 
 interface Example {

@@ -39,7 +39,7 @@ async function askAndHangUp(url: string, ask: string, sent?: object): Promise<He
   };
 }
 
-/** Of a reply that must be fine. */
+/** Returns the JSON body of a reply, which must have status 200. */
 async function read(url: string, ask: string, sent?: object): Promise<Record<string, unknown>> {
   const { status, body } = await askAndHangUp(url, ask, sent);
   assert.equal(status, 200, `${ask}: ${body}`);

@@ -68,7 +68,7 @@ export async function outgrowLogs(market: Market, ledger: Ledger, name: string):
   while (!others.every(isDropped)) await ledger.place(5);
 }
 
-/** Between batches, because a client without pauses would take the processors from the replicas. */
+/** The pause between batches, because a client without pauses would take the processors from the replicas. */
 const restMs = isFullDepth ? 25 : 150;
 
 /** Place orders, one batch after another, until `during` is over. */

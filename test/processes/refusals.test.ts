@@ -162,7 +162,7 @@ test("a directory that holds something else, or half of a market, is refused and
 test("a start that fails leaves nothing behind that mentions a supervisor", async (t) => {
   const parent = temporaryDirectory(t);
   const temporary = join(parent, "temporary");
-  // So long that its socket is elsewhere; and where the secret belongs there is a folder.
+  // The path is so long that the socket is placed elsewhere, and a folder is in the place of the secret's file.
   const directory = join(parent, "long".repeat(20));
   for (const made of [temporary, join(directory, "secret")]) mkdirSync(made, { recursive: true });
   writeFileSync(join(directory, "creating"), "");

@@ -18,7 +18,7 @@ test("a market runs with settings and secrets from files, and config shows what 
   const [config, secret] = [join(directory, "bazaar.json"), join(directory, "secret")];
   writeFileSync(config, '{ "market": "toys", "orders": 1, "access": "private", "console": "off" }');
   writeFileSync(secret, "sesame\n");
-  // As in an operator's shell. The harness must not pass it on.
+  // An operator's shell may have this variable. The harness must not pass it on.
   process.env.BAZAAR_LOG = "course";
   const market = await Market.start({
     environment: {

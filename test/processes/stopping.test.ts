@@ -16,7 +16,7 @@ import { readLoggedEvents } from "../../src/processes/supervisor/children/logged
 import { isFullDepth, startMarket } from "./market.test-support.ts";
 import { Terminal, type Typed } from "./terminal.test-support.ts";
 
-/** After it `docker stop` kills. */
+/** `docker stop` kills a container after this time. */
 const stopWithinMs = 10_000;
 const shells = ["/bin/dash", "/bin/bash"].filter((shell) => existsSync(shell));
 
@@ -90,7 +90,7 @@ const ways: readonly (readonly [name: string, isTerminal: boolean, tell: (starte
       const all = descendants(up.child);
       // Those of the market first: they have to wait for the supervisor's word.
       for (const pid of all.toReversed()) process.kill(pid, "SIGTERM");
-      // As some service managers do. npm does not know this signal.
+      // Some service managers send SIGHUP too. npm does not know this signal.
       for (const pid of all.slice(1)) process.kill(pid, "SIGHUP");
     },
   ],

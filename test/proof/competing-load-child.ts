@@ -13,7 +13,7 @@ try {
   // and the market, which are in different sessions, only the priority of its session counts.
   writeFileSync("/proc/self/autogroup", `${niceness}`);
 } catch {
-  // Not Linux, or without this feature.
+  // This is not Linux, or the kernel lacks this feature.
 }
 // Loaded afterwards, because this takes much processor time when several loads start at once.
 const { competingLoads } = await import("./competing-load.ts");

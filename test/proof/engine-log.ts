@@ -43,7 +43,7 @@ interface Struck {
 
 /** The servers of an engine, and what may happen to them while a majority of them works. */
 export interface EngineServers {
-  /** For `up --log`. */
+  /** The address for `up --log`. */
   readonly url: string;
   /**
    * Break one server, and let it run again. `share`: how much of the time has passed. Resolves to what was done;

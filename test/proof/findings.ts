@@ -41,7 +41,7 @@ export class Findings {
   }
 }
 
-/** To tenths, for the report. */
+/** Rounds to tenths, for the report. */
 export const rounded = (value: number): number => Math.round(value * 10) / 10;
 
 export function formatProof({ proof, figures, faults, late }: ProofReport): string {

@@ -17,7 +17,7 @@ export interface PagesOptions {
 }
 
 export interface Watched {
-  /** From sending an order until a page has an event that includes it, over all pages. */
+  /** The time from sending an order until a page has an event that includes it, over all pages. */
   readonly delays: Times;
   /** Pages that were closed, whose count went up, or that never heard of an order. */
   readonly wrong: number;

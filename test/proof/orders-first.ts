@@ -20,7 +20,7 @@ export interface OrdersFirstOptions {
   /** Duration of each measurement. That of the combined load lasts `togetherTimes` as long. */
   readonly seconds: number;
   readonly kinds: readonly LoadKind[];
-  /** Only the combined load, not each kind separately. */
+  /** Runs only the combined load, not each kind separately. */
   readonly onlyTogether?: boolean;
 }
 

@@ -160,7 +160,7 @@ function catchUp(by: "log" | "copy"): Run {
   };
 }
 
-/** On a temporary market, or on the one in `--data`, which is created if necessary and kept. */
+/** Runs the proof on a temporary market, or on the one in `--data`, which is created if necessary and kept. */
 function ordersFirst(): Run {
   const unknown = values.only?.find((name) => !loadKinds.some((kind) => kind === name));
   if (unknown !== undefined) {

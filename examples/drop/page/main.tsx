@@ -4,7 +4,7 @@ import { money } from "../shop/currency.ts";
 import { connect, type State } from "./buyer.ts";
 import { type Action, stepOf } from "./step.ts";
 
-/** By the outcome with which the shop's server sends a buyer back from the payment. */
+/** The texts to show, keyed by the outcome with which the shop's server sends a buyer back from the payment. */
 const outcomeTexts = new Map([
   ["#refunded", "This payment could not buy a pair, so we have refunded it."],
   ["#refund-pending", "This payment could not buy a pair. Your refund has begun, and can take some days."],

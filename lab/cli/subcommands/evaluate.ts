@@ -33,7 +33,7 @@ function openPage(directory: string): PageFile {
   let created = 0;
   const discard = (): void => {
     rmSync(part, { force: true });
-    // From the innermost of the new directories to the outermost; one that somebody else uses by now stays.
+    // The new directories are removed from the innermost outwards. One that somebody else uses by now stays.
     try {
       for (let inner = resolve(directory); created > 0; created--, inner = dirname(inner)) rmdirSync(inner);
     } catch (error) {

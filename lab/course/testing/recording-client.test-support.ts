@@ -43,7 +43,7 @@ export class RecordingClient {
     return this.#operations;
   }
 
-  /** As a recording has it: JSON Lines. */
+  /** The history in the format of a recording, which is JSON Lines. */
   get text(): string {
     return [this.header, ...this.#operations].map((line) => `${JSON.stringify(line)}\n`).join("");
   }

@@ -17,7 +17,7 @@ export interface Credentials {
   /** `undefined`: a stranger. */
   readonly by: Author | undefined;
   readonly secret?: string;
-  /** Of a buyer's token, in Unix milliseconds. */
+  /** When a buyer's token expires, in Unix milliseconds. */
   readonly expiresMs?: number;
 }
 

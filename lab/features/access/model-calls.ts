@@ -17,7 +17,7 @@ export interface Author {
 export interface Call {
   /** `undefined`: a stranger. */
   readonly by: Author | undefined;
-  /** Of a buyer's token, by the front-end's clock. `doubtful`: it expired during the call, or the clock jumped. */
+  /** The state of a buyer's token, by the front-end's clock. `doubtful`: it expired during the call, or the clock jumped. */
   readonly token?: "valid" | "expired" | "doubtful" | undefined;
   /** Whether it is a read of items with a token, at a front-end that took the market to be open. It may ignore the token. */
   readonly isOpenRead?: boolean;
@@ -58,7 +58,7 @@ interface Revocation {
 
 const never: Revocation = { sent: Number.POSITIVE_INFINITY, answered: Number.POSITIVE_INFINITY };
 
-/** By the key's id. */
+/** Returns the revocations, keyed by the key's id. */
 function revocationsIn(calls: readonly Call[]): ReadonlyMap<number | undefined, Revocation> {
   const revocations = new Map<number, Revocation>();
   for (const { method, url, start, end, status } of calls) {

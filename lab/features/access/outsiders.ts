@@ -8,7 +8,7 @@ import type { Callers, Key } from "./callers.ts";
 
 const strangerClient = 4_000_000;
 const strangerEveryMs = 300;
-/** Between the rounds in which a revoked key is tried at every front-end. */
+/** The pauses between the rounds in which a revoked key is tried at every front-end. */
 const pausesMs = [5, 100, 400, 1_500, 3_000] as const;
 const expiringEveryMs = 5_000;
 const expiringUses = 5;

@@ -45,7 +45,10 @@ const situations: Readonly<Record<string, string>> = {
 const offerExchanged = "units were exchanged for an offer";
 const importRepeated = "a parcel was imported again";
 
-/** Of the histories without other special goods or keys. With sale dates, clocks may be wrong by more than a report covers. */
+/**
+ * The share among the histories without other special goods or keys. With sale dates, clocks may be wrong by more than
+ * a report covers.
+ */
 const shippingShare = 0.35;
 const shippingSalt = 0x73_686987;
 
@@ -144,7 +147,7 @@ class MailOrder implements Participant {
   async #act(action: Action): Promise<{ action: Action; answer: Shown | string; position: number }> {
     const { clients } = this.#scene;
     const [request, key, start] = [requestOf(clients, action), clients.newKey(), clients.http.nowNs];
-    // As if the first answer were lost.
+    // The request is repeated as if the first answer were lost.
     if (clients.schedule.chance(repeatChance)) await this.#ask(request, key);
     const reply = await this.#ask(request, key);
     const { status, body } = reply;

@@ -39,7 +39,7 @@ export const datedItems: readonly ItemDefinition[] = [
 export class SaleDates {
   readonly #cluster: SimCluster;
   readonly #clients: Clients;
-  /** Of all order replicas so far, removed ones included. */
+  /** The machines of all order replicas so far, removed ones included. */
   readonly #machines = new Set<Machine>();
   readonly #reached: DateScene["reached"];
 

@@ -39,7 +39,7 @@ const plainCommand: fc.Arbitrary<CommandOf<"place">> = fc
     { requiredKeys: ["kind", "id", "side", "shape", "lines"], noNullPrototype: true },
   )
   .map((command) => (command.lines.length === 1 ? { ...command, shape: "single" as const } : command));
-/** With a ticket of the random sales, which all have the same nonce. */
+/** An order with a ticket of the random sales, which all have the same nonce. */
 const admittedCommand = fc.tuple(plainCommand, fc.constantFrom("Lamp", "Äpfel"), fc.nat(2), fc.nat(3)).map(
   ([command, name, arrival, lot]): CommandOf<"place"> => ({
     ...command,

@@ -17,7 +17,7 @@ export const admissionSeconds = 10;
 const wanted = ["Sneaker-41", "Sneaker-42", "Pin", "Gift"] as const;
 const tempers = ["patient", "patient", "patient", "greedy", "greedy", "leaves", "sleeps"] as const;
 const chances = { oversized: 0.3, swap: 0.4, cancel: 0.3, list: 0.3 } as const;
-/** After so many refusals an admitted buyer gives up. */
+/** After this many refusals an admitted buyer gives up. */
 const triesMax = 3;
 
 export class Buyer {

@@ -4,10 +4,10 @@ import { sent } from "../../sim/market/writes.ts";
 import type { Payment, Purchase } from "./model-recording.ts";
 import type { Storefront } from "./storefront.ts";
 
-/** In these histories the market forgets an ended hold so soon, and must then find it in the journal. */
+/** In these histories the market forgets an ended hold after this many ticks, and must then find it in the journal. */
 export const endedHoldTicks = 1;
 const forgottenAfterMs = 1_000 * (endedHoldTicks + 1);
-/** By then a front-end has asked the leader for the hold of a callback, on an undisturbed network. */
+/** After this time a front-end has asked the leader for the hold of a callback, on an undisturbed network. */
 const searchAfterMs = 0.7;
 
 const delaysMs = [300, 300, 3_000, 6_000] as const;

@@ -6,7 +6,7 @@ export interface Good {
   readonly quantity?: number;
   readonly uses?: Readonly<Record<string, number>>;
   readonly product?: string;
-  /** For all variants of its product together. */
+  /** This limit is for all variants of its product together. */
   readonly maxPerCustomer?: number;
 }
 

@@ -57,7 +57,7 @@ export class Market {
   /** When each tick was applied, in virtual milliseconds. */
   readonly ticksMs: number[] = [];
   areOffersPaused = false;
-  /** By the id of each entry so far: the position at which its customer began to wait. */
+  /** The position at which each entry's customer began to wait, keyed by the entry's id. */
   readonly #ranks = new Map<string, number>();
   readonly #orders = new Map<number, Purchase>();
   readonly #retired = new Set<string>();

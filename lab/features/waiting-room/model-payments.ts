@@ -39,11 +39,11 @@ export class PaymentJudge implements Judge {
   readonly #market: Market;
   readonly #recording: Recording;
   readonly #reached: Reached;
-  /** By hold: the change that placed its order, or that said that a refund is due. */
+  /** For each hold: the change that placed its order, or that said that a refund is due. */
   readonly #outcomes = new Map<string, FeedChange>();
-  /** By hold: as it was while it was active. */
+  /** Each hold as it was while it was active. */
   readonly #held = new Map<string, Purchase>();
-  /** By hold: the position at which its lines were last asked for. */
+  /** The position at which each hold's lines were last requested. */
   readonly #askedAt = new Map<string, number>();
   /** The references of the payments whose order or refund is in the feed. */
   readonly #decided = new Set<string | undefined>();

@@ -13,7 +13,7 @@ const paces = [{}, {}, { unitsPerBuyer: 1, pacing: "scarcest" }, { unitsPerBuyer
 export class Seller {
   readonly #shop: Shop;
   readonly #store: Storefront;
-  /** By customer, from the last sale. */
+  /** The tickets of the last sale, keyed by customer. */
   readonly #tickets = new Map<string, string>();
 
   constructor(shop: Shop) {

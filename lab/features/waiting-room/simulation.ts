@@ -39,8 +39,8 @@ const situations = [
 type Situation = (typeof situations)[number];
 
 /**
- * Of the histories without other clients that hold units, which expect that ended holds are remembered, and without sale
- * dates, whose clocks may be wrong by more than the year for which a queue counts arrivals.
+ * The share among the histories without other clients that hold units, which expect that ended holds are remembered,
+ * and without sale dates, whose clocks may be wrong by more than the year for which a queue counts arrivals.
  */
 const sellingShare = 0.55;
 const sellingSalt = 0x70_616964;

@@ -7,7 +7,7 @@ import type { Request } from "../../sim/modules/http.ts";
 import type { Reply } from "../../sim/world/http-client.ts";
 import type { Call, CallOf, Claim, FeedChange, Purchase, Requests } from "./model-recording.ts";
 
-/** That of the subcommands. The market stays open to strangers. */
+/** The token that the subcommands use. The market stays open to strangers. */
 export const operatorToken = "the-sellers-token";
 
 const retryMs = 300;
@@ -20,7 +20,7 @@ export const asOperator = (request: Request): Request => ({
 
 export class Storefront {
   readonly clients: Clients;
-  /** In the order of their ends. */
+  /** The calls, in the order in which they ended. */
   readonly calls: Call[] = [];
   /** Descriptions of the clients that have not ended. */
   readonly running = new Set<string>();
@@ -81,7 +81,7 @@ export class Storefront {
     );
   }
 
-  /** At most once for each hold. */
+  /** Call this at most once for each hold. */
   changeHold(
     { id, customer = "" }: Purchase,
     { lines, ticket }: Omit<Claim, "customer">,
@@ -100,7 +100,10 @@ export class Storefront {
     );
   }
 
-  /** For a request that frees units. Caches then have the slices, and must drop them if an offer takes cake. */
+  /**
+   * Runs a request that frees units between reads at all front-ends. Caches then have the slices, and must drop them if
+   * an offer takes cake.
+   */
   async betweenReads(free: () => Promise<unknown>): Promise<void> {
     const readEverywhere = (): void => {
       for (const port of this.clients.ports) void this.read("Slice", port);

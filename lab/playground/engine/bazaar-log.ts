@@ -24,7 +24,7 @@ const commandsIn = ({ kind, payload }: Entry): readonly Command[] =>
 
 export const ordersIn = (entry: Entry) => commandsIn(entry).filter((command) => command.kind === "place");
 
-/** For example `1 Lamp, id 2.7`. An id consists of the front-end's session and a sequence number. */
+/** Builds a label such as `1 Lamp, id 2.7`. An id consists of the front-end's session and a sequence number. */
 export function ordersLabel(orders: ReturnType<typeof ordersIn>): string {
   const id = orders[0]?.id;
   const line = orders[0]?.lines[0];

@@ -21,7 +21,7 @@ export type Statuses = ReadonlyMap<ProcessName, ProcessStatus>;
 export const entriesMax = 8;
 
 export interface Implementation {
-  /** As in `ClusterStatus`. */
+  /** The log's engine, named as in `ClusterStatus`. */
   readonly engine: string;
   /** The ids of the requests that are known to have taken stock more than once. */
   readonly doubled?: ReadonlySet<number>;

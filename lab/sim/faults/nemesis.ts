@@ -26,7 +26,7 @@ export interface SimulatedSystem {
   readonly schedule: Schedule;
   readonly network: Network;
   readonly coverage: Coverage;
-  /** Of all processes that exist now. */
+  /** The machines of all processes that exist now. */
   readonly machines: readonly Machine[];
   readonly replicas: readonly SimulatedReplica[];
   /** End the machine's process between two events. */

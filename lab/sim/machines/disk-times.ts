@@ -31,7 +31,7 @@ export class DiskTimes {
     this.machine = machine;
     this.latency = {
       quickMs: [0.005, 0.05],
-      // From a good NVMe disk to a poor one in a virtual machine.
+      // Sync times range from a good NVMe disk to a poor one in a virtual machine.
       syncMs: 0.2 * 10 ** machine.schedule.random(),
       stallChance: 0.001,
       stallMs: [5, 150],
@@ -87,7 +87,7 @@ export class DiskTimes {
     this.#release();
   }
 
-  /** As events of the process. */
+  /** Runs the held operations as events of the process. */
   #release(): void {
     for (const run of this.#held.splice(0)) this.quick(run);
   }

@@ -28,7 +28,7 @@ export interface ClientEvents {
 export type Sender = (port: number, request: Request, timeoutMs: number) => Promise<Outcome>;
 
 export interface ClientRequest extends Request {
-  /** By default `Clients.sender`. */
+  /** The default is `Clients.sender`. */
   readonly sender?: Sender;
 }
 

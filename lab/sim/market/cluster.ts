@@ -265,7 +265,10 @@ export class SimCluster implements SimulatedSystem {
     );
   }
 
-  /** As the leader's log says; `undefined` if there is no leader, or its last membership change is not committed. */
+  /**
+   * The members according to the leader's log, or `undefined` if there is no leader, or its last membership change is
+   * not committed.
+   */
   committedMembers(): readonly GroupMember[] | undefined {
     return committedBy(this.#replicas.map(({ process: { running } }) => running?.status()));
   }

@@ -88,7 +88,7 @@ const weights: Readonly<Record<FaultKind, Partial<Record<keyof typeof themes, nu
   "interrupt batch": { durability: 1, transfers: 2, absence: 1 },
 };
 
-/** Only for a log on an external engine. */
+/** These faults apply only to a log on an external engine. */
 const engineFaults: readonly FaultKind[] = ["resign under a lease", "cut leader from engine"];
 
 const themeChance = 0.7;

@@ -33,7 +33,7 @@ import { replicaRows } from "./replica-rows.ts";
 import { Shoppers } from "./shoppers.ts";
 import type { Participant, Simulation } from "./simulated-feature.ts";
 
-/** In the order of the list of features, which decides the order of their random draws. */
+/** The simulations are loaded in the order of the list of features, which decides the order of their random draws. */
 const simulations = await loadParts<Simulation>(
   "simulation.ts",
   features.map(({ name }) => name),

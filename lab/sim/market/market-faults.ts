@@ -167,8 +167,9 @@ export class MarketFaults {
     },
 
     /**
-     * As with shared storage. A log that treats a failed sync as a slow one loses what it does not write again. The next
-     * entry usually rewrites the same sector, so the syncs of an order fail, and the power as soon as that is answered.
+     * All disks fail together, as shared storage does. A log that treats a failed sync as a slow one loses what it does
+     * not write again. The next entry usually rewrites the same sector, so the syncs of an order fail, and the power as
+     * soon as that is answered.
      */
     "fail all syncs": (nemesis) => {
       const { coverage, replicas } = this.#cluster;

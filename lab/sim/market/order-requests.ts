@@ -10,7 +10,7 @@ export interface KnownItem {
   readonly id: number;
   readonly name: string;
   readonly sku: string | undefined;
-  /** From the latest answer to any client. */
+  /** The price from the latest answer to any client. */
   priceMinor: number;
   quantity: number;
 }

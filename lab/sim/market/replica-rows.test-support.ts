@@ -12,7 +12,10 @@ export const lamp: ItemRow = {
   changed: position(5),
 };
 
-/** At tick 3. `tables` are by their names. Each change is a row of the journal, from position 5 on. */
+/**
+ * Makes up a replica's rows at tick 3. `tables` is keyed by table name. Each change is a row of the journal, from
+ * position 5 on.
+ */
 export function madeUpRows(
   tables: object,
   changes: readonly JournalChange[] = [],

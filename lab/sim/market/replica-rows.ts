@@ -8,7 +8,7 @@ import type { MemoryStore } from "../../../src/storage/store/memory-store.ts";
 
 export interface ReplicaRows {
   readonly orders: readonly OrderRow[];
-  /** By order number. */
+  /** The cancellations, keyed by order number. */
   readonly cancellations: ReadonlyMap<number, unknown>;
   readonly journal: readonly JournalRow<JournalChange>[];
   readonly counters: Counters | undefined;

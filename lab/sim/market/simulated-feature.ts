@@ -27,7 +27,7 @@ export interface Scene<Situation extends string> {
   readonly faults: boolean;
   readonly cluster: SimCluster;
   readonly clients: Clients;
-  /** For faults at moments that only the feature knows. `later` does nothing while the nemesis rests. */
+  /** Injects faults at moments that only the feature knows. `later` does nothing while the nemesis rests. */
   readonly nemesis: Nemesis;
   readonly reached: (situation: Situation) => void;
 }

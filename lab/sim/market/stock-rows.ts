@@ -73,7 +73,7 @@ type UnitState = "unshipped" | "returned" | number;
 
 /** A fulfillment ships a line's first unshipped units, preferring those from its location. A return gives back its last shipped or unshipped ones. */
 export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): Traded {
-  /** Only of orders that the journal names, for each line. */
+  /** The states of each line's units, only for orders that the journal names. */
   const states = new Map<number, UnitState[][]>();
   const linesOf = (order: number) => present(orders[order], "a changed order").lines;
   const statesOf = (order: number, line: number): UnitState[] => {

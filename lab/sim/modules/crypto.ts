@@ -4,7 +4,7 @@ import { currentSchedule, hasWorld } from "./clock.ts";
 
 export { createHmac, hash, timingSafeEqual } from "node:crypto";
 
-/** For values that modules draw while they are loaded; the same in every history. */
+/** The random source for values that modules draw while they are loaded. It is the same in every history. */
 const beforeAnyWorld = seededRandom(1);
 
 const chance = (): Random => (hasWorld() ? currentSchedule().random : beforeAnyWorld);
@@ -14,7 +14,7 @@ export function randomBytes(size: number): Buffer {
   return Buffer.from(Array.from({ length: size }, () => Math.floor(random() * 256)));
 }
 
-/** From 0, below `end`. */
+/** Returns an integer in [0, `end`). */
 export function randomInt(end: number): number {
   return Math.floor(chance()() * end);
 }

@@ -59,7 +59,7 @@ class SharedEngine {
 
 let shared = new SharedEngine();
 
-/** To be called at the end of a world. */
+/** Call this at the end of a world. */
 export function removeEngine(): void {
   shared = new SharedEngine();
 }

@@ -12,7 +12,7 @@ const encode = (part: object): string => Buffer.from(JSON.stringify(part)).toStr
 const withSignature = (text: string, secret: string): string =>
   `${text}.${createHmac("sha256", secret).update(text).digest("base64url")}`;
 
-/** For simulated clients: a JWT with HS256. */
+/** Signs a JWT with HS256 for a simulated client. */
 export function signToken(keyId: number, secret: string, claims: { sub: string; exp: number }): string {
   return withSignature(`${encode({ alg: "HS256", kid: String(keyId) })}.${encode(claims)}`, secret);
 }

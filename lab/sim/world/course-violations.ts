@@ -57,7 +57,7 @@ function verdictOn(recording: Recording) {
 
 const isIllegal = (recording: Recording): boolean => verdictOn(recording) === "illegal";
 
-/** At most one violation of each kind, with the fewest operations. `whole` must be complete. */
+/** Returns at most one violation of each kind, with the fewest operations. `whole` must be complete. */
 export function findViolations(whole: Recording, finalState: FinalState): ProvenViolation[] {
   const found: ProvenViolation[] = [];
   const report = (kind: ViolationKind, recordings: readonly (Recording | undefined)[]): void => {

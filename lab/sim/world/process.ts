@@ -39,7 +39,7 @@ export class SimProcess {
   #orders: readonly ServiceAddress[] | undefined;
   #onReplicas: (orders: readonly ServiceAddress[]) => void = () => {};
 
-  /** On a machine of its own, which has the port of `address`. */
+  /** The process runs on a machine of its own, which has the port of `address`. */
   constructor(
     { name, port }: ServiceAddress,
     network: Network,

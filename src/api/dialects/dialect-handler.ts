@@ -46,7 +46,7 @@ interface Claim {
 /** Stands for the argument in the key of a path that has one. No path contains a space. */
 const anyArgument = " word";
 
-/** By method and path. */
+/** Groups the dialect's answers by method and path. */
 export function readClaims({ answers }: Dialect): ReadonlyMap<string, readonly Claim[]> {
   const claims = new Map<string, Claim[]>();
   for (const [request, answer] of Object.entries(answers)) {

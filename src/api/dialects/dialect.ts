@@ -88,7 +88,7 @@ interface Refusal {
 interface ReplyMapping<Data> {
   readonly done?: (data: Data) => ReplyBody;
   readonly refused?: Readonly<Partial<Record<ApiReason, Refusal>>>;
-  /** For refusals with any other reason. */
+  /** Maps refusals with any other reason. */
   readonly otherwise?: (error: ApiError) => Refusal;
 }
 
@@ -115,13 +115,13 @@ interface Line {
 }
 
 export interface Order {
-  /** Of an order that was looked up. */
+  /** The number of an order that was looked up. */
   readonly number: number;
-  /** Of one that was placed. */
+  /** The number of an order that was just placed. */
   readonly order_number: number;
   readonly type: string;
   readonly lines: readonly Line[];
-  /** Of an order of one item, placed by its name. */
+  /** The item's name, if the order has one item and was placed by that name. */
   readonly name?: string;
   readonly reference?: string;
 }

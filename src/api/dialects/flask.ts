@@ -58,7 +58,7 @@ export const flask: Dialect = {
         },
         refused: { "order-not-found": error(404, "order not found") },
       });
-      // Of the reference, nobody sees more than how the order's type was written.
+      // The reply reveals nothing of the reference except the spelling of the order's type.
       return { ...found, omitsCustomer: true };
     },
     "GET /rm?stock_name": (stock_name) =>

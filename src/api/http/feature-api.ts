@@ -18,7 +18,7 @@ export type FeatureSample = Pick<Sample, "labels" | "value"> & { readonly name: 
 export interface Background {
   /** Called every few milliseconds, with the monotonic clock. */
   tick?(nowMs: number): void;
-  /** For the one feature that decides who is served. */
+  /** Decides who is served. Only one feature has a gate. */
   readonly gate?: Gate;
   /** The front-end has started when all features are ready. */
   isReady?(): boolean;

@@ -71,14 +71,14 @@ interface Request<Parameter, Query, Body, Direct> {
   readonly query?: Query;
   /** A JSON body. If the schema accepts `{}`, the client need not send one. */
   readonly body?: Reader<Body>;
-  /** For a frequent `POST` with a short body and a short reply: it may be served without Node's own HTTP objects. */
+  /** Set for a frequent `POST` with a short body and a short reply, which may be served without Node's own HTTP objects. */
   readonly isDirect?: Direct;
 }
 
 /** `Part`: what the route's feature keeps in each front-end. */
 export interface Route<Part = unknown> extends Description, Request<unknown, Entries, unknown, boolean> {
   readonly method: Method;
-  /** With at most one parameter, as in `/orders/:number/cancel`. `{items}` stands for the market's word for its items. */
+  /** A path has at most one parameter, as in `/orders/:number/cancel`. `{items}` stands for the market's word for its items. */
   readonly path: string;
   readonly isBodyOptional: boolean;
   /** `segment`: the path's parameter as sent. `query`: the text after the question mark. */

@@ -36,7 +36,7 @@ function expand(node: Fields): Fields {
   const { extends: base, ...more } = node;
   if (isFields(base)) return { ...expand(base), ...more };
   const { anyOf, ...own } = node;
-  // As `nullable` gives it.
+  // `nullable` produces an `anyOf` whose second member is `null`.
   if (!Array.isArray(anyOf) || anyOf[1]?.type !== "null") return node;
   const wrapped = expand(anyOf[0] as Fields);
   return { ...wrapped, ...own, type: [wrapped.type, "null"] };

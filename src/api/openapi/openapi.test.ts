@@ -28,7 +28,7 @@ interface Description {
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 }
 
-/** As published by the OpenAPI Initiative (spec.openapis.org/oas/3.1/schema). */
+/** The schema published by the OpenAPI Initiative (spec.openapis.org/oas/3.1/schema). */
 const official = new URL("../../../test/schemas/openapi-3.1.json", import.meta.url);
 
 const values = ["", "0", "1", "5", "1000", "1001", "-1", "1.5", "x", "stale", "a\0b", "é", "x".repeat(129)];

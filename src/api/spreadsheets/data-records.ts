@@ -33,7 +33,7 @@ export function* dataRecords(
   }
 }
 
-/** Also the end of a block of code, in which chats and documents show tables. */
+/** A code fence also counts as blank, because chats and documents show tables in code blocks. */
 function isBlank(cells: readonly string[]): boolean {
   return cells.every((cell) => cell === "" || cell === "```");
 }

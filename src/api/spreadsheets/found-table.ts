@@ -8,7 +8,7 @@ import { findHeader, type TableHeader } from "./table-header.ts";
 import { isWorkbook, readWorkbook } from "./xlsx/workbook.ts";
 
 export interface TableOptions {
-  /** Of the market. */
+  /** The market's currency. */
   readonly currency: string;
   /** What the user said about the file. */
   readonly encoding?: string;
@@ -20,7 +20,7 @@ export interface FoundTable {
   readonly bytes: Uint8Array;
   readonly encoding: TextEncoding;
   readonly header: TableHeader;
-  /** Only of a workbook. `others`: the sheets with any content that are not read. */
+  /** The sheet that was read, if the file is a workbook. `others` lists the unread sheets that have any content. */
   readonly sheet?: { readonly name: string; readonly others: readonly string[] };
 }
 

@@ -34,7 +34,7 @@ import type { ShopFormat } from "./shops/shop-format.ts";
 import type { TableHeader } from "./table-header.ts";
 
 export interface ItemFileOptions extends TableOptions {
-  /** Of the market. */
+  /** Number of decimal places in the market's prices. */
   readonly decimals: number;
   /** Whether the market has other locations than `default`. */
   readonly hasLocations?: boolean;
@@ -53,7 +53,7 @@ export interface ItemFile {
   readonly sources: FileSources | undefined;
   readonly sheet: string | undefined;
   readonly encoding: string;
-  /** Only if the encoding was assumed: a word by which a person sees whether that was right. */
+  /** A word from the file that lets a person check a guessed encoding. Undefined if the encoding was not guessed. */
   readonly example: string | undefined;
   /** The heading of each column that the file has. */
   readonly columns: ReadonlyMap<ItemColumn, string>;

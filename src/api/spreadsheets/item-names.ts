@@ -11,7 +11,7 @@ import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
 
 const { nameCodePoints, optionsPerItem } = requestLimits;
 
-/** So much of a text is searched for its first words. */
+/** This many characters of a text are searched for its first words. */
 export const charactersRead = 8_000;
 
 /** What follows a shortened name keeps so many code points. */

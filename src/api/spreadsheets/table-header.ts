@@ -24,13 +24,13 @@ export interface TableHeader extends ColumnChoice {
   readonly namedOption: string | undefined;
 }
 
-/** In the order in which they are preferred if several would do. */
+/** The possible separators. If several would do, the first is preferred. */
 const separators = [",", ";", "\t", "|"] as const;
 
 /** A title and notes above the table have fewer lines. */
 const recordsSearched = 50;
 
-/** So many rows tell whether a column counts units, or says yes and no. */
+/** This many rows tell whether a column counts units, or says yes and no. */
 const rowsExamined = 500;
 
 /**

@@ -18,7 +18,10 @@ type Encoding = "utf-8" | "utf-16le" | "utf-16be" | "utf-32";
 
 const lineBreak = 0x0a;
 
-/** By the byte order mark or, without one, by the zero bytes of the first characters: JSON begins with ASCII characters. */
+/**
+ * Detects the encoding by the byte order mark or, without one, by the zero bytes of the first characters: JSON begins
+ * with ASCII characters.
+ */
 function encodingOf([a, b, c, d]: Uint8Array): Encoding {
   if (a === 0 && b === 0) return "utf-32";
   if (b === 0 && d === 0 && a !== undefined) return c === 0 ? "utf-32" : "utf-16le";

@@ -30,7 +30,7 @@ export function logFlag(help: string): Flag<ChosenLog> {
   return { help, placeholder: "embedded|URL|course", default: embedded, defaultText: "embedded", parse };
 }
 
-/** Only an address is allowed. */
+/** A flag that accepts only the address of an external engine. */
 export function engineFlag(help: string): Flag<ChosenLog | undefined> {
   return { help, placeholder: "URL", default: undefined, parse: parseUrl };
 }

@@ -57,7 +57,7 @@ function tokensOf(flags: SubcommandSpec["flags"], words: readonly string[]) {
       return [name, { type: placeholder === undefined ? ("boolean" as const) : ("string" as const) }];
     }),
   );
-  // Not strict: every token is checked below, with messages that name the valid alternatives.
+  // Parsing is not strict: every token is checked below, with messages that name the valid alternatives.
   const args = [...words];
   return parseArgs({ args, options, strict: false, allowPositionals: true, tokens: true }).tokens;
 }

@@ -19,7 +19,7 @@ import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
 import type { Environment } from "./invocation.ts";
 import { flagsOf, type Run, specOf } from "./parse.ts";
 
-/** In the order of their precedence. */
+/** The sources of settings, in order of precedence. */
 const sources = ["flag", "variable", "file"] as const;
 
 interface Given {

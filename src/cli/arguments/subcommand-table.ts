@@ -17,7 +17,7 @@ export type FlagsOf<Name extends keyof typeof ownSubcommands> = FlagValues<
   (typeof ownSubcommands)[Name]["flags"]
 >;
 
-/** By their names, in the order of `--help`. */
+/** All subcommands by name, in the order of `--help`. */
 export const subcommands: Readonly<Record<string, SubcommandSpec>> = Object.fromEntries(
   Object.entries<SubcommandSpec>(ownSubcommands).flatMap((own) => {
     const following = featureSubcommands.filter(({ after = "heal" }) => after === own[0]);

@@ -15,7 +15,7 @@ const archive = { location: "/archive", lagMs: 900, isRestorable: true, fullCopy
 
 const acknowledged = { gaps: [{ fromMs: 0, toMs: 1 }], damaged: ["a"] };
 
-/** With a sound archive, unless `changes` say otherwise. */
+/** Builds a cluster status with a sound archive, unless `changes` say otherwise. */
 const clusterOf: typeof plainCluster = (changes = {}, others = {}) => {
   const replicas = [1, 2, 3].map((id) => [`order-${id}`, { archive, ...changes[`order-${id}`] }]);
   return plainCluster({ ...changes, ...Object.fromEntries(replicas) }, others);

@@ -21,13 +21,13 @@ import { diskText, rulesNote } from "../output/status-text.ts";
 
 export interface Facts {
   readonly cluster: ClusterStatus;
-  /** Of all hosts. */
+  /** The metrics of all hosts. */
   readonly metrics: readonly ProcessMetrics[];
   /** Why the file system of this host's data directory is unsuitable. */
   readonly fileSystemProblem: string | undefined;
   /** Whether the archive is where `init` put it: beside the data directory, on the same disk. */
   readonly isArchiveBesideData?: boolean;
-  /** As the API lists them, or why it did not. */
+  /** The keys as the API lists them, or the reason why it did not. */
   readonly keys: readonly { readonly status: string; readonly scopes: readonly string[] }[] | string;
   /** These two only lead to suggestions, so nothing counts as unchecked without them. */
   readonly access: { readonly kind: string; readonly hideSalesFigures?: boolean } | string;

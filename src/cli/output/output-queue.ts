@@ -35,7 +35,7 @@ function lineCount(bytes: Buffer): number {
 export class OutputQueue {
   readonly #target: OutputTarget;
   #waiting: Buffer[] = [];
-  /** With those that are being written. */
+  /** The bytes in the queue, including those that are being written. */
   #waitingBytes = 0;
   #writing: Promise<void> | undefined;
   #dropped = 0;

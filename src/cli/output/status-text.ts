@@ -45,7 +45,7 @@ type Column = readonly [
   cell: (row: ProcessRow, leader: string | null) => Cell,
 ];
 const nameColumn: Column = ["NAME", "padEnd", ({ name }) => name];
-/** Only for a market on several hosts. */
+/** This column is shown only for a market on several hosts. */
 const hostColumn: Column = ["HOST", "padEnd", ({ host }) => host ?? "(this one)"];
 const columns: readonly Column[] = [
   ["ROLE", "padEnd", ({ role }) => role],

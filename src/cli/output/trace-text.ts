@@ -3,7 +3,6 @@ import { disturbanceIn, slowMs } from "../../ui/model/trace.ts";
 import { eventLine, eventParts, timeOfDay } from "./event-text.ts";
 import { ofKind, type RequestTrace } from "./request-traces.ts";
 
-/** As wide as a time of day. */
 const timeWidth = 12;
 
 function answerOf({ steps }: RequestTrace) {

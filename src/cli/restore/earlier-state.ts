@@ -28,7 +28,7 @@ export interface KeptMarket {
   readonly neededThrough: number;
 }
 
-/** For a source that the log does not continue. `loss`: what an ordinary restore would lack. */
+/** The failure for a source that the log does not continue. `loss` is what an ordinary restore would lack. */
 export function misfit(source: string, data: string, why: string, loss?: string): CommandFailure {
   return new CommandFailure(exitCodes.verification, `${source} ${why}. Nothing was changed.`, [
     `Name another backup or archive, or create a new market from this one with \`bazaar restore ${shellWord(source)} --data ${shellWord(`${data}/restored`)}\`.`,

@@ -8,7 +8,7 @@ import type { FlagsOf } from "../arguments/subcommand-table.ts";
 /** The console process reads its token here: the command line can be read by every user of the machine. */
 export const consoleTokenVariable = "BAZAAR_CONSOLE_TOKEN";
 
-/** So that a market on port 8000 has the console on 8100. */
+/** The console's port is this far above the public port: a market on port 8000 has its console on 8100. */
 const abovePublicPort = 100;
 const portMax = 65_535;
 

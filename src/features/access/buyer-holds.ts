@@ -1,5 +1,5 @@
 /**
- * For how long each buyer has kept each item in holds. A buyer may keep an item for `secondsPerItem` in all, however many
+ * Tracks how long each buyer has kept each item in holds. A buyer may keep an item for `secondsPerItem` in all, however many
  * holds that takes. The count begins anew after as long without a hold of the item.
  */
 import { type Described, list, record, varint } from "../../lib/codec.ts";
@@ -27,7 +27,7 @@ const keptItem = record("a kept item", {
 export type KeptItem = Described<typeof keptItem>;
 
 const buyerRow = record("a buyer's holds", {
-  /** That of the command that last changed it. */
+  /** The position of the command that last changed the row. */
   position: commandPosition,
   customer: orderFields.customer,
   items: list(keptItem, 0, itemsPerBuyerMax, "a number of items"),

@@ -16,7 +16,7 @@ import { table } from "../../market/tables/table.ts";
 import { commandPosition, hash, text } from "../../market/values/field-codecs.ts";
 import { accessSince } from "../../market/versions.ts";
 
-/** From the most open to the strictest. */
+/** The kinds of access, from the most open to the strictest. */
 export const accessKinds = ["open", "shop", "private"] as const;
 export type AccessKind = (typeof accessKinds)[number];
 
@@ -58,7 +58,10 @@ const firstAccessRow = record("the access", {
 export const accessRow = extendedRecord(firstAccessRow, 1, { hideSalesFigures: optional(1, constant(true)) });
 export type AccessRow = Described<typeof accessRow>;
 
-/** Of a market that has no row. Its limits are stored with the first change, so later versions may have others. */
+/**
+ * The access settings of a market that has no row. Its limits are stored with the first change, so later versions may
+ * have others.
+ */
 export const defaultAccess: AccessRow = {
   id: 1,
   kind: "open",

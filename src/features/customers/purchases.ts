@@ -36,7 +36,7 @@ export const customerRules = ruleSet(
 );
 
 const countFields = {
-  /** From `customerId`. */
+  /** The customer, in the form that `customerId` returns. */
   customer: text("a customer"),
   units: integer(1, Number.MAX_SAFE_INTEGER, "a number of units"),
 };

@@ -84,7 +84,7 @@ export function changeHold(transaction: Transaction, request: RecordOf<typeof ch
   return { kind: "hold", hold: changed };
 }
 
-/** Only an offer can. The time of any other hold was asked for, and a payment may rely on it. */
+/** Only an offer can be shortened. The time of any other hold was asked for, and a payment may rely on it. */
 export const canBeShortened = ({ marks, extended }: HoldRow): boolean =>
   marks?.isOffer === true && extended === undefined;
 

@@ -75,7 +75,7 @@ function netMovements(movements: readonly StockMovement[]): readonly StockMoveme
 export const holdMade = holdChange("hold-made", 4, 1);
 export const holdExtended = holdChange("hold-extended", 5, 0);
 
-/** For a change that shows an ended hold or a payment, so that the hold is found when the market has forgotten it. */
+/** Keys a change by its hold, so that the journal can find an ended hold or a payment that the market has forgotten. */
 export const keyedByHold = <T extends { readonly hold: HoldRow }>(kind: ChangeKind<T>): ChangeKind<T> => ({
   ...kind,
   key: ({ hold }) => hold.hold,

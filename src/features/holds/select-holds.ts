@@ -9,7 +9,7 @@ import { type HoldRow, holdsTable } from "./tables.ts";
 
 /** All given conditions must hold. */
 export const holdFilter = {
-  /** In any spelling. */
+  /** Matches any spelling of the customer. */
   customer: optional(1, text("a customer")),
   /** Instead of `customer`: in exactly this spelling. */
   buyer: optional(2, text("a buyer")),
@@ -18,7 +18,7 @@ export const holdFilter = {
   ids: optional(8, list(hash, 1, requestLimits.pageMax, "a number of holds")),
 };
 
-/** In the order in which they were made. */
+/** Returns the matching holds in the order in which they were made. */
 export function selectHolds(
   market: Market,
   { customer, buyer, name, ids }: RecordOf<typeof holdFilter>,

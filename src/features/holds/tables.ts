@@ -73,7 +73,7 @@ export const holdRow = record("a hold", {
       /** Its other payments, which are to be refunded. Oldest first. */
       refused: optional(32, list(refusedPayment, 1)),
       metadata: optional(64, metadata),
-      /** From this tick on it cannot be taken again. Absent: that follows from the tick of its end. */
+      /** From this tick on the hold cannot be taken again. If absent, the limit follows from the tick at which the hold ended. */
       retakeBefore: optional(512, varint()),
       /** The ids of the sales that have let it take units. */
       sales: optional(2048, list(commandPosition, 1)),
@@ -119,7 +119,7 @@ export function sizeOf({
 }
 
 interface HoldGroup {
-  /** By the hold's id as text, in the order in which they were made or last ended. */
+  /** The holds, keyed by their id as text, in the order in which they were made or last ended. */
   readonly byId: Map<string, HoldRow>;
   /** The sum of their sizes: lines take most of the memory. */
   lines: number;
@@ -130,7 +130,7 @@ class HoldIndex implements TableIndex<HoldRow> {
   readonly ended: HoldGroup = { byId: new Map(), lines: 0 };
   /** The units of each item that active offers hold. */
   readonly offered = new Map<ItemId, number>();
-  /** By the key of their customer, in no particular order. */
+  /** The active holds, grouped by the key of their customer, in no particular order. */
   readonly #activeByCustomer = new Map<string, Set<HoldRow>>();
 
   constructor(rows: readonly HoldRow[]) {
@@ -142,7 +142,7 @@ class HoldIndex implements TableIndex<HoldRow> {
     return this.active.byId.get(key) ?? this.ended.byId.get(key);
   }
 
-  /** In any spelling of the customer. */
+  /** Returns the customer's active holds, under any spelling of the customer. */
   activeOf(customer: string): readonly HoldRow[] {
     return [...(this.#activeByCustomer.get(customerKey(customer)) ?? [])];
   }

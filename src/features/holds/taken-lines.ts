@@ -24,7 +24,7 @@ export interface TakenLine {
 
 export interface Taking {
   readonly admission: LinesRequest["admission"];
-  /** Without the units that a changed hold has already, and without unknown items. */
+  /** The lines to take, without the units that a changed hold has already, and without unknown items. */
   readonly lines: readonly TakenLine[];
   readonly customer: string | undefined;
   /** The hold that is changed. */

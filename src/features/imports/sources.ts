@@ -30,7 +30,7 @@ class SourceIndex implements TableIndex<SourceRow> {
     for (const row of rows) this.replace(undefined, row);
   }
 
-  /** In no particular order. */
+  /** Returns the rows with this handle, in no particular order. */
   get(handle: string): readonly SourceRow[] {
     return this.#rows.get(handle) ?? [];
   }
@@ -58,7 +58,7 @@ class SourceIndex implements TableIndex<SourceRow> {
   }
 }
 
-/** At most one row for each item. */
+/** This table has at most one row for each item. */
 export const sourcesTable = table({
   name: "item_sources",
   since: integritySince,

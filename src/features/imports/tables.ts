@@ -19,7 +19,7 @@ import { decodeImportRows, importRows } from "./import-rows.ts";
 import { Reserved } from "./reserved.ts";
 
 const firstPartRow = record("a part of an import", {
-  /** That of the command that brought it. */
+  /** The position of the command that brought this part. */
   position: commandPosition,
   import: hash,
   tick: varint<Ticks>(),
@@ -45,13 +45,13 @@ function linksOfRows(rows: Uint8Array): PartLinks {
 }
 
 class ImportIndex implements TableIndex<StagedPart> {
-  /** Those that are not carried out yet, in order. */
+  /** The parts that are not carried out yet, in order. */
   readonly parts: StagedPart[] = [];
-  /** For each of them. */
+  /** The links of each of `parts`. */
   readonly links: PartLinks[] = [];
-  /** Of all their rows. */
+  /** The total size of the rows of `parts`. */
   bytes = 0;
-  /** Not needed once the import is accepted. */
+  /** What the staged rows reserve. It is not needed once the import is accepted. */
   reserved = new Reserved();
 
   constructor(parts: readonly StagedPart[]) {

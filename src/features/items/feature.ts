@@ -71,7 +71,7 @@ export interface EditRequest extends ItemEdit {
   /** Set by a policy. It runs once the edit is certain to succeed. */
   readonly beforeEdit?: () => void;
   readonly item: ItemReference;
-  /** Of `delta` or `count`. */
+  /** The location to which `delta` or `count` applies. */
   readonly location?: string;
   readonly count?: { readonly onHand: number; readonly expected: number };
 }

@@ -33,7 +33,7 @@ export const productRow = record("a product", {
   name: productName,
   variants: varint(),
   terms: optional(1, storedTerms),
-  /** Only in the change that renames it, and in its reply. */
+  /** Set only in the change that renames the product, and in its reply. */
   formerName: optional(2, productName),
 });
 type ProductRow = Described<typeof productRow>;

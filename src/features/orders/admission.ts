@@ -3,7 +3,7 @@ import { type Described, integer, record } from "../../lib/codec.ts";
 import { hash, text } from "../../market/values/field-codecs.ts";
 
 export const lotBits = 52;
-/** Over a year, and the most with which a rank is an exact integer. */
+/** The latest arrival, which is after more than a year. A higher one would not give an exact integer as its rank. */
 export const arrivalMax = 2 ** 25 - 2;
 
 export const admission = record("an admission", {

@@ -28,7 +28,7 @@ export const requestedLines = list(line, 1, requestLimits.linesPerOrder, "a numb
 
 /** Where the units of a purchase may come from. */
 export const sourcing = record("a choice of locations", {
-  /** In the order of preference. Absent: all that sell, in the order of their creation. */
+  /** The locations to take units from, in order of preference. The default is all that sell, in the order of their creation. */
   from: optional(1, perLocation(locationName)),
   /** All units must come from one location. */
   isWhole: flag(2),

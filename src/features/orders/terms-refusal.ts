@@ -14,7 +14,7 @@ import type { termsRefusals } from "./replies.ts";
 export interface Basket {
   readonly kept: readonly OrderLine[];
   readonly dropped: readonly OrderLine[];
-  /** Only in an exchange: the lines that cease to count for the customer, instead of `dropped`. */
+  /** Set only in an exchange: the lines that cease to count for the customer, instead of `dropped`. */
   readonly returned?: readonly OrderLine[];
   /** The position at which their units were counted for the customer. */
   readonly since: Position;
@@ -23,7 +23,7 @@ export interface Basket {
 export interface TermsRequest {
   readonly side: Side;
   readonly customer: string | undefined;
-  /** With the units that they use. */
+  /** The requested lines, with the units that they use. */
   readonly lines: readonly OrderLine[];
   readonly basket: Basket | undefined;
 }

@@ -202,7 +202,7 @@ export function withheldRefusal(
   return undefined;
 }
 
-/** At most so many of a sale's free units would go to waiting lists, if no queue came first. */
+/** The most free units of a sale that would go to waiting lists if no queue came first. */
 export function unitsAwaited(market: Market, sale: Goods): number {
   const { byItem } = indexOf(market, entriesTable);
   if (byItem.size === 0) return 0;

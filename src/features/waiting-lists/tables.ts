@@ -31,7 +31,7 @@ export const listRules = ruleSet(
     ordersEndEntries: false,
     /** Whether entries for items that are no longer sold make room for others. */
     evictsEntries: false,
-    /** Beyond this number of entries, ticks evict. */
+    /** Ticks evict entries while there are more than this many. */
     entriesBeforeEviction: listLimits.entries - listLimits.removalsPerCommand,
     offersWaitForImports: false,
     offersStoreEntries: false,
@@ -93,11 +93,11 @@ function regroup<Key>(groups: Map<Key, EntryRow[]>, key: Key, row: EntryRow, isA
 }
 
 class EntryIndex implements TableIndex<EntryRow> {
-  /** By the id as text. */
+  /** The entries, keyed by their id as text. */
   readonly byId = new Map<string, EntryRow>();
   /** Then by quantity: if the stock is too small for one entry of a group, it is for all. */
   readonly byItem = new Map<ItemId, Map<number, EntryRow[]>>();
-  /** By the customer's key. */
+  /** The entries, grouped by the customer's key. */
   readonly byCustomer = new Map<string, EntryRow[]>();
   /** Entries without a customer, by position. They are in none of the other maps. */
   readonly erased = new Map<number, EntryRow>();

@@ -99,7 +99,10 @@ function isAdministrator({ market, actor }: Transaction): boolean {
   return actor.key.id === 0 || rowsOf(market, keysTable).get(actor.key.id)?.scopes.includes("admin") === true;
 }
 
-/** For how many more ticks the ticket is admitted, where its customer last used such an admission, and whether that voids it. */
+/**
+ * Returns for how many more ticks the ticket is admitted, where its customer last used such an admission, and whether
+ * that voids it.
+ */
 function stateOf(market: Market, sale: SaleRow, admission: Admission) {
   if (isIssued(sale, admission)) {
     const { expires = 0, position } = rowsOf(market, issuedTable).get(sale.id, admission.lot) ?? {};

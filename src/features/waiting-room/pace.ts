@@ -30,7 +30,7 @@ const assumedBuyers = 5;
 /** Front-ends report twice a tick. */
 const freshTicks = 2;
 
-/** By then, the buyers of a front-end that has died have asked at another, or are behind a barrier. */
+/** After this many ticks, the buyers of a front-end that has died have asked at another, or are behind a barrier. */
 const reportTicks = (sale: SaleRow): number => shortPauseMax(sale) + 5;
 
 export const step = extendedRecord(
@@ -49,7 +49,7 @@ type Step = Described<typeof step>;
 
 /** What the leader knows about one sale. Times are in ticks. */
 interface Watch {
-  /** By the front-end's id. */
+  /** The latest reports, keyed by the front-end's id. */
   readonly reports: Map<number, { readonly tick: number; readonly census: Census }>;
   /** Who waits. It is kept until the next tick, because anybody may ask for it. A report of a short queue renews it sooner. */
   queue: Census | undefined;
@@ -62,7 +62,7 @@ interface Watch {
   taken: number;
 }
 
-/** By the sale's id. */
+/** Creates the map of watches, which is keyed by the sale's id. */
 const newWatches = (): Map<number, Watch> => new Map();
 
 function watchOf(market: Market, sale: SaleRow): Watch {

@@ -29,7 +29,7 @@ const issuedRow = record("an issued admission", {
 type IssuedRow = Described<typeof issuedRow>;
 
 class IssuedIndex implements TableIndex<IssuedRow> {
-  /** By the sale's id. */
+  /** The unused admissions, keyed by the sale's id. */
   readonly unused = new Map<number, Set<IssuedRow>>();
 
   constructor(rows: readonly IssuedRow[]) {

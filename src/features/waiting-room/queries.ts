@@ -18,7 +18,7 @@ export const saleView = record("a sale's state", {
   available: varint(),
   held: varint(),
   waiting: varint(),
-  /** Of those who wait. */
+  /** The census of the waiting buyers. */
   census: optional(1, census),
   /** What strangers and buyers see of its goods, if some are hidden. */
   visible: optional(64, record("visible goods", { items: saleFacts.items, products: saleFacts.products })),
@@ -66,7 +66,7 @@ const saleQuery = query({
   },
 });
 
-/** Those with a higher id, oldest first. */
+/** Lists the sales with an id above `after`, oldest first. */
 const listQuery = query({
   kind: "sales",
   code: 101,

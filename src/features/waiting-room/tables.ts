@@ -24,7 +24,7 @@ export const saleLimits = {
   running: 100,
   /** Beyond this, the oldest ended sale is forgotten. */
   kept: 500,
-  /** Of one sale. */
+  /** Maximum number of items in one sale. */
   items: 200,
   products: 200,
   admissionSecondsMin: 10,
@@ -77,7 +77,7 @@ export const pacings = ["scarcest", "total"] as const;
 export const pacing = choice(pacings);
 
 const optionalFields = {
-  /** Only in a presale: how many admissions the shop's server has issued. */
+  /** How many admissions the shop's server has issued. Only a presale has this field. */
   issued: optional(1, varint()),
   /** How many units one admission can take. */
   unitsPerBuyer: optional(2, unitsPerBuyer),
@@ -104,7 +104,7 @@ const saleFields = {
   waves: list(record("a wave", { below: varint(), expires: varint<Ticks>() })),
   /** Whether buyers wait, or admitted ones need the free units, as the leader last saw it. */
   hasQueue: boolean,
-  /** Those that reported buyers then. A new leader knows from this whose reports it lacks. */
+  /** The front-ends that reported buyers at that time. A new leader knows from this whose reports it lacks. */
   frontends: frontendIds,
 };
 
@@ -124,7 +124,7 @@ const saleRow = extendedRecord(
   1,
   {
     ...optionalFields,
-    /** Only with `unitsPerBuyer`: how many buyers each of the waves has admitted. */
+    /** How many buyers each wave has admitted. Only a sale with `unitsPerBuyer` has this field. */
     waveCounts: optional(4, list(varint(), 1)),
     ...barriersField,
   },
@@ -150,7 +150,7 @@ export function standingOf({ waves }: SaleRow, rank: number, ticks: number): num
 /** The sales that have not ended. */
 class SaleIndex implements TableIndex<SaleRow> {
   readonly byName = new Map<string, SaleRow>();
-  /** By an item's id, or by a product's folded name. */
+  /** The sales, keyed by an item's id, or by a product's folded name. */
   readonly byGoods = new Map<ItemId | string, SaleRow>();
 
   constructor(rows: readonly SaleRow[]) {
@@ -226,7 +226,7 @@ const useRow = record("a used admission", {
 });
 type UseRow = Described<typeof useRow>;
 
-/** For the leader's estimates, by the sale's id. */
+/** Indexes the used admissions by the sale's id, for the leader's estimates. */
 class UseIndex implements TableIndex<UseRow> {
   readonly bySale = new Map<number, { readonly ranks: Set<number>; units: number }>();
 

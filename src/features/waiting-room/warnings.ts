@@ -90,7 +90,7 @@ function bypasses(market: Market, bundle: Item, used: Item): boolean {
   return (maxPerOrder ?? maxPerCustomer) !== undefined && !sharesLimits;
 }
 
-/** With `only`, those in which that item is the bundle or the used item. */
+/** Returns the warnings about bundles. `only` limits them to those in which that item is the bundle or the used item. */
 function bundleWarnings(market: Market, only: number | undefined): readonly Warning[] {
   const found: Warning[] = [];
   for (const [id, users] of market.users) {

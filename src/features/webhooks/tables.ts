@@ -18,7 +18,7 @@ export const webhookRules = ruleSet(
   { [journalSince]: { webhooksMax: 20 } },
 );
 
-/** In the form that the URL standard gives it. */
+/** Maximum length of a normalised webhook URL. */
 export const urlCharactersMax = 2_048;
 
 export const webhookUrl = checked(string, (url) =>

@@ -10,6 +10,6 @@ export function lowerThreadPriority(): void {
   try {
     setPriority(Number(readlinkSync("/proc/thread-self").split("/").at(-1)), 10);
   } catch {
-    // Not Linux, or not permitted: the thread keeps its priority.
+    // This is not Linux, or the change is not permitted. The thread keeps its priority.
   }
 }

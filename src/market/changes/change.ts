@@ -34,7 +34,7 @@ export interface ShownChange {
 interface ShownRow {
   readonly position: Position;
   readonly at: number;
-  /** From `orderFields` of the row's changes. */
+  /** The text produced by `orderFields` of the row's changes. */
   readonly orderFields?: string | undefined;
 }
 

@@ -41,7 +41,7 @@ export interface PaymentPart {
   /** The amount after the discount, with all taxes. */
   paid: number;
   discount: number;
-  /** In the order of `taxesOf`. */
+  /** The tax amounts, in the order of `taxesOf`. */
   taxes: number[];
 }
 

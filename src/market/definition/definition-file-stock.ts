@@ -19,7 +19,7 @@ type StockPart = Pick<ItemDefinition, "quantity" | "stocks" | "hasNoStock" | "pr
 export class StockReader {
   readonly locations: readonly LocationDefinition[];
   readonly #market: Fields;
-  /** By folded names, like the following. */
+  /** The products, keyed by folded name like the maps below. */
   readonly #products = new Map<
     string,
     { readonly terms: ItemTerms; readonly fields?: Fields; variants: number }
@@ -59,7 +59,7 @@ export class StockReader {
     };
   }
 
-  /** To be called after the last item. */
+  /** Call this after the last item. */
   end(): void {
     for (const { fields, variants } of this.#products.values())
       if (variants === 0)

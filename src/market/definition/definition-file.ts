@@ -156,7 +156,7 @@ function readItem(fields: Fields, money: Money, stock: StockReader, defaults?: I
   return Object.keys(terms).length === 0 ? item : { ...item, terms };
 }
 
-/** Not trimmed: spaces in a code may be significant. */
+/** A sku is not trimmed: spaces in a code may be significant. */
 function readSku(fields: Fields): string {
   const value = fields.get("sku");
   if (typeof value === "string") return value.normalize("NFC");

@@ -58,7 +58,10 @@ const restockTicksMax = 30 * 24 * 60 * 60;
  */
 const restockedItemsMax = 100_000;
 
-/** Of the items of one bootstrap command, which must fit into a log entry: about 25 locations for each item. */
+/**
+ * Maximum size of the items' stock data in one bootstrap command, which must fit into a log entry: about 25 locations
+ * for each item.
+ */
 const stockCharactersMax = 600_000;
 
 function stockCharacters(items: readonly ItemDefinition[]): number {

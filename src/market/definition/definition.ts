@@ -19,16 +19,16 @@ export interface ItemDefinition {
   readonly topic?: string;
   /** Stock-keeping unit: the code on the goods, such as the digits of a barcode. Unique. */
   readonly sku?: string;
-  /** In minor units of the currency. */
+  /** The price in minor units of the currency. */
   readonly priceMinor: number;
-  /** At the location `default`. */
+  /** The stock at the location `default`. */
   readonly quantity: number;
   /** Supported since rules version 4. */
   readonly terms?: ItemTerms;
   /** This and the following fields are supported since rules version 7. */
   readonly product?: ProductRequest;
   readonly uses?: UsesRequest;
-  /** Only with `uses`, and without any units. */
+  /** Allowed only for an item that has `uses` and no units. */
   readonly hasNoStock?: true;
   /** The units at other locations. */
   readonly stocks?: readonly { readonly location: string; readonly quantity: number }[];
@@ -79,7 +79,7 @@ export interface MarketDefinition {
   /** Decimals of amounts. If unset, `marketDecimals` in currency.ts derives them from the currency. */
   readonly decimals?: number;
   readonly sides: readonly Side[];
-  /** Those besides `default`. */
+  /** The locations besides `default`. */
   readonly locations?: readonly LocationDefinition[];
   readonly items: readonly ItemDefinition[];
   /** The total number of initial items, if `items` has only the first of them (bootstrap.ts). */

@@ -9,7 +9,10 @@ interface ItemWithTerms {
 }
 type Use = NonNullable<ItemLinks["uses"]>[number];
 
-/** By its own terms or by those of its product. Either makes the dates and limits of both apply. */
+/**
+ * Whether the item covers bundles, by its own terms or by those of its product. Either makes the dates and limits of
+ * both apply.
+ */
 export const coversBundles = ({ terms, links }: ItemWithTerms): boolean =>
   (terms?.coversBundles ?? links?.product?.terms?.coversBundles) === true;
 

@@ -14,7 +14,7 @@ export interface ClaimableItem {
   readonly name: string;
 }
 
-/** Without duplicates. An item cannot be claimed by its sku. */
+/** Returns the claim keys of these items, without duplicates. An item cannot be claimed by its sku. */
 export function claimKeys(references: readonly ItemReference[]): readonly ClaimKey[] {
   const keys = new Set<ClaimKey>();
   for (const reference of references) {

@@ -69,7 +69,7 @@ export const itemLinks = record("an item's links", {
       "a number of uses",
     ),
   ),
-  /** Only the items that it uses limit it. */
+  /** The item has no stock of its own. Only the items that it uses limit it. */
   hasNoStock: optional(4, constant(true)),
   /** The free units of its own stock. */
   own: optional(8, varint()),

@@ -12,9 +12,9 @@ export type ItemOrder = "id" | "name" | "stock" | "sales";
 export interface ItemRankingQuery extends Omit<ItemFilter, "after"> {
   /** `stock`: the lowest first; `sales`: the most traded first. */
   readonly sort: ItemOrder;
-  /** Only items with at most so many units that can be bought. */
+  /** Selects only items of which at most this many units can be bought. */
   readonly maxQuantity?: number;
-  /** Only items after this one in the same order. */
+  /** Selects only items after this one in the same order. */
   readonly after?: ItemRank;
 }
 

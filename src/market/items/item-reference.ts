@@ -34,7 +34,7 @@ export function referenceText(reference: ItemReference): string {
   return reference.kind === "name" ? reference.name : String(reference.id);
 }
 
-/** For `log show`. */
+/** Formats a reference to an item for `log show`. */
 export function describeReference(item: ItemReference): string {
   if (item.kind === "sku") return `sku ${item.sku}`;
   return item.kind === "name" ? item.name : `item ${item.id}`;

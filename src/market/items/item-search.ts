@@ -17,7 +17,7 @@ export interface ItemFilter {
   readonly product?: string;
   /** A part of the name or of the title. */
   readonly q?: string;
-  /** Only items with a higher id. */
+  /** Selects only items with a higher id. */
   readonly after?: ItemId;
   readonly limit: number;
   /** List retired items instead of the others. */

@@ -28,9 +28,12 @@ const place = record("an item's units at a location", {
   isAside: flag(1),
   quantity: varint(),
   held: varint(),
-  /** As the item's `supplied`. Units that move between locations count as supplied to one, and removed from the other. */
+  /**
+   * The item's `supplied` for this location. Units that move between locations count as supplied to one, and removed
+   * from the other.
+   */
   supplied: signed(2),
-  /** As the item's `writtenOff`. */
+  /** The item's `writtenOff` for this location. */
   writtenOff: optional(4, varint()),
   /** Sold units that are not shipped yet; absent if there are none. */
   committed: optional(8, varint()),
@@ -42,7 +45,7 @@ const place = record("an item's units at a location", {
 });
 export type Place = Described<typeof place>;
 
-/** In the order in which the locations were created. */
+/** An item's units at each location, in the order in which the locations were created. */
 export const itemPlaces = perLocation(place);
 
 /** Starting from an item's first supply, its movements add up to what it has. */

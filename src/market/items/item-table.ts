@@ -23,15 +23,15 @@ export interface NamedItem {
   links: ItemLinks | undefined;
 }
 
-/** By its own terms or by those of its product. */
+/** Whether the item is retired, by its own terms or by those of its product. */
 export const isRetired = ({ terms, links }: Partial<NamedItem>): boolean =>
   (terms?.retired ?? links?.product?.terms?.retired) === true;
 
-/** By its own terms or by those of its product. */
+/** Whether the item is hidden, by its own terms or by those of its product. */
 export const isHidden = ({ terms, links }: Partial<Pick<NamedItem, "terms" | "links">>): boolean =>
   (terms?.hidden ?? links?.product?.terms?.hidden) === true;
 
-/** By its own terms or by those of its product. */
+/** Whether the item requires shipping, by its own terms or by those of its product. */
 export const requiresShipping = ({ terms, links }: Partial<Pick<NamedItem, "terms" | "links">>): boolean =>
   (terms?.requiresShipping ?? links?.product?.terms?.requiresShipping) === true;
 
@@ -41,7 +41,7 @@ export interface ItemTable<I extends NamedItem> {
   readonly items: I[];
   readonly itemsByName: NameIndex<I>;
   readonly itemsBySku: Map<string, I>;
-  /** By the folded name of their product, ascending by id. A product exists while it has variants. */
+  /** The variants of each product in order of id, keyed by the product's folded name. A product exists while it has variants. */
   readonly variants: Map<string, I[]>;
   /** For each item that others use: their ids, in no particular order. */
   readonly users: Map<ItemId, Set<ItemId>>;

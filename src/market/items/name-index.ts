@@ -28,7 +28,7 @@ export class NameIndex<I extends Named> {
   #slots = new Int32Array(2 * slotsAtFirst);
   #size = 0;
   readonly #probesMax: number;
-  /** By folded name, the items that found no slot within `probesMax`. So names that were chosen to collide cost little. */
+  /** The items that found no slot within `probesMax`, keyed by folded name. This keeps deliberate collisions cheap. */
   readonly #overflow = new Map<string, readonly I[]>();
 
   /** `items`: the item with id `i` is at index `i - 1`. */

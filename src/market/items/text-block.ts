@@ -41,7 +41,7 @@ export interface TextQuery {
 
 /** Before, between and after the items of a block. Texts contain no control characters. */
 const separator = "\0";
-/** Between an item's name and its title. */
+/** Separates an item's name from its title. */
 const lineBreak = "\n";
 /** Stands for a missing topic. */
 const noTopic = "\n";

@@ -22,7 +22,7 @@ const idLimit = 2 ** 24;
 export class ItemSums {
   /** Two places for each id: its units and its revenue. */
   #sums = new Float64Array(0);
-  /** By the same places: what was not added there, because the result would be no safe integer. */
+  /** The amounts that would take a sum beyond the safe integers, keyed by the index in `#sums`. */
   readonly #excess = new Map<number, ExactSum>();
   /** An id may be listed again after its sums were 0. */
   #ids: number[] = [];

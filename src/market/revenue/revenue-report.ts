@@ -20,14 +20,14 @@ export const periodBounds = checked(list(varint(), 1, periodsMax + 1, "a number 
 export type PeriodBounds = Described<typeof periodBounds>;
 
 export const revenueReport = record("a report of sales", {
-  /** Of the state that was summed. */
+  /** The position of the state that was summed. */
   position: varint<Position>(),
   periods: list(revenueTotals),
   /** The items with the most revenue, then with the most units, then with the lowest id. Each has its current name. */
   bestSellers: list(
     record("a best seller", { id: varint(), name: string, units: exactSum, revenueMinor: exactSum }),
   ),
-  /** For each period. Sent only to a front-end that asks for it. */
+  /** The cash totals of each period. They are sent only to a front-end that asks for it. */
   cash: added(list(cashTotals)),
   /** Sent only to a front-end that asks for it, and only with `cash`. */
   taxes: added(list(reportedTax)),

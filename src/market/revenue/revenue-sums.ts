@@ -22,7 +22,7 @@ export const quarterMs = 15 * 60_000;
 
 export const revenueTotals = record("totals of sales", {
   revenueMinor: exactSum,
-  /** Without the cancelled ones. */
+  /** The number of orders that are not cancelled. */
   orders: exactSum,
   units: exactSum,
   /** What was returned or cancelled. It is not part of the revenue and the units. */
@@ -60,7 +60,7 @@ export const summedRefunds = (state: OrderState): readonly SummedRefund[] =>
 /** Ignores orders that sell to the market. */
 export class RevenueSums {
   readonly quarters = new Map<number, QuarterSums>();
-  /** By the quarter of each payment or refund. A plain order adds nothing. */
+  /** The cash totals, keyed by the quarter of each payment or refund. A plain order adds nothing. */
   readonly cash = new Map<number, CashTotals>();
   readonly taxes = new TaxSums();
 

@@ -18,13 +18,16 @@ import type { StateSchema } from "./state-schema.ts";
 export interface ChangesFilter {
   readonly after: Position;
   readonly through: Position;
-  /** Only changes of this item's stock. */
+  /** Selects only changes of this item's stock. */
   readonly item?: ItemId;
-  /** Only this customer's changes, in any spelling. Cancellations are left out, because they store no texts of their own. */
+  /**
+   * Selects only this customer's changes, in any spelling. Cancellations are left out, because they store no texts of
+   * their own.
+   */
   readonly customer?: string;
-  /** Only the changes with this `key` (change.ts). */
+  /** Selects only the changes with this `key` (change.ts). */
   readonly key?: Hash128;
-  /** Only the commands that placed or changed this order. The order must exist. */
+  /** Selects only the commands that placed or changed this order. The order must exist. */
   readonly order?: OrderNumber;
   /** The page ends once it has this many changes. All changes of a position are on the same page. */
   readonly limit: number;

@@ -20,7 +20,7 @@ import type { AnswerId } from "../values/request-id.ts";
 
 export interface AnyReply {
   readonly kind: string;
-  /** That of the command. */
+  /** The position of the command that this reply answers. */
   readonly position: Position;
 }
 
@@ -118,7 +118,7 @@ export const plainReplies = [
   plain("key-reused", 5, "refused, key used before with another body"),
   /** The session is unknown or the sequence was acknowledged, so it is no longer known whether the request was applied. */
   plain("too-old", 6, "refused, no longer known"),
-  /** For commands that have no reply of their own. */
+  /** The reply for commands that have no reply of their own. */
   plain("done", 8, "done"),
 ] as const;
 

@@ -19,7 +19,7 @@ export interface RowChanges {
   readonly orders: readonly OrderRow[];
   readonly cancellations: readonly CancellationRow[];
   readonly journal: readonly JournalRow[];
-  /** Without those that the same entry has forgotten again. */
+  /** The newly stored replies, without those that the same entry has forgotten again. */
   readonly answers: readonly StoredReply[];
   /** Session answers that were acknowledged, or whose session was closed. */
   readonly forgotten: readonly { readonly session: SessionId; readonly sequence: number }[];

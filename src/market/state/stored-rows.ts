@@ -42,7 +42,7 @@ export class NeededRows {
   }
 }
 
-/** For a market without earlier entries. */
+/** The stored rows of a market without earlier entries. */
 export const noStoredRows: StoredRows = {
   answer: () => undefined,
   order: () => undefined,

@@ -36,7 +36,7 @@ export interface Transaction {
   readonly positionBefore: Position;
   /** Set only by the transaction that bootstraps the market. */
   definition: MarketDefinition | undefined;
-  /** Of the current command. One that continues the work of another may set it. */
+  /** Who sent the current command. A command that continues the work of another may set it. */
   actor: Actor | undefined;
   readonly items: Item[];
   readonly unhashed: Item[];

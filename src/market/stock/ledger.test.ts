@@ -9,7 +9,7 @@ import { position } from "../../lib/units.ts";
 import type { StockMovement } from "../items/item-stock.ts";
 import { changesPage } from "../state/changes-page.ts";
 
-/** By item; those that add up to nothing are left out. */
+/** Sums the movements by item, and leaves out sums of zero. */
 function net(movements: readonly StockMovement[]): readonly string[] {
   const sums = Array.from(
     Map.groupBy(movements, ({ id }) => id),

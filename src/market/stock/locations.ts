@@ -19,7 +19,7 @@ export type Location = Described<typeof locationRow>;
 
 /** Locations are never changed or removed, because orders name them. */
 class LocationIndex implements TableIndex<Location> {
-  /** By their folded names, in the order of their ids. */
+  /** The locations, keyed by their folded names, in the order of their ids. */
   readonly byName = new Map<string, Location>();
   readonly selling: string[] = [];
 
@@ -53,7 +53,7 @@ export const allLocations = (market: Market): readonly Location[] => [
   ...indexOf(market, locationsTable).byName.values(),
 ];
 
-/** In any spelling of its name. */
+/** Finds a location by any spelling of its name. */
 export const findLocation = (market: Market, name: string): Location | undefined =>
   indexOf(market, locationsTable).byName.get(foldName(name));
 

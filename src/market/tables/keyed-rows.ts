@@ -8,9 +8,9 @@ const compareParts = (a: KeyPart = 0, b: KeyPart = 0): number => (a < b ? -1 : N
 
 export class KeyedRows<Row> {
   readonly table: Table<Row>;
-  /** For a key of one part. */
+  /** The rows, if the table's key has one part. */
   readonly #rows = new Map<KeyPart, Row>();
-  /** For a key of two parts. */
+  /** The rows, if the table's key has two parts. */
   readonly #groups = new Map<KeyPart, Map<KeyPart, Row>>();
   #grouped = 0;
 
@@ -32,13 +32,13 @@ export class KeyedRows<Row> {
     return second === undefined ? this.#rows.get(first) : this.#groups.get(first)?.get(second);
   }
 
-  /** In an order that differs between replicas, so no decision may depend on it. */
+  /** Yields the rows in an order that differs between replicas, so no decision may depend on it. */
   *values(): Generator<Row, void> {
     yield* this.#rows.values();
     for (const group of this.#groups.values()) yield* group.values();
   }
 
-  /** In the table's order. */
+  /** Returns the matching rows in the table's order. */
   all(matches: (row: Row) => boolean = () => true): Row[] {
     const byKey = (a: Row, b: Row): number => {
       const [first, second] = [keyOf(this.table, a), keyOf(this.table, b)];

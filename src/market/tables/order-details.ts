@@ -64,7 +64,7 @@ const shippingLine = record("a line that ships", {
 export const orderDetails = checked(
   record("an order's details", {
     adjustments: optional(1, adjustments),
-    /** As it was when the order was placed. */
+    /** The metadata as it was when the order was placed. */
     metadata: optional(2, metadata),
     /** The reference of its hold, if the confirmation gave the order another. */
     holdReference: optional(4, text("a reference")),

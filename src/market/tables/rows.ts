@@ -35,7 +35,7 @@ import { committedUnits, type OrderEvent, orderEvents } from "./order-events.ts"
 import { orderLines } from "./order-line.ts";
 import { rowHash, table } from "./table.ts";
 
-/** For building a row step by step, so that absent properties stay absent. */
+/** Lets a row be built step by step, so that absent properties stay absent. */
 export type Mutable<T> = { -readonly [Name in keyof T]: T[Name] };
 
 /** A row of a table. */

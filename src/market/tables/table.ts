@@ -19,7 +19,7 @@ export interface TableIndex<Row> {
 }
 
 export interface TableDescription<Row, Index> {
-  /** In SQL, and in a `MarketState`. */
+  /** The table's name in SQL and in a `MarketState`. */
   readonly name: string;
   /** The first version of the rules that has this table. */
   readonly since: number;

@@ -5,7 +5,7 @@ import type { LinePart } from "./order-line.ts";
 /** Adds up units by item and by location. */
 export class UnitSums {
   readonly #totals = new Map<ItemId, number>();
-  /** By id and location, except `default`. */
+  /** The sums by item id and location, for all locations except `default`. */
   readonly #places = new Map<ItemId, Map<string, number>>();
 
   get ids(): readonly ItemId[] {

@@ -80,7 +80,7 @@ export const answerId: Codec<AnswerId> = variants<AnswerId>(
   },
 );
 
-/** For `log show`. */
+/** Formats a request id for `log show`. */
 export function requestIdText(id: RequestId): string {
   if (id.kind === "session") return `session ${id.session}/${id.sequence}`;
   const key = `key ${formatHash(id.key).slice(0, 8)}`;

@@ -17,7 +17,7 @@ export const requestLimits = {
   usesPerItem: 20,
   optionsPerItem: 10,
   variantsPerProduct: 2_048,
-  /** With `default`. */
+  /** Maximum number of locations, including `default`. */
   locationsMax: 200,
   /** Orders, and rows of the journal, from which one command erases a customer. */
   erasedRows: 500,

@@ -4,7 +4,10 @@
  */
 import { cleanName } from "./names.ts";
 
-/** Also the remainder of `İ`, whose lower case is an `i` with a dot above. The search treats it as `i`, like `ı`. */
+/**
+ * Characters that a search ignores. They include the dot above a decomposed `İ`, so the search treats that letter as
+ * `i`, like `ı`.
+ */
 const ignored = /\p{Default_Ignorable_Code_Point}|(?<=I)\u0307/gu;
 const plain = /^[ -~]*$/;
 

@@ -26,12 +26,12 @@ export class EventLoopTurn {
 /** The work of a command besides its lines. */
 const baseWork = 4;
 
-/** For a command that changes no stock, or that of one item. */
+/** The work of a command that changes no stock, or that of one item. */
 export const smallWork = baseWork + 1;
-/** For a command that changes all lines of an earlier one. Their number is not known in advance. */
+/** The work of a command that changes all lines of an earlier one. Their number is not known in advance. */
 export const unknownLinesWork = baseWork + 20;
 
-/** For each part (order-line.ts) beyond the lines that a command names. */
+/** The additional work for each part (order-line.ts) beyond the lines that a command names. */
 export const workPerPart = 2;
 
 /** Finding and changing an item's units takes one unit of work for so many of its locations. */

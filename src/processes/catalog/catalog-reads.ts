@@ -22,7 +22,7 @@ export interface CatalogReadHost extends ReadHost {
   items: CatalogItems;
 }
 
-/** For a catalog that has received nothing yet. */
+/** Creates the read state for a catalog that has received nothing yet. */
 export function createReadHost(): CatalogReadHost {
   return {
     applied: new PositionWaiters(position(0)),

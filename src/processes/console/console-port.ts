@@ -16,7 +16,7 @@ export const connectionMessage = "connection";
 /** How to start the process. */
 export interface ConsoleProgram {
   readonly command: readonly string[];
-  /** In addition to the environment of this process. */
+  /** Variables to add to the environment of this process. */
   readonly environment: Readonly<Record<string, string>>;
 }
 

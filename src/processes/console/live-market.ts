@@ -49,7 +49,7 @@ const chartStepMsMin = 1_000;
 const keptSamples = 600;
 const keptEvents = 1_000;
 
-/** From the first time to just after the last. */
+/** Returns evenly spaced times, from `from` to just after `to`. */
 function regularTimes(from: number, to: number): readonly number[] {
   const stepMs = Math.max(chartStepMsMin, (to - from) / chartPointsMax);
   return Array.from({ length: Math.ceil((to - from) / stepMs) + 1 }, (_, i) => from + i * stepMs);

@@ -107,7 +107,7 @@ export class CatalogLink {
     this.#connection.close(new Error(reason));
   }
 
-  /** To be called when the connection is closed. */
+  /** Call this when the connection is closed. */
   closed(): void {
     clearTimeout(this.#timer);
     this.#snapshot = undefined;

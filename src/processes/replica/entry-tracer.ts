@@ -93,7 +93,7 @@ export class EntryTracer {
     }
   }
 
-  /** To be called for the entries that this replica has proposed. */
+  /** Call this for the entries that this replica has proposed. */
   applied({ index: entry, commands, replies, journal }: AppliedEntry): void {
     const { process, now } = this.#host;
     if (process.tracesRequests === true) this.#reportRestocks(journal);

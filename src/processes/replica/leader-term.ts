@@ -47,7 +47,7 @@ export class LeaderTerm {
 
   readonly writeSets = (): readonly WriteSet[] => this.#pending.map(({ writeSet }) => writeSet);
 
-  /** To be called when this replica has appended an entry of so many commands in this term. */
+  /** Call this when this replica has appended an entry of so many commands in this term. */
   appended(index: LogIndex, commands: number, writeSet: WriteSet): void {
     this.#position = position(this.#position + commands);
     this.#pending.push({
@@ -58,7 +58,7 @@ export class LeaderTerm {
     });
   }
 
-  /** To be called when an entry of this term is applied. `reached` is the market's position after it. */
+  /** Call this when an entry of this term is applied. `reached` is the market's position after it. */
   applied(index: LogIndex, reached: Position, changed: readonly ItemRow[]): void {
     const [first] = this.#pending;
     if (first === undefined || first.index > index) return;

@@ -227,7 +227,7 @@ export class LeaseTable {
   }
 
   /**
-   * To be called when an entry is appended: tells every holder to drop the items that it may change. The entry is
+   * Call this when an entry is appended: tells every holder to drop the items that it may change. The entry is
    * covered for a session that has claimed all of `toClaim`; without `toClaim`, for none.
    */
   invalidate(

@@ -25,7 +25,7 @@ export interface OpenedLog {
   changeMembers(change: MemberChange): ChangeRefusal | undefined;
   /** See `RunningProcess`. */
   leadOn(forMs: number): boolean;
-  /** To be awaited before a copied state is used; see `EngineLog.confirm`. */
+  /** Await this before a copied state is used; see `EngineLog.confirm`. */
   confirmCopied?(last: Pick<LoadedState, "index" | "term">): Promise<void>;
   /** Whether the store's disk has space. */
   setStoreHasRoom(room: boolean): void;

@@ -321,7 +321,7 @@ export class Replica {
     } while (schema.commands.some(({ due }) => due?.(this.#market)));
   }
 
-  /** For the status: the current state hash, and the published ones. */
+  /** Returns the current state hash and the published ones, for the replica's status. */
   hashes(): { readonly stateHash: string; readonly hashes: { position: number; hash: string }[] } {
     return {
       stateHash: formatHash(counters(this.#market).hash),

@@ -17,7 +17,10 @@ export const deploymentOf = ({ directory, archive, isStandalone }: OrderConfig):
 export const isOnlyCopy = ({ engine, orders }: Pick<OrderConfig, "engine" | "orders">): boolean =>
   engine === undefined && orders.length === 1;
 
-/** For a standalone market that finds damage while it runs. It must exit at once, so it does not read its log first. */
+/**
+ * The advice for a standalone market that finds damage while it runs. It must exit at once, so it does not read its log
+ * first.
+ */
 export function damageAdvice({ message }: Error, config: OrderConfig): string {
   return [
     `${message}.`,

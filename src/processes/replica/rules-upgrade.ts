@@ -28,7 +28,7 @@ export class RulesUpgrade {
     this.#host = host;
   }
 
-  /** To be called periodically by the leader. */
+  /** The leader calls this periodically. */
   async proposeIfSupported(): Promise<void> {
     const { market, knownHere, knownElsewhere, propose } = this.#host;
     const isNewer = (known: number): boolean => known > market.rules.version;

@@ -103,10 +103,10 @@ const time = record("conditions", {
   status: marked(choice(["filled", "cancelled"])),
 });
 
-/** Since version 9 of the rules. */
+/** This filter needs version 9 of the rules. */
 const search = record("a search", { q: text, fulfillment: marked(list(choice(fulfillmentStates), 1)) });
 
-/** Since version 10 of the rules. */
+/** This filter needs version 10 of the rules. */
 const uses = record("a used item", { item: string, shippingMissed: optional(1, constant(true)) });
 
 const firstOrders = member("kind", "orders", 4, orderFilter);
@@ -141,13 +141,19 @@ const storeQueries = [
     // `key` since version 8 of the rules, `order` since version 4 of the protocol.
     { key: optional(1, hash), order: optional(2, varint<OrderNumber>()) },
   ),
-  /** Since version 4 of the protocol. The reply has one row, a `revenueReport`. `withCash` since version 9 of the rules. */
+  /**
+   * This query needs version 4 of the protocol, and `withCash` version 9 of the rules. The reply has one row, a
+   * `revenueReport`.
+   */
   later(member("kind", "sales-report", 14, { bounds: periodBounds, withinMs }), 241, {
     withCash: optional(1, constant(true)),
-    /** Since version 10 of the rules, and only with `withCash`. */
+    /** This field needs version 10 of the rules, and `withCash`. */
     withTaxes: optional(2, constant(true)),
   }),
-  /** Since version 5 of the protocol. One row, a position, if a request with this idempotency key was answered. */
+  /**
+   * This query needs version 5 of the protocol. The reply has one row, a position, if a request with this idempotency
+   * key was answered.
+   */
   member("kind", "answered-at", 16, { key: hash }),
 ] as const;
 

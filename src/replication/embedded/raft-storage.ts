@@ -44,7 +44,7 @@ export class RaftStorage {
   #scheduled = false;
   #restarting = false;
 
-  /** As of the newest write. */
+  /** The term and vote as of the newest write. */
   #hardState: HardState;
 
   constructor(wal: WriteAheadLog, hardState: HardState, directory: LogDirectory, host: StorageHost) {

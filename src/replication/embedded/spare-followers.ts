@@ -25,7 +25,7 @@ interface Follower {
 }
 
 export interface SpareFollowersHost {
-  /** Of the other members, while this one leads. */
+  /** The progress of the other members, while this one leads. */
   progress(): ReadonlyMap<ReplicaId, Progress> | undefined;
   send(message: Message): void;
 }

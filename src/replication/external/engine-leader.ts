@@ -99,7 +99,7 @@ export class EngineLeader {
 
   /** Removes nothing itself: records up to where entries may be removed. Resolves to whether that is written. */
   async trim(point: TrimPoint): Promise<boolean> {
-    // Not in a function of its own: another write could begin before that has returned.
+    // This wait must not move into a function of its own: another write could begin before that has returned.
     while (this.#writing !== undefined) await this.#writing;
     return !this.#ended && (await this.#write(undefined, point));
   }

@@ -445,7 +445,7 @@ export class EngineLog implements OperatedLog {
       const progress = this.#members.map((id) => Number(known.get(`${progressPrefix}${id}`) ?? 0));
       const point = await trimPoint(engine, record, progress, keptBytes);
       if (point !== undefined && !(await leader.trim(point))) return;
-      // Also what an earlier leader had no time to remove.
+      // This also removes what an earlier leader had no time to remove.
       const { index: through } = (point ?? record).base;
       if (point !== undefined) onEvent({ kind: "compacted", through });
       await engine.removeChunks(through);

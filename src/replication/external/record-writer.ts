@@ -127,7 +127,7 @@ export class RecordWriter {
     this.#closed = true;
   }
 
-  /** To be called regularly. */
+  /** Call this regularly. */
   reportSilence(): void {
     if (!this.#isReachable || performance.now() - this.#answeredAt < engineTimes.lostMs) return;
     this.#isReachable = false;

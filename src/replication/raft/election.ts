@@ -28,7 +28,7 @@ const leaderGoneStepMs = 20;
  */
 const preVoteRetryMs = 50;
 const notReadyDelayMs = 2 * raftTimes.electionTimeoutSpreadMs;
-/** In units of `electionTimeoutSpreadMs`: about 5 s. */
+/** The longest backoff, in units of `electionTimeoutSpreadMs`: about 5 s. */
 const backoffFactorMax = 31;
 /** A write that takes longer than this is a sign of a hung disk, and says nothing about the disks of the others. */
 const slowWriteMs = 1_500;

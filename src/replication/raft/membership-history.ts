@@ -12,7 +12,7 @@ export interface MembershipRun {
 }
 
 export class MembershipHistory {
-  /** In ascending order. Empty if the log does not contain the members. */
+  /** The runs, in ascending order. Empty if the log does not contain the members. */
   #runs: MembershipRun[];
 
   constructor(runs: readonly MembershipRun[]) {

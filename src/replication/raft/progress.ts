@@ -49,7 +49,7 @@ export interface Progress {
    * it was measured; kept while the follower is silent.
    */
   answerMs: number;
-  /** As of its last reply. */
+  /** The follower's readiness as of its last reply. */
   readiness: Readiness;
   /** Whether its log contains the members, in its present incarnation. */
   knowsMembers: boolean;

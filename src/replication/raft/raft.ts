@@ -131,7 +131,7 @@ export interface Raft {
   votedFor: ReplicaId | undefined;
   role: "follower" | "pre-candidate" | "candidate" | "leader";
   leader: ReplicaId | undefined;
-  /** Also contains the members. */
+  /** The log, which also contains the members. */
   readonly log: LogView;
   /** The members as of the end of the last step, to detect changes. */
   members: Membership | undefined;

@@ -9,7 +9,7 @@ export function tickRestMs(raft: Raft): number {
   const { electionTimeoutMinMs } = raftTimes;
   if (raft.lastTicket !== raft.persistedTicket || raft.recovery !== undefined) return 0;
   if (leaderState === undefined) {
-    // Not until `electionAt`: the next heartbeat draws it anew, and may draw an earlier time.
+    // The replica cannot rest until `electionAt`: the next heartbeat draws it anew, and may draw an earlier time.
     return leaderContactAt === undefined ? 0 : Math.max(0, leaderContactAt + electionTimeoutMinMs - now);
   }
   if (raft.commit < raft.log.lastIndex || leaderState.transfer !== undefined) return 0;

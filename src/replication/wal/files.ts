@@ -26,13 +26,13 @@ export interface WalFile {
 }
 
 export interface WalFiles {
-  /** Also creates the parents. No error if the directory exists. */
+  /** Creates a directory and its parents. Succeeds if the directory exists. */
   makeDirectory(path: string): Promise<void>;
   /** The names of the files and directories in a directory; none if the directory does not exist. */
   list(path: string): Promise<readonly string[]>;
   /** Opens for reading and writing. `new` fails if the file exists, `existing` if it does not. */
   open(path: string, how: "existing" | "new"): Promise<WalFile>;
-  /** For files and directories. */
+  /** Renames a file or a directory. */
   rename(from: string, to: string): Promise<void>;
   /** No error if the file does not exist. */
   remove(path: string): Promise<void>;

@@ -7,7 +7,7 @@ import { Group } from "./group.ts";
 import { type WalWrite, walLimits } from "./wal-types.ts";
 
 export class GroupQueue {
-  /** As of the newest write. */
+  /** The term and vote as of the newest write. */
   #hardState: HardState;
   readonly #waiting: Group[] = [];
   readonly #spares: Group[] = [];

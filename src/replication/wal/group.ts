@@ -39,7 +39,7 @@ export class Group {
    * Set for the last group of a reset: once it is durable, the log is emptied and continues after this entry.
    */
   base: ResetBase | undefined;
-  /** As of the last write that was added. */
+  /** The term and vote as of the last write that was added. */
   hardState: HardState = { term: term(0), votedFor: undefined };
   /** Called in this order when the group is durable. */
   readonly done: (() => void)[] = [];

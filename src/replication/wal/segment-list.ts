@@ -7,7 +7,7 @@ export interface SegmentUsage {
   /** The number of durable groups in it, and their size. */
   groups: number;
   bytes: number;
-  /** Of all entries that were ever valid in it: the index of the one written first, and the lowest index. */
+  /** The index of the entry written first, and the lowest index, among all entries that were ever valid in the segment. */
   first: number | undefined;
   lowest: number;
 }

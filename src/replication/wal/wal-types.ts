@@ -33,7 +33,7 @@ export interface Recovered {
   readonly firstIndex: LogIndex;
   /** `firstIndex` − 1 if there are no entries. */
   readonly lastIndex: LogIndex;
-  /** In ascending order, covering all entries from `firstIndex` to `lastIndex`. */
+  /** The runs of terms in ascending order, covering all entries from `firstIndex` to `lastIndex`. */
   readonly terms: readonly TermRun[];
   /** The members as of the base, and all membership entries. */
   readonly memberships: readonly MembershipRun[];

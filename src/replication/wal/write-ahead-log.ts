@@ -53,7 +53,7 @@ export class WriteAheadLog {
   readonly #writer: GroupWriter;
   readonly #compactor: Compactor;
 
-  /** As of the newest write or reset, durable or not. */
+  /** The log's base as of the newest write or reset, durable or not. */
   #baseIndex: LogIndex;
   #lastIndex: LogIndex;
   #state: "open" | "closed" | "failed" = "open";

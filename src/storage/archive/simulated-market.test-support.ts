@@ -92,7 +92,7 @@ export class SimulatedMarket {
     this.#term++;
   }
 
-  /** As after a kill. */
+  /** Restarts the archivers of these replicas as if they had been killed. */
   restart(...replicas: number[]): void {
     for (const replica of replicas) {
       const ports = { objects: this.#storageOf(replica), notes: this.notes, now: () => Date.now() };

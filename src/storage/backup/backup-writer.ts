@@ -64,7 +64,7 @@ export class BackupWriter implements IncomingCopy {
     return this.#contents;
   }
 
-  /** To be called before each copy, whether it begins or continues the backup. */
+  /** Call this before each copy, whether it begins or continues the backup. */
   async begin(): Promise<void> {
     this.#states++;
     if (this.#started) return;

@@ -52,7 +52,7 @@ export async function databaseLoss(directory: string): Promise<DatabaseLoss | un
   }
 }
 
-/** For a database that ends with the entry `index`, before its log begins. */
+/** Describes a database that ends with the entry `index`, before its log begins. */
 export function shortDatabase(directory: string, index: number): DatabaseLoss {
   const aside = readRefillNote(directory);
   const found = index === 0 ? "is missing or incomplete" : `ends at entry ${index}, before the log begins`;

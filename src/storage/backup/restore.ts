@@ -15,7 +15,7 @@ import { restoredState } from "./restored-state.ts";
 export interface CheckedBackup {
   readonly origin: Origin;
   readonly contents: Contents;
-  /** As it was when the backup was taken. */
+  /** The market's state as it was when the backup was taken. */
   readonly state: MarketState;
 }
 

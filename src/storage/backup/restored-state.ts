@@ -36,7 +36,7 @@ export function positionAfterRestore(backupPosition: number, wallClockMs: number
   return restored;
 }
 
-/** For a market that is restored now from a state with these counters. */
+/** Builds the restoration record for a market that is restored now from a state with these counters. */
 export function restorationOf({ position: backupPosition, nextOrder: backupOrders }: Counters): Restoration {
   const resumedAfter = positionAfterRestore(backupPosition, performance.timeOrigin + performance.now());
   return { backupPosition, backupOrders, resumedAfter };

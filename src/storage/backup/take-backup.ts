@@ -30,7 +30,7 @@ export interface TakeBackupOptions {
   readonly onEvent: (event: CopyEvent) => void;
   readonly signal: AbortSignal;
   readonly random: Random;
-  /** For tests: other timeouts. */
+  /** Lets tests override the timeouts. */
   readonly times?: Readonly<Record<keyof typeof backupTimeouts, number>>;
 }
 

@@ -105,13 +105,13 @@ export class SqliteStore implements Store {
   readonly #lock: DirectoryLock;
   readonly #writer: WriteThread;
   readonly #reader: ReadThread;
-  /** For reads that are needed to apply entries. It has its own thread, so that other queries do not delay it. */
+  /** Serves the reads that are needed to apply entries. It has its own thread, so that other queries do not delay it. */
   #applyReader: ReadThread | undefined;
   readonly #lists: ListReader;
   /** A report may take much longer than a list, so it must not hold up the feed. */
   readonly #reports: ListReader;
   readonly #snapshots: SnapshotPool;
-  /** Of searches in a large buffer. */
+  /** Makes searches in a large buffer take turns. */
   readonly #searches = new Turns();
 
   readonly #buffer = new WriteBuffer();

@@ -16,7 +16,7 @@ import { type FindChanges, OrdersPageBuilder, withBufferedChangesOf } from "../s
 import type { OrderFilter, OrdersPage } from "../store/port.ts";
 import { EntryGroup, type SealedGroup } from "./tables/entry-group.ts";
 
-/** In units of `EntryGroup.weight`. An order of one line weighs about two. */
+/** These limits are in units of `EntryGroup.weight`. An order of one line weighs about two. */
 const limits = {
   /** A group is closed at this size, so that a transaction takes about a tenth of a second at most. */
   group: 40_000,

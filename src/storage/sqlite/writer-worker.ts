@@ -98,7 +98,7 @@ const calls = {
     }),
 };
 
-/** With those that only this thread makes. */
+/** All calls, including those that only this thread makes. */
 const allCalls = {
   ...calls,
   catchUp(): void {

@@ -35,7 +35,7 @@ export interface CopySourceOptions {
   readonly knownRules: () => number;
   /** The keys of the segments that this replica has recently written into its archive. */
   readonly archived?: () => readonly string[];
-  /** For tests: smaller than in `copySourceLimits`. */
+  /** Lets tests use smaller parts than `copySourceLimits` does. */
   readonly partBytes?: number;
   readonly rangeBytes?: number;
 }

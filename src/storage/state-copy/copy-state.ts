@@ -40,7 +40,7 @@ export type CopyEvent = Extract<
 export interface CopyStateOptions {
   /** The other replicas as they are known now. */
   readonly peers: () => readonly ServiceAddress[];
-  /** With the role `copier`. */
+  /** The greeting to send, which has the role `copier`. */
   readonly hello: Hello;
   readonly store: Pick<Store, "flush" | "flushed" | "beginCopy">;
   /** The lowest log index that the copied state must include. */

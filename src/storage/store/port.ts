@@ -78,7 +78,7 @@ export interface OrderFilter {
   readonly item?: number;
   /** Orders with a line of this item, or with a line that took units of it. */
   readonly uses?: number;
-  /** With `uses`: only purchases that still have units which were sold while that item did not require shipping. */
+  /** Narrows `uses` to purchases that still have units which were sold while that item did not require shipping. */
   readonly shippingMissed?: true;
   /** Orders of this customer, in any spelling (market/values/customer-key.ts). */
   readonly customer?: string;

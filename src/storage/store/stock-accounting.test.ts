@@ -41,7 +41,7 @@ const weighted = kinds.flatMap(([kind, arbitrary]) =>
   Array.from({ length: /^(confirm-)?hold$/.test(kind) ? 3 : 1 }, () => arbitrary),
 );
 
-/** With a new request id, small quantities and no price limits. */
+/** Makes a command likely to succeed, with a new request id, small quantities and no price limits. */
 function likely(command: Command, sequence: number): Command {
   const lines = "lines" in command && {
     lines: command.lines.map(({ limitMinor: _, ...line }: { quantity: number; limitMinor?: number }) => ({

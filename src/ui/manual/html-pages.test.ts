@@ -9,7 +9,7 @@ import { test } from "node:test";
 import { shareWorld, worldFor } from "../../processes/frontend/testing/fake-world.test-support.ts";
 import { createHtmlPages } from "./html-pages.ts";
 
-/** As Firefox and Chrome begin their `Accept`. */
+/** Firefox and Chrome begin their `Accept` header like this. */
 const accept = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
 
 const world = shareWorld();

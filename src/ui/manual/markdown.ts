@@ -5,7 +5,7 @@ import { escapeHtml } from "../../lib/escape-html.ts";
 export interface Heading {
   readonly depth: number;
   readonly anchor: string;
-  /** Without markup. */
+  /** The heading's text without markup. */
   readonly text: string;
 }
 
@@ -18,7 +18,7 @@ export interface Article {
 export interface Surroundings {
   /** Links to other files, such as sources, are shown as text, because those are not served. */
   isPage(target: string): boolean;
-  /** As a `data:` URL. Without one, the picture's description is shown. */
+  /** Returns the picture as a `data:` URL. Without one, the picture's description is shown. */
   picture(target: string): string | undefined;
 }
 

@@ -28,7 +28,7 @@ export function marksOf(events: readonly ShownEvent[]): readonly Mark[] {
 
 export const width = 1_000;
 export const height = 100;
-/** After a longer break than this many periods the line has a hole. */
+/** A gap of more than this many periods interrupts the line. */
 const holePeriods = 2.5;
 export const secondMs = 1_000;
 

@@ -54,7 +54,7 @@ export interface PromiseVerdict {
   readonly evidence: string;
   /** When it was last judged, in Unix milliseconds. */
   readonly judgedAt: number | null;
-  /** Of a broken promise: the smallest history that shows it, as text. */
+  /** The smallest history that shows a broken promise, as text. */
   readonly history?: string;
 }
 
@@ -91,7 +91,7 @@ export interface MarketFacts {
   readonly command: string;
   /** The path of the data directory, as for a shell. */
   readonly data: string;
-  /** Of the market's currency: a price of 9.50 is 950 minor units with two decimals. */
+  /** Number of decimal places in the market's currency: a price of 9.50 is 950 minor units with two decimals. */
   readonly decimals: number;
 }
 

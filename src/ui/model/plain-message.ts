@@ -37,7 +37,7 @@ const fieldNames: Readonly<Record<string, string>> = {
   opensAt: "“Opens at”",
 };
 
-/** With the labels of forms instead of the names of fields, and with local times. */
+/** Rewrites a message with the labels of forms instead of the names of fields, and with local times. */
 const reworded = (message: string): string =>
   message
     .replace("say --similar same", "choose “are the same item” above")

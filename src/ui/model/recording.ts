@@ -17,7 +17,7 @@ export interface RecordedEvent extends ShownEvent {
 export interface Recording {
   readonly market: string;
   readonly resource: string;
-  /** By time. */
+  /** The events, sorted by time. */
   readonly events: readonly RecordedEvent[];
   /** The orders at the time of each event. Empty if they are not known. */
   readonly counts: readonly OrderCount[];

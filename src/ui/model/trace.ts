@@ -12,7 +12,7 @@ export interface LogEntry {
 export interface OrderTrace {
   /** The order as the market's API shows it. */
   readonly order: unknown;
-  /** In the log, counting commands. */
+  /** The order's position in the log, counted in commands. */
   readonly position?: number;
   /** `undefined`: the log has no longer, or cannot be searched quickly. `unknown` says why. */
   readonly entry?: LogEntry;

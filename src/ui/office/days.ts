@@ -22,7 +22,7 @@ export function periodOf(from: string | null, to: string | null): { since?: stri
   return { ...(isDay(from) && { since: start(from) }), ...(isDay(to) && { until: start(addDays(to, 1)) }) };
 }
 
-/** For a field of the type `datetime-local`. */
+/** Formats a time for a field of the type `datetime-local`. */
 export function localTime(iso: string | undefined): string {
   const date = new Date(iso ?? 0);
   return iso === undefined ? "" : `${dayOf(date)}T${two(date.getHours())}:${two(date.getMinutes())}`;

@@ -96,10 +96,10 @@ type Action =
   | { review(values: Values): Promise<Review> };
 
 type DialogProps = Action & {
-  /** Of the button that opens it. */
+  /** The label of the button that opens the dialog. */
   readonly label: string;
   readonly title?: string;
-  /** Of the button that sends it; by default the label. */
+  /** The label of the button that submits the dialog. The default is `label`. */
   readonly submit?: string;
   readonly kind?: "danger" | "primary";
   /** Says what the typed values would do. */

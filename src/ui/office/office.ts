@@ -49,7 +49,7 @@ export interface MarketApi {
 export interface Addresses {
   href(place: string): string;
   go(place: string): void;
-  /** Of an order's way through the cluster, which only the console knows. */
+  /** The address of the page that traces an order through the cluster. Only the console has that page. */
   trace?(order: number): string;
 }
 
@@ -102,7 +102,7 @@ export interface Rows<Row> {
 
 const requestsMax = 20;
 
-/** At least `wanted` rows of a list, if it has them: a page may be short although more follow. `pathOf` gets the `next`. */
+/** Loads at least `wanted` rows of a list, if it has them: a page may be short although more follow. `pathOf` gets the `next`. */
 export function useList<Row>(
   pathOf: (next?: string | number) => string,
   wanted: number,

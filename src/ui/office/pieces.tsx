@@ -153,7 +153,7 @@ export const Badge = ({ status }: { readonly status: string }): JSX.Element => (
   <span class={`badge ${tones[status] ?? ""}`}>{status}</span>
 );
 
-/** For lists of items, where a hidden one must not look as if buyers could see it. */
+/** Links to an item in a list, and marks a hidden item so that it does not look as if buyers could see it. */
 export const markedItemLink = (item: Api["Item"]): JSX.Element => (
   <>
     {itemLink(item)} {item.hidden && <Badge status="hidden" />}

@@ -18,7 +18,7 @@ export interface QuotedLine {
 export interface TaxBase {
   readonly name: string;
   readonly target: Pick<Adjustment, "line" | "of">;
-  /** After discounts. */
+  /** The value after discounts. */
   readonly valueMinor: number;
 }
 

@@ -11,7 +11,7 @@ const grouped = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 
 export const formatInteger = (value: number): string => grouped.format(value);
 
-/** For rates, of which small ones need a fraction. */
+/** Formats a rate, with one decimal place if it is below 10. */
 export const rate = (value: number): string => (value < 10 ? value.toFixed(1) : formatInteger(value));
 
 export function duration(ms: number): string {

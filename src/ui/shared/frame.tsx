@@ -61,7 +61,7 @@ function skip(event: MouseEvent): void {
   document.getElementById("main")?.focus();
 }
 
-/** To be called when another screen is shown. */
+/** Call this when another screen is shown. */
 export function startAtTop(): void {
   scrollTo(0, 0);
   document.getElementById("main")?.focus({ preventScroll: true });

@@ -116,7 +116,7 @@ export function Select(props: {
 export function Table(props: {
   readonly label: string;
   readonly columns: readonly string[];
-  /** Of each column's heading. `number` aligns it at its end. */
+  /** The CSS class of each column's heading. `number` aligns it at its end. */
   readonly classes?: readonly string[];
   readonly children?: ComponentChildren;
 }): JSX.Element {

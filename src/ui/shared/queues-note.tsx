@@ -11,7 +11,7 @@ const entriesCounted = 100;
 interface QueuesProps {
   readonly actions: Actions;
   readonly item: Item;
-  /** Those that the screen shows, for the products of the items that `item` uses. */
+  /** The items that the screen shows. They supply the products of the items that `item` uses. */
   readonly items: readonly Item[];
 }
 

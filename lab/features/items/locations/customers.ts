@@ -5,7 +5,7 @@ import { type Purchase, slice, sum } from "./model-stock.ts";
 import { itemNames, itemReads, type Shop } from "./shop.ts";
 import { drawUses } from "./staff.ts";
 
-/** In seconds. The long one outlasts a history. */
+/** The durations of holds in seconds. The long one outlasts a history. */
 const holdLengths = [1, 1, 2, 600, 600] as const;
 /** The most units of one item that one unit of a line takes. */
 const usedUnitsMax = 3;
@@ -137,7 +137,7 @@ export class Customers {
     else if (schedule.chance(0.7)) await release();
   }
 
-  /** Until the hold has ended. Then its units must be back, also in the caches. */
+  /** Watches until the hold has ended. Then its units must be back, also in the caches. */
   async #watch(client: number, hold: string): Promise<void> {
     const shop = this.#shop;
     const { clients } = shop;

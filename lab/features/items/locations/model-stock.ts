@@ -18,11 +18,11 @@ export interface Stock {
     Omit<LinkedStart["items"][number], "free"> & { readonly hasStock: boolean }
   >;
   readonly limits: ReadonlyMap<string, LinkedStart["limits"][string]>;
-  /** By item and location. */
+  /** The free units, by item and location. */
   readonly free: Counts;
-  /** By item. */
+  /** The sold units, by item. */
   readonly sold: Counts;
-  /** By product and customer. */
+  /** The bought units, by product and customer. */
   readonly bought: Counts;
   readonly holds: ReadonlyMap<string, Hold>;
   /** How each of the others ended. */

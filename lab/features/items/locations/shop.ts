@@ -32,7 +32,7 @@ export const itemReads: readonly Read[] = [
   ...["Concert", "Air"].map((product): Read => ({ kind: "read-product", product })),
 ];
 
-/** Those that depend on other items than their own. */
+/** The reads that depend on other items than their own. */
 const derivedReads: readonly Read[] = [
   { kind: "read", item: "Seat" },
   { kind: "read", item: "Table" },

@@ -17,7 +17,7 @@ import type { MeteredRoute } from "./metrics.ts";
 const rangesMax = 100;
 /** A change whose client has left may still be executed. Its record waits this long for the result. */
 const lateResultMs = 60_000;
-/** Not a status of HTTP, but what nginx logs for a client that left before the reply. */
+/** The status that nginx logs for a client that left before the reply. HTTP does not define it. */
 const clientLeft = 499;
 
 /** What becomes known about a request while it is served. */
@@ -30,10 +30,10 @@ export class LoggedRequest {
   /** The method and pattern of a request in a dialect. */
   dialectRoute: string | undefined;
   keyId: number | undefined;
-  /** Of the error. */
+  /** The reason of the error, if the request failed. */
   reason: string | undefined;
   order: number | undefined;
-  /** Of a batch, in any sequence. */
+  /** The order numbers of a batch, unsorted. */
   orders: number[] | undefined;
   /** Whether its route changes the market. A dialect may order by `GET`. */
   isChange = false;

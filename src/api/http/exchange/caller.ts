@@ -21,7 +21,7 @@ export interface Allow {
 export const everybody: Allow = { keys: "any", buyers: true, strangers: "private" };
 /** What a shop shows to its visitors. */
 export const visitors: Allow = { keys: "any", buyers: true, strangers: "shop" };
-/** Those who see hidden items and sales figures. */
+/** The callers who see hidden items and sales figures. */
 export const staff: Allow = { keys: ["read", "checkout", "stock"], strangers: "open" };
 /** Keys with one of these scopes, and strangers while the market is open and has no token. */
 export const operators = (...keys: readonly Scope[]): Allow => ({ keys, strangers: "tokenless" });
@@ -71,7 +71,7 @@ export interface Peer {
   release?(): void;
 }
 
-/** Until the gate has decided. */
+/** The caller of a request that the gate has not checked yet. It has no permissions. */
 export const nobody: Caller = {
   actor: undefined,
   lacks: () => ({ status: 401, reason: "unauthorized", message: "The request was not checked." }),

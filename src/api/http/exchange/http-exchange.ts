@@ -29,7 +29,7 @@ export interface Exchange {
   readonly route: MeteredRoute | undefined;
   /** Set by the gate, before the route is called. */
   readonly caller: Caller;
-  /** Of a read: who may get its answer. The market may be closed while the read waits for a leader. */
+  /** Who may get the answer to a read. The market may begin to require keys while the read waits for a leader. */
   readonly readers?: Allow | undefined;
   /** Called once, when the reply is sent. */
   onAnswered: (() => void) | undefined;
@@ -43,7 +43,7 @@ export interface Exchange {
   readonly isAnswered: boolean;
   /** Whether a reply with so many bytes may be sent (unread-replies.ts). */
   admits(bytes: number): boolean;
-  /** To be called once, by `respond`. `headers` are without those that every reply has. */
+  /** Sends the reply. Only `respond` calls this, once. `headers` excludes those that every reply has. */
   send(status: number, body: string | Uint8Array, headers: string[], type: string): void;
 }
 
@@ -57,7 +57,7 @@ export interface ExchangeHost extends Pick<Exchange, "metrics" | "now"> {
   readonly accessLog?: AccessLog | undefined;
 }
 
-/** With Node's own objects. */
+/** A request that is served with Node's own request and response objects. */
 export class HttpExchange implements Exchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
@@ -119,11 +119,11 @@ export interface DialectReply {
   readonly body: string;
   /** The body's media type. */
   readonly type: string;
-  /** In addition to the API's headers: a flat list of names and values. */
+  /** Headers to send besides the API's own, as a flat list of names and values. */
   readonly headers?: readonly string[];
 }
 
-/** For every reply: an HTTP cache cannot know when stock changes. */
+/** Every reply forbids caching, because an HTTP cache cannot know when stock changes. */
 export const cacheControl = "no-store";
 
 export const jsonType = "application/json; charset=utf-8";

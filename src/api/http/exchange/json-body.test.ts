@@ -94,7 +94,7 @@ test("incomplete bodies have a common limit, beyond which large ones are refused
   const { bodyBytes } = requestLimits;
   const head = `POST /orders/batch HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: ${bodyBytes}\r\n\r\n`;
   const unfinished = Buffer.alloc(bodyBytes - 1, " ");
-  // As many as fit. There is no room for another large one.
+  // These bodies fill the shared limit. There is no room for another large one.
   const sockets = Array.from({ length: Math.floor(httpLimits.partialBodyBytes / unfinished.length) }, () =>
     connect(world.port, "127.0.0.1"),
   );

@@ -15,7 +15,7 @@ const comma = 0x2c;
 /** The depth of the members of `{"orders":[…]}`. */
 const memberDepth = 2;
 
-/** For one text, which may arrive in pieces. */
+/** Checks the nesting depth of one JSON text, which may arrive in pieces. */
 export class JsonNesting {
   /** Where a batch's list can be cut: the last comma between members that was read. 0: there was none. */
   lastMemberComma = 0;

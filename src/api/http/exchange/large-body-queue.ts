@@ -6,7 +6,7 @@
 const limits = {
   /** Parsed, and not answered yet. */
   active: 1,
-  /** Not parsed yet. */
+  /** Maximum number of bodies that wait to be parsed. */
   waiting: 16,
 } as const;
 

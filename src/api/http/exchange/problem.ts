@@ -64,7 +64,7 @@ export type Reason = keyof typeof commonKinds;
 export interface ErrorKind {
   readonly reason: string;
   readonly status: number;
-  /** For the reference: when it occurs, in whole sentences. */
+  /** Says when the error occurs, in complete sentences. The API reference shows it. */
   readonly meaning: string;
   /** The schemas of its further fields. */
   readonly facts?: v.ObjectEntries | undefined;
@@ -142,7 +142,7 @@ export function describeValue(value: unknown): string {
  * before: that this attempt did nothing says nothing about the earlier one.
  */
 interface Unavailable {
-  /** For a client that sent no key. */
+  /** The error for a client that sent no idempotency key. */
   readonly withoutKey: Problem;
   readonly withKey: Problem;
 }

@@ -6,7 +6,7 @@ import { type OrderPage, renderOrderPage } from "./render-order-page.ts";
 
 export type ListPage = OrderPage | ChangePage;
 
-/** In UTF-8; `undefined` if the rows cannot be decoded. */
+/** The page in UTF-8, or `undefined` if the rows cannot be decoded. */
 export type RenderedPage = Uint8Array<ArrayBuffer> | undefined;
 
 const encoder = new TextEncoder();

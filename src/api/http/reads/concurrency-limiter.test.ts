@@ -9,7 +9,7 @@ import { tooManyLists } from "../exchange/problem.ts";
 import { ConcurrencyLimiter } from "./concurrency-limiter.ts";
 
 class Exchange extends HttpExchange {
-  /** Of the reply, which is discarded. */
+  /** The status of each reply. The rest of the reply is discarded. */
   readonly statuses: number[] = [];
 
   constructor(startedMs: number, now = () => startedMs) {

@@ -83,7 +83,7 @@ export class ConcurrencyLimiter {
     this.#starting = false;
   }
 
-  /** To be called every few milliseconds. Refuses requests that have waited too long. */
+  /** Call this every few milliseconds. Refuses requests that have waited too long. */
   tick(nowMs: number): void {
     if (this.#waiting.length === 0) return;
     const late = this.#waiting.splice(0, Math.min(refusalsPerTick, this.#late(nowMs)));

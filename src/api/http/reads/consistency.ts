@@ -17,7 +17,7 @@ export interface Consistency {
 
 export const linearizable: Consistency = { stale: false, atLeast: undefined };
 
-/** From the parameters `freshness` of a query. `restorations`: those of the market. */
+/** Reads the requested consistency from a query's `freshness` parameters. `restorations` lists the market's restores. */
 export function consistencyOf(
   { consistency, atLeast }: { readonly consistency?: "stale"; readonly atLeast?: number },
   restorations: readonly Restoration[],

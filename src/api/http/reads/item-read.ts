@@ -20,7 +20,7 @@ export interface CacheablePage {
   readonly kind: "page";
   readonly topic: string | undefined;
   readonly product?: string | undefined;
-  /** Without hidden items. */
+  /** Set if the page leaves out hidden items. */
   readonly isPublic?: true | undefined;
 }
 

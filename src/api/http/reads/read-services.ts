@@ -57,7 +57,7 @@ export function whenCurrent(
   lease.whenCurrent(now(), reached, () => barriers.getPosition(now() + orderTimes.readDeadlineMs, reached));
 }
 
-/** For answers that may be older than what others were told: for how long, at most. */
+/** The `Age` header for an answer that may be stale: for how many seconds no leader has been known. */
 export function ageHeader({ replicas }: ReadServices): readonly string[] {
   return ["age", String(Math.floor(replicas.leaderlessMs / 1_000))];
 }

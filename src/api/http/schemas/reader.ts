@@ -38,7 +38,7 @@ export const mustBe = (what: string, value: unknown): Invalid =>
 
 const fieldPath = (path: string, name: string): string => (path === "" ? name : `${path}.${name}`);
 
-/** For a field that the object at the path lacks. The message says what the field must be. */
+/** The error for a field that the object at the path lacks. The message says what the field must be. */
 export function missing(name: string, schema: v.GenericSchema): Invalid {
   return new Invalid((path) => {
     const read = readValue(schema, undefined, fieldPath(path, name));

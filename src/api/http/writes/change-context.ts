@@ -16,7 +16,7 @@ import type { IdempotencyKeys } from "./idempotency-keys.ts";
 /** How clients are told of a refusal. */
 export interface RefusalView<R> {
   readonly status: number;
-  /** For the reference: when it occurs, in whole sentences. */
+  /** Says when the refusal occurs, in complete sentences. The API reference shows it. */
   readonly meaning: string;
   readonly message: string | { of(refusal: R, context: ViewContext): string }["of"];
   /** The schemas of the error's further fields. Their values are the refusal's fields of the same names. */
@@ -45,7 +45,7 @@ export interface ReplyView<R> {
   ): void;
 }
 
-/** For a reply that names an earlier order, which the client gets as it was placed. */
+/** Describes a reply that names an earlier order, which the client gets as it was placed. */
 interface OrderView<R> {
   order(reply: R): OrderNumber;
 }

@@ -115,7 +115,7 @@ export function determineResult(
   if (reply?.kind === "replayed") {
     const { position } = reply.answer;
     const earlier = earlierOrder(context, reply.answer.outcome) ?? reply.answer.outcome;
-    // As new as the repeated request, so that an erasure before it shows.
+    // The read must be as new as the repeated request, so that it sees any erasure before that request.
     const freshness = { kind: "at-least", position: reply.position } as const;
     const repeat = (whole: Decision | undefined): void =>
       // Without it the change was executed, but cannot be shown now. The same key will show it.

@@ -16,7 +16,7 @@ import type { RulesNotice } from "../../../protocol/service.ts";
 
 /** A key that a client has chosen. */
 export interface ChosenKey {
-  /** Without quotes: `k` and `"k"` are one key. */
+  /** The key without quotes: `k` and `"k"` are one key. */
   readonly text: string;
   /** Whether it was sent as a quoted string (RFC 9651), as the draft of the header requires. */
   readonly quoted: boolean;

@@ -58,7 +58,7 @@ export class AccessCopy {
   #waiting: Waiter[] = [];
   /** The level that this host last saw. Until a leader speaks, a replica may be far behind. */
   remembered: number | undefined;
-  /** From `up --access`, until the market has it. */
+  /** The access level that `up --access` asked for. It is kept until the market has applied it. */
   requested: { readonly level: number; readonly run: number } | undefined;
 
   constructor(host: CopyHost) {

@@ -19,7 +19,7 @@ export class Gatekeeper implements Background {
   readonly gate: AccessGate;
   readonly copy: AccessCopy;
   readonly #context: RouteContext;
-  /** In the data directory: the kind that this host last saw. */
+  /** The file in the data directory that records the kind of access that this host last saw. */
   readonly #file: string | undefined;
   readonly #isUnencrypted: boolean;
   /** Whether the requested kind comes from `--min-access`. */

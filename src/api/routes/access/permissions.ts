@@ -51,7 +51,7 @@ function statusProblem(key: KeyRow | undefined): Problem | undefined {
   return problem("invalid-token", `The key ${why}`);
 }
 
-/** For a key, or a buyer whose token it has signed. Their rights are the same in every kind of access. */
+/** Checks the permissions of a key, or of a buyer whose token it has signed. They are the same in every kind of access. */
 export function keyLacks(allow: Allow, { buyer }: Actor, key: KeyRow | undefined): Problem | undefined {
   if (key?.status !== "active") return buyer === undefined ? statusProblem(key) : signerInvalid;
   if (buyer !== undefined) return allow.buyers ? undefined : notForBuyers;

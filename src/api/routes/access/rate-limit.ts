@@ -3,7 +3,7 @@ import { type Problem, problem } from "../../http/exchange/problem.ts";
 import { RecentMap } from "./recent-map.ts";
 
 const windowMs = 1_000;
-/** Beyond twice as many in one second, some clients are forgotten, and begin anew. */
+/** If more than twice this many clients call within one second, some are forgotten and get a fresh allowance. */
 const clientsMax = 100_000;
 
 export class RateLimit {
@@ -36,7 +36,7 @@ export interface Quota {
   readonly windowSeconds?: number;
 }
 
-/** As the IETF's draft "RateLimit header fields for HTTP" defines them. */
+/** Builds the rate limit headers as the IETF's draft "RateLimit header fields for HTTP" defines them. */
 export function quotaHeaders({
   policy,
   allowed,

@@ -37,13 +37,13 @@ interface Request {
 
 interface Found {
   readonly orders: ReadonlySet<OrderNumber>;
-  /** Those of the orders that still have units to ship. */
+  /** The found orders that still have units to ship. */
   readonly unshipped: readonly OrderNumber[];
   /** Positions of the other changes that name the customer. */
   readonly changes: ReadonlySet<Position>;
   /** Where the search continues; undefined: it is complete. */
   readonly next: number | undefined;
-  /** Of the state that was searched. */
+  /** The position of the state that was searched. */
   readonly position: Position;
 }
 

@@ -8,7 +8,7 @@ import { malformed, type Problem } from "../../http/exchange/problem.ts";
 import type { AnyCall } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 
-/** For buyers, and for strangers if the market has a token. Extensions are included. */
+/** The longest hold, including extensions, for buyers, and for strangers if the market has a token. */
 export const secondsWithoutToken = 900;
 
 /** What the operator allows to a hold. */

@@ -17,7 +17,7 @@ interface Pool {
 }
 
 export class ImportLinks {
-  /** By their names. `undefined`: the market has no such item. */
+  /** The market's items that were looked up, keyed by name. `undefined` means that the market has no such item. */
   readonly #stored = new Map<string, Pool | undefined>();
   /** The names that the file gives to items, new or renamed. */
   readonly #given = new Map<string, Pool>();
@@ -26,7 +26,7 @@ export class ImportLinks {
   readonly #used = new Set<ItemId>();
   readonly #products = new Map<string, { variants: number; readonly first: ProductRequest }>();
 
-  /** Those of the names for which the market has not been asked. */
+  /** Returns the names that still have to be looked up in the market. */
   unknown(names: readonly string[]): readonly string[] {
     const open = names.filter((name) => !this.#stored.has(nameKey(name)) && !this.#given.has(nameKey(name)));
     return [...new Set(open)];

@@ -36,13 +36,13 @@ import { compareStocks, newStockProblem, quantitiesOf, type StockOptions } from 
 export interface ComparisonOptions extends StockOptions {
   /** What identifies the market in exported files. */
   readonly market: string;
-  /** Of the market's prices. */
+  /** Number of decimal places in the market's prices. */
   readonly decimals: number;
   /** The columns that the file has. */
   readonly columns: ReadonlySet<string>;
   /** The file's skus are ids, which another system may have given to other items. */
   readonly hasMereIds?: boolean;
-  /** Of a shop's file: whether it describes items, or has only their stocks. */
+  /** Whether a shop's file describes items, or has only their stocks. */
   readonly shopFile?: "catalog" | "inventory";
 }
 
@@ -66,7 +66,7 @@ export type Comparison =
   /** A complete sentence. */
   | { readonly kind: "impossible"; readonly problem: string };
 
-/** Of a row that is about an item. */
+/** The result of comparing a row that describes an item. */
 export type ItemDifference = Extract<Comparison, { readonly links: LinksChange }>;
 
 const impossible = (problem: string): Comparison => ({ kind: "impossible", problem });
@@ -89,7 +89,7 @@ export class FoundItems {
     return this.#ids.get(id);
   }
 
-  /** As the market finds an item by its name. */
+  /** Finds an item by name, with the same matching rules as the market. */
   named(name: string): ItemRow | undefined {
     return this.#names.get(foldName(name)) ?? this.#names.get(foldName(comparableText(name)));
   }

@@ -1,4 +1,4 @@
-/** For every format: a row means the same item, whatever else is in the file. */
+/** In every file format, a row means the same item, whatever else is in the file. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";

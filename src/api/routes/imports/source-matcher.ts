@@ -19,11 +19,11 @@ import type { Candidates } from "./source-lookup.ts";
 import { isSimilar } from "./spelling-index.ts";
 
 export interface Match {
-  /** With its final name, sku and product. */
+  /** The row with its final name, sku and product. */
   readonly row: ItemFileRow;
   /** Absent: the row is a new item. */
   readonly item: ItemRow | undefined;
-  /** To be stored with the item. */
+  /** The source to store with the item. */
   readonly source?: ItemSource;
 }
 

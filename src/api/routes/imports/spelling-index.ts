@@ -63,7 +63,7 @@ const marks = /(?<!\p{L})(?:\p{Lu}{2}|[IVX]{2,})(?!\p{L})|[+#\p{Script=Han}\p{Sc
 
 const marksOf = (title: string): string => `${title.normalize("NFKC").toUpperCase().match(marks)}`;
 
-/** Of two similar titles: whether they differ in a way that suggests different goods. */
+/** Whether two similar titles differ in a way that suggests different goods. */
 export const differInMarks = (a: string, b: string): boolean =>
   wordsOf(a).length === wordsOf(b).length && marksOf(a) !== marksOf(b);
 

@@ -21,7 +21,7 @@ import type { Candidates } from "./source-lookup.ts";
 export interface TableMatch {
   /** It has the name of its item, if there is one. */
   readonly row: ItemFileRow;
-  /** To be stored with the item. */
+  /** The source to store with the item. */
   readonly source?: ItemSource | undefined;
   /** The row adds an item, which may repeat one of these unless each has a row of its own. */
   readonly rivals?: readonly ItemRow[];

@@ -23,7 +23,7 @@ import { itemFilters, listItems } from "./item-lists.ts";
 import { itemRefusals } from "./refusals.ts";
 import { itemReply } from "./schemas.ts";
 
-/** By its id if it is all digits. An id that no item can have is reported as not found. */
+/** The item that a path names. A segment of only digits is an id. An id that no item can have is reported as not found. */
 const itemInPath: PathParameter<Exclude<ItemReference, { kind: "sku" }>> = {
   schema: string,
   read(given) {

@@ -18,7 +18,7 @@ export const ofProduct = {
 
 export const quote = (name: string): string => JSON.stringify(name);
 
-/** For a message that has several names, or long advice. The refusal's fields have the whole names. */
+/** Shortens and quotes a name for a message that has several names, or long advice. The refusal's fields have the whole names. */
 const quoteShort = (name: string): string => quote(shortened(name, 40));
 
 function shortageMessage(refusal: Extract<Refusal, { reason: "insufficient-stock" }>): string {

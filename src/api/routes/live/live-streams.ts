@@ -21,7 +21,7 @@ interface Stream {
   readonly key: string;
   readonly subject: Subject;
   readonly pages: Set<Page>;
-  /** Those that wait for their first event, each with the number of the last round that began before it came. */
+  /** The pages that wait for their first event, each with the number of the last round that began before it came. */
   readonly joining: Map<Page, number>;
   stock: Stock | undefined;
   /** The newest state that was read for it. */
@@ -68,7 +68,7 @@ export class LiveStreams implements Background {
 
   /** Answers the request with the subject's events, or with an error. */
   watch(exchange: HttpExchange, subject: Subject): void {
-    // Also after a refusal: the page would otherwise keep the connection that it was denied.
+    // The connection is closed after a refusal too: the page would otherwise keep the connection that it was denied.
     exchange.response.setHeader("Connection", "close");
     const key = `${subject.isPublic} ${subject.kind} ${foldName(subject.name)}`;
     const refusal = this.#refusal(key);

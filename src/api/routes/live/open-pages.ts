@@ -83,7 +83,7 @@ export class OpenPages {
     this.#enqueue(this.#beginning, page);
   }
 
-  /** For a page that was sent nothing. */
+  /** Answers a page with an error. Nothing may have been sent to it yet. */
   refuse(page: Page, why: Problem, headers?: string[]): void {
     if (this.#remove(page)) respondProblem(page.exchange, why, headers);
   }

@@ -61,7 +61,7 @@ test("errors anywhere have the same message, in parts or as a whole", async () =
     assert.ok(typeof refused === "object" && refused !== null && "status" in refused, text.toString());
     assert.deepEqual(await read(text, 30), refused);
   }
-  // Of a repeated list, the last one counts, as always in JSON.
+  // If the list occurs twice, the last one counts, as always in JSON.
   const twice = `{"orders":[${a}],"orders":[${a},${a}]}`;
   assert.deepEqual(await read(twice, 30), await read(twice, whole));
 });

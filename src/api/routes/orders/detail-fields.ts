@@ -72,5 +72,5 @@ export const metadataChangeField = field<MetadataChange>(
   },
 );
 
-/** Of a new hold or order. Undefined if no key has a text. */
+/** The metadata of a new hold or order. Undefined if no key has a text. */
 export const metadataField = convert(metadataChangeField, (pairs) => mergeMetadata([], pairs));

@@ -13,7 +13,7 @@ export const openOrders = (reads: TableReads, conditions: OrderConditions) =>
 /** Assigns the parts of one list of orders to shelves. Where parcels have emptied a part's own shelf, it lies on another. */
 export class Picker {
   readonly #reads: TableReads;
-  /** For the locations with displaced units, by item: how many more units they can give. */
+  /** How many more units each location with displaced units can give, keyed by item. */
   readonly #shelves = new Map<
     number,
     { readonly location: string; readonly isShort: boolean; left: number }[]
@@ -23,7 +23,7 @@ export class Picker {
     this.#reads = reads;
   }
 
-  /** Also returns the items of the orders. */
+  /** The result also includes the items of the orders. */
   async pick(states: readonly OrderState[]) {
     const orders = states.map(packingOrder);
     const ids = orders.flatMap(({ lines, parts }) => [...lines, ...parts].map(({ id }) => id));

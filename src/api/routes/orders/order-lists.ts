@@ -68,7 +68,7 @@ export class OrderLists {
     this.#limiter = new ConcurrencyLimiter(listLimits, services.changeMonitor);
   }
 
-  /** To be called every few milliseconds. */
+  /** Call this every few milliseconds. */
   tick(nowMs: number): void {
     this.#limiter.tick(nowMs);
   }

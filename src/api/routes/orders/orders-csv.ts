@@ -75,7 +75,7 @@ export function neutralized(text: string): string {
   return quoted(text.replace(formula, "$1'"));
 }
 
-/** As in `north: 2, south: 1`. */
+/** Formats the locations that a line's units come from, as in `north: 2, south: 1`. */
 function sourcesOf({
   quantity: all,
   from = [{ location: defaultLocation, quantity: all }],

@@ -98,7 +98,7 @@ async function readRows(
   return rows;
 }
 
-/** Of a workbook, the first sheet with both required columns is read. */
+/** If the file is a workbook, the first sheet with both required columns is read. */
 export async function readParcelFile(file: Uint8Array): Promise<readonly (ParcelRow | FileProblem)[]> {
   const sheets = isWorkbook(file) ? await readWorkbook(file) : [{ bytes: file }];
   if ("problem" in sheets) return [sheets];

@@ -45,7 +45,7 @@ import {
 } from "./schemas.ts";
 import { forged, hashOfSeed, invalidTicket, issueTicket, lotOf, readTicket, seedOf } from "./ticket.ts";
 
-/** By then no front-end issues tickets for the draw any more. */
+/** The seed is published after this delay, when no front-end issues tickets for the draw any more. */
 const seedAfterMs = 2_000;
 /** A front-end that has not heard from a leader for this long may be cut off, and sends its buyers to another. */
 const unheardMsMax = 10_000;
@@ -288,7 +288,7 @@ const advice = {
   used: "This customer has used their admission. Join the queue again, without the ticket.",
 } as const;
 
-/** By `why`. Both names are quoted. */
+/** The message for each `why` of the refusal. The caller quotes both names. */
 const protections = {
   "leaves-sale": (item: string, sale: string) =>
     `${item} would leave the sale ${sale}, and need no ticket. End the sale first. To rename a product, give all its variants the same unused name, or use PATCH /product-groups.`,

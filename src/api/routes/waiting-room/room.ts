@@ -18,9 +18,9 @@ import { issueTicket, lotsOf, seedOf, type Ticket } from "./ticket.ts";
 
 /** A buyer counts as gone who is late by this and by half of the pause. A long pause counts like the longest short one. */
 const graceSeconds = 3;
-/** From so many returns the room estimates how late all buyers are. */
+/** The number of returning buyers from which the room estimates how late all buyers are. */
 const returnsMeasured = 100;
-/** Beyond so many buyers, only those up to `nearPlaceMax` are remembered. The table has room for them. */
+/** Beyond this many buyers, only those up to `nearPlaceMax` are remembered. The table has room for them. */
 const presentMax = 1_000_000;
 const nearPlaceMax = 40_000;
 
@@ -76,7 +76,7 @@ export class Room {
     this.#askedMs = askedMs;
   }
 
-  /** Also forgets those who have left. */
+  /** Counts the buyers who are present, and forgets those who have left. */
   takeCensus(nowMs: number): Census {
     const { sale, ticks } = this.view;
     return this.#present.takeCensus(nowMs - this.#commonDelayMs, missedBelow(sale, ticks), thresholdOf(sale));

@@ -19,7 +19,7 @@ type Then = (found: FoundSales | undefined) => void;
 
 export class SaleReads {
   readonly #context: Pick<RouteContext, "replicas" | "now">;
-  /** For each sale that is being read, by its folded name: those who wait for the next read. */
+  /** The callbacks that wait for the next read of a sale that is being read now, keyed by the sale's folded name. */
   readonly #next = new Map<string, Then[]>();
 
   constructor(context: Pick<RouteContext, "replicas" | "now">) {

@@ -1,4 +1,4 @@
-/** Only decides about addresses: nothing connects to them. */
+/** These tests only classify addresses: nothing connects to them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { allowsPublicAddresses, isPublicAddress, namesRefusedAddress } from "./address-guard.ts";

@@ -74,7 +74,7 @@ function isOrAdjoins(address: string, own: string): boolean {
   return target.match(mine, mine.kind() === "ipv4" ? 32 : bits >= sitePrefixBits ? bits : 128);
 }
 
-/** With `--allow-private-webhooks`. */
+/** The address check that `--allow-private-webhooks` selects. */
 export const allowsAllAddresses: AllowsAddress = () => true;
 
 /** The host as sockets take it: an IPv6 address without brackets. */

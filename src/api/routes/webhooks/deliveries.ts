@@ -160,7 +160,7 @@ export class Deliveries {
       } else if (row.failure?.isFinal === true) continue;
       else if (row.claim === undefined)
         claims.push({ webhook: row.id, delivered: row.delivered, ...nothingNew });
-      // Also after a restart of this process, which keeps its claims.
+      // This also resumes deliveries after a restart, because a restarted process keeps its claims.
       else if (row.claim.frontend === this.#host.frontend) this.#begin(row);
     }
     await this.#report(claims);
@@ -289,7 +289,7 @@ export class Deliveries {
       : undefined;
   }
 
-  /** From a state that includes the position `atLeast`. */
+  /** Reads a page of changes from a state that includes the position `atLeast`. */
   #readPage(after: Position, limit: number, atLeast: Position): Promise<ChangePage | undefined> {
     const { replicas, now } = this.#host;
     const withinMs = orderTimes.readDeadlineMs;

@@ -3,7 +3,7 @@ import type { Random } from "../../../lib/random.ts";
 import { webhookLimits } from "./limits.ts";
 
 /**
- * As long as the change has been failing already, so pauses about double. This needs no count of attempts, which a
+ * A pause is as long as the change has been failing already, so pauses about double. This needs no count of attempts, which a
  * front-end that takes over would not know. Jitter keeps webhooks with the same receiver apart.
  */
 export function retryPauseMs(failingMs: number, random: Random): number {

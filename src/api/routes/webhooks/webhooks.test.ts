@@ -84,7 +84,7 @@ test("running deliveries are signed with both secrets during an overlap, and oth
   const world = await worldFor(t, { allowsPrivateWebhooks: true });
   world.market.wallClock = Date.now();
   const secrets: (string | undefined)[] = [];
-  /** Of the latest delivery: which of `secrets` made each signature. */
+  /** Which of `secrets` made each signature of the latest delivery. */
   let signers = "";
   const server = createServer((request, response) => {
     void text(request).then((body) => {

@@ -1,6 +1,6 @@
 /** Why a file, or a line of it, cannot be used. */
 export interface FileProblem {
-  /** From 1, as editors and spreadsheets count. Absent: it concerns the whole file. */
+  /** The line number, from 1 as in editors and spreadsheets. Absent if the problem concerns the whole file. */
   readonly line?: number;
   /** Complete sentences: what is wrong, and what to do. */
   readonly problem: string;

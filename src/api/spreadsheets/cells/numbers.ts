@@ -64,7 +64,7 @@ export function undecorated(cell: string): Cell {
   const isPlain = /^[\x20-\x7e]*$/.test(cell);
   // Raised digits may be cents or a footnote, and would become ordinary ones.
   if (!isPlain && /\p{No}/u.test(cell)) return { number: cell, currency: undefined };
-  // Also turns digits of full width into ordinary ones, and no-break spaces into spaces.
+  // Normalisation also turns digits of full width into ordinary ones, and no-break spaces into spaces.
   const text = (isPlain ? cell : cell.normalize("NFKC")).trim().replace(/^\u2212/, "-");
   const [decoration, sign = ""] = before.exec(text) ?? after.exec(text) ?? [];
   const isMoney = !/^[A-Z]{3}$/.test(sign) || isCurrency(sign);

@@ -32,7 +32,7 @@ const otherFormats: readonly (readonly [start: string, what: string])[] = [
   ["\u001f\u008b", "compressed; unpack it first"],
 ];
 
-/** So much is examined for the zero bytes of UTF-16. */
+/** This many bytes are searched for the zero bytes of UTF-16. */
 const sampleBytes = 4_096;
 
 /** UTF-16 without a mark: separators, digits and line ends have a zero byte, always on the same side. */

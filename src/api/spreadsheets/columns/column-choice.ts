@@ -5,7 +5,7 @@ import { columnFlag, columnKey, type NamedColumns, placesOf } from "./named-colu
 
 export interface TableStart {
   readonly headings: readonly string[];
-  /** Of each heading. */
+  /** The meaning of each heading. */
   readonly meanings: readonly (HeadingMeaning | undefined)[];
   /** The cells of the first rows below the headings. */
   readonly rows: readonly (readonly string[])[];
@@ -148,7 +148,7 @@ function namedPlace(column: ItemColumn, heading: string, headings: readonly stri
 /** A message lists at most so many headings. */
 const headingsListed = 100;
 
-/** For messages. */
+/** Formats a table's headings for use in a message. */
 export function listHeadings(headings: readonly string[]): string {
   const shown = headings.filter((heading) => heading !== "").map((one) => JSON.stringify(one.slice(0, 100)));
   return [...shown.slice(0, headingsListed), ...(shown.length > headingsListed ? ["…"] : [])].join(", ");

@@ -84,9 +84,9 @@ export interface ItemFileRow extends RowIdentity {
   readonly title?: string;
   readonly topic?: string;
   readonly priceMinor?: number;
-  /** At the location `default`. */
+  /** The stock at the location `default`. */
   readonly quantity?: number;
-  /** At other locations. */
+  /** The stocks at other locations. */
   readonly stocks?: readonly FileStock[];
   /** The committed units that the shop has deducted from the quantities. */
   readonly committed?: readonly FileStock[];
@@ -95,7 +95,7 @@ export interface ItemFileRow extends RowIdentity {
   readonly productTerms?: readonly Pair[];
   /** The names of the items that it uses, and their units. */
   readonly uses?: readonly Pair[];
-  /** As they are written. Numbers have only digits. */
+  /** The item's terms as the file writes them. Numbers have only digits. */
   readonly terms?: Readonly<Partial<Record<TermColumn, string>>>;
   /** What the item was when the file was exported. */
   readonly exported?: ExportedItem;
@@ -115,7 +115,7 @@ export interface RowFormat {
 /** Names and skus are looked up, many at once. No item has one that is nearly as long. Of titles, no more is read. */
 export const textCharactersMax = 1_000;
 
-/** Of the columns with pairs: several times what an item can have. */
+/** Maximum length of a cell in a column of pairs. It is several times what an item can have. */
 const pairCharactersMax = 20_000;
 
 /** Text of UTF-8 that was once read as Windows-1252, and spreadsheets' errors. */

@@ -46,7 +46,7 @@ export interface ShopReader {
 }
 
 export interface ShopFormat {
-  /** As replies name it. */
+  /** The format's name in replies. */
   readonly name: string;
   /** The file has all of these headings. `|` separates alternatives. */
   readonly signs: readonly string[];
@@ -90,7 +90,7 @@ export function wholeIn(cell: string): number {
   );
 }
 
-/** For the column `retired`, from one with the states of a shop. An unknown state is left for the import to refuse. */
+/** Converts a shop's product state to a `retired` cell. An unknown state is left for the import to refuse. */
 export const retiredBy =
   (onSale: readonly (string | number)[], retired: readonly (string | number)[]) =>
   (cell: string): string => {
@@ -100,7 +100,7 @@ export const retiredBy =
     return [...retired, "false", "no", "n"].includes(state) ? "yes" : `status ${cell}`;
   };
 
-/** For the column `requiresShipping`, from one with the types of a shop's goods. An unknown type sets nothing. */
+/** Converts a shop's type of goods to a `requiresShipping` cell. An unknown type sets nothing. */
 export function shippingOfType(given: string): string {
   const cell = given.normalize("NFKC");
   if (no.test(cell) || /\b(?:virtual|digital|service|gift_card)\b|^d(?:ownloadable)?$/i.test(cell))
@@ -113,7 +113,7 @@ export function numberedPairs(count: number, pairOf: (n: number) => Pair): reado
   return Array.from({ length: count }, (_, i) => pairOf(i + 1)).filter(({ value }) => value !== "");
 }
 
-/** For prices that the shop may charge instead of the one that is read. */
+/** Adds a note about prices that the shop may charge instead of the one that is read. */
 export function noteOtherPrice(row: ShopRow, note: Note, ...headings: readonly string[]): void {
   for (const heading of headings)
     if (/[1-9]/.test(row(heading)))

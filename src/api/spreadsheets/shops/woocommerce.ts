@@ -33,7 +33,7 @@ function open(): ShopReader {
   const parents = new Map<string, { readonly id: string; readonly cells: ColumnCells }>();
   /** Products, as variations without a stock of their own name them. */
   const shared = new Set<string>();
-  /** Those of which such a variation is virtual. It would be shipped if the shared stock required shipping. */
+  /** The products of which such a variation is virtual. It would be shipped if the shared stock required shipping. */
   const virtual = new Set<string>();
   return {
     survey(row, cells) {

@@ -1,17 +1,17 @@
 /** A workbook beyond these is refused. Its reader needs the heap, the text, and a copy of the file. */
 export const workbookLimits = {
-  /** Of the XML that is read. Pictures are not unpacked. */
+  /** Maximum size of the XML that is read. Pictures are not unpacked. */
   unpackedBytes: 128 * 1024 * 1024,
-  /** Of all sheets as CSV. A workbook stores a repeated text once, so its own size does not limit this. */
+  /** Maximum size of all sheets as CSV. A workbook stores a repeated text once, so its own size does not limit this. */
   textBytes: 128 * 1024 * 1024,
-  /** Of one tag or text. */
+  /** Maximum size of one tag or text. */
   tokenBytes: 4 * 1024 * 1024,
   parts: 5_000,
   /** The rows of each sheet times its columns, up to its last value, summed over the sheets. */
   cells: 20_000_000,
-  /** Of a sheet, as in Excel. */
+  /** Maximum number of columns in a sheet, as in Excel. */
   columns: 16_384,
-  /** For the shared texts, at up to two bytes a character. */
+  /** The heap must hold the shared texts, at up to two bytes a character. */
   heapMiB: 320,
   readMs: 120_000,
 } as const;

@@ -7,7 +7,7 @@ import { workbookLimits } from "./workbook-limits.ts";
 
 export interface SheetText {
   readonly name: string;
-  /** In UTF-8. Its lines are the sheet's rows. All sheets share one buffer. */
+  /** The sheet's text in UTF-8. Its lines are the sheet's rows. All sheets share one buffer. */
   readonly bytes: Uint8Array<ArrayBuffer>;
 }
 

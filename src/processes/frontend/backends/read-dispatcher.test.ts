@@ -295,7 +295,7 @@ test("in any course of events, every read is answered once, by its deadline, and
       let leader: number | undefined;
       let catalogs: readonly number[] = [];
       const attempts: { readonly correlationId: number; readonly link: number }[] = [];
-      /** By correlation id, which counts from 1. */
+      /** The queries, ordered by correlation id, which counts from 1. */
       const asked: { readonly deadlineMs: number; readonly recipient: Recipient; answers: number }[] = [];
       const pass = (ms: number): void => {
         nowMs += ms;

@@ -61,7 +61,7 @@ export interface KnownLeader {
   readonly term: number;
 }
 
-/** Of the replicas that say that they lead, the one with the highest term. */
+/** Returns the replica with the highest term among those that say that they lead. */
 function chooseLeader(replicas: readonly Replica[]): KnownLeader | undefined {
   let leader: KnownLeader | undefined;
   for (const { link, address, notice } of replicas) {

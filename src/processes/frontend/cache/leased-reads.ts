@@ -304,7 +304,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     for (const request of this.#waiting.pushedThrough(at)) this.#ask(request);
   }
 
-  /** To be called every few milliseconds. */
+  /** Call this every few milliseconds. */
   tick(nowMs: number): void {
     this.#applyChanges(this.#lease.expire(nowMs));
     for (const request of this.#waiting.overdue(nowMs)) this.#ask(request);

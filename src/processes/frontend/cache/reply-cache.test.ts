@@ -216,7 +216,7 @@ test("in any course of events, the cache keeps nothing older than its last inval
   fc.assert(
     fc.property(fc.array(happening, { maxLength: 80 }), fc.integer({ min: 1, max: 6 }), (course, bound) => {
       const cache = opened(bound, 0);
-      /** Of each item, the positions at which it was changed; of each entry, what it changed. */
+      /** Records the positions at which each item was changed, and what each entry changed. */
       const history = new Map(ids.map((id) => [id, [0]]));
       const log: { readonly at: number; readonly changed: readonly number[] }[] = [];
       let at = 0;
@@ -258,7 +258,7 @@ test("in any course of events, the cache keeps nothing older than its last inval
             break;
           }
           case "fill": {
-            // From an earlier state, requested in this session or in an earlier one.
+            // The reply comes from an earlier state, requested in this session or in an earlier one.
             const session = sessions[Math.max(0, sessions.length - 1 - (one.early === 0 ? 1 : 0))] as number;
             cache.fill(session, one.key, stateAt(one.key, Math.max(0, at - one.back)));
             break;

@@ -28,7 +28,7 @@ export const timeoutReply = rawReply(
   ),
 );
 
-/** For the error of Node's `clientError` event. */
+/** Builds the reply for the error of Node's `clientError` event. */
 export function parserErrorReply(error: Error): string {
   return rawReply(
     systemCode(error) === "HPE_HEADER_OVERFLOW"

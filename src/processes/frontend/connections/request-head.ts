@@ -8,7 +8,7 @@ import { requestIdHeader, usableRequestId } from "../../../api/http/exchange/req
 
 /** What follows the request line. */
 interface HeaderFields {
-  /** As in Node's `rawHeaders`. */
+  /** Names and values alternate, as in Node's `rawHeaders`. */
   readonly rawHeaders: readonly string[];
   readonly bodyBytes: number;
   /** Its `X-Request-Id`, if that is usable. */

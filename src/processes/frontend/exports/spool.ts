@@ -10,7 +10,7 @@ import type { Readable } from "node:stream";
 import { type Problem, problem } from "../../../api/http/exchange/problem.ts";
 import { systemCode } from "../../../lib/failure.ts";
 
-/** Of one file. A front-end has `exportLimits.concurrent` of them at most. */
+/** Maximum size of one file. A front-end has `exportLimits.concurrent` of them at most. */
 const fileBytesMax = 1024 ** 3;
 
 const withoutFile = "use HTTP/1.1, which needs no such file (in nginx: proxy_http_version 1.1)";

@@ -63,7 +63,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   readonly sessionEnded: (session: number) => void;
   readonly #services: ItemServices;
   readonly #tracer: RequestTracer;
-  /** For searches and other lists that are not cached. */
+  /** Limits concurrent searches and other lists that are not cached. */
   readonly #limiter: ConcurrencyLimiter;
 
   constructor(services: ItemServices, { entries, resource, tracer, sessionEnded }: CacheOptions) {
@@ -76,7 +76,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     this.leased.cache.observer = tracer;
   }
 
-  /** To be called every few milliseconds. */
+  /** Call this every few milliseconds. */
   tick(nowMs: number): void {
     this.#limiter.tick(nowMs);
   }

@@ -314,12 +314,12 @@ export class FakeReplica {
   /** Submissions received, whatever became of them. */
   submissions = 0;
   questions = 0;
-  /** Of these, the ones for lists of orders. */
+  /** How many of `questions` asked for lists of orders. */
   lists = 0;
   /** Answers lists of orders only when they are released. */
   holdsLists = false;
   readonly #held: (() => void)[] = [];
-  /** Of these, the ones that required a barrier. */
+  /** How many of `questions` required a barrier. */
   barriers = 0;
 
   constructor(market: FakeMarket, cluster: string) {

@@ -49,7 +49,7 @@ export interface World {
 }
 
 export interface WorldOptions {
-  /** Of the market; the latest unless told. */
+  /** The version of the market's rules. The default is the latest. */
   readonly rules?: number;
   readonly replicas?: number;
   readonly catalogs?: number;
@@ -212,14 +212,14 @@ export interface Data {
   readonly engine: string;
   readonly status: string;
   readonly at: string;
-  /** Of a hold. */
+  /** A hold's id. */
   readonly id: string;
   readonly expiresAt: string;
   readonly order: number;
-  /** Of an item. */
+  /** An item's held units. */
   readonly held: number;
   readonly volume: number;
-  /** In a batch's slot. */
+  /** The result of one order of a batch. */
   readonly data?: Data;
   readonly error?: { readonly reason: string };
 }

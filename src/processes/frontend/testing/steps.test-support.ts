@@ -9,7 +9,7 @@ export function step<const Kind extends string, Fields extends object = object>(
   return fc.record({ kind: fc.constant(kind), ...fields }) as fc.Arbitrary<{ readonly kind: Kind } & Fields>;
 }
 
-/** For `fc.oneof`: this step, as often as `weight` others. */
+/** Gives a step its weight in `fc.oneof`. */
 export function often<T>(weight: number, arbitrary: fc.Arbitrary<T>) {
   return { weight, arbitrary };
 }

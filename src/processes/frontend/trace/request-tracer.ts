@@ -78,7 +78,7 @@ export class RequestTracer implements CacheObserver {
     return this.#host.process.tracesRequests === true;
   }
 
-  /** To be called once for each request. Returns `undefined` if it is not traced. */
+  /** Call this once for each request. Returns `undefined` if it is not traced. */
   begin(): TracedRequest | undefined {
     if (!this.isActive) return undefined;
     if (!this.#samplesRequest()) {

@@ -83,7 +83,7 @@ export class BatchWindow implements BatchScheduler {
   }
 
   /**
-   * To be called when a client abandons its batch, which it may send again, and when this process stops. For
+   * Call this when a client abandons its batch, which it may send again, and when this process stops. For
    * `hurryMs`, pauses are planned as if no batch got extra time for waiting behind other large bodies.
    */
   hurry(): void {

@@ -87,7 +87,7 @@ export interface LayoutOptions {
 
 export interface OutsideAddress {
   readonly address: string;
-  /** Of the connections between hosts. */
+  /** The encryption key of the connections between hosts. */
   readonly key: string;
   readonly hostNumber: number;
 }

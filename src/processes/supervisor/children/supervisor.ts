@@ -197,7 +197,7 @@ export class Supervisor {
     }
   }
 
-  /** For the front-ends' new connections. Call it before `configure`, and at every change. */
+  /** Sets the certificate for the front-ends' new connections. Call it before `configure`, and at every change. */
   setCertificate(certificate: Certificate): void {
     for (const process of this.#frontends) {
       process.certificateProblem = undefined;

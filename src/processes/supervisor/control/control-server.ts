@@ -27,7 +27,7 @@ export interface ControlEvents {
 }
 
 export class ControlServer {
-  /** Of the socket's file; empty for a server on the network. */
+  /** The path of the socket's file; empty for a server on the network. */
   readonly path: string;
   readonly #server: Server;
   readonly #events: ControlEvents;
@@ -57,7 +57,7 @@ export class ControlServer {
     return control;
   }
 
-  /** For the supervisors of other hosts, which have the address's key. */
+  /** Opens a server for the supervisors of other hosts, which have the address's key. */
   static async openToHosts(
     { host, port, key }: Required<Address>,
     events: ControlEvents,

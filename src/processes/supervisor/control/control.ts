@@ -40,7 +40,7 @@ const requestFields = {
   /** The reply comes at once. `status` shows the progress. */
   drain: { on: flag },
   metrics: {},
-  /** Between supervisors: replace the rules for links. */
+  /** Replaces the rules for links. Only supervisors send this to each other. */
   links: { rules: isLinkRules },
   /** The reply comes when all processes have stopped. */
   down: {},

@@ -62,7 +62,7 @@ export interface ClusterFile {
   readonly host?: HostIdentity;
   /** One entry for each time that the market was restored from a backup, the oldest first. */
   readonly restorations?: readonly Restoration[];
-  /** For a large market only its head (market/definition/definition-head.ts). */
+  /** The market's definition, or for a large market only its head (market/definition/definition-head.ts). */
   readonly market: MarketDefinition;
   /** `marketHash(market)`, which detects manual changes. */
   readonly marketHash: string;

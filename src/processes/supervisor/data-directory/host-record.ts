@@ -5,7 +5,7 @@ export interface HostRecord {
   readonly name: string;
   /** The address at which the other hosts reach this one. */
   readonly address: string;
-  /** For requests of other supervisors. */
+  /** The port for requests of other supervisors. */
   readonly controlPort: number;
   readonly orders: readonly { readonly id: number; readonly name: string; readonly port: number }[];
   /** The host's wall clock, in Unix milliseconds. Changes as long as the host runs. */

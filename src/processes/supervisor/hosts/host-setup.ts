@@ -41,7 +41,7 @@ export interface HostFlags {
   readonly name: string | undefined;
   /** Default: the address that this machine uses towards the engine. */
   readonly address: string | undefined;
-  /** Of the market to join, or for the one that is created, from the environment. */
+  /** The secret of the market that is joined or created. It comes from the environment. */
   readonly secret: string | undefined;
 }
 

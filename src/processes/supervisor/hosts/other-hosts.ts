@@ -60,7 +60,7 @@ export class OtherHosts {
     return replies.flatMap((reply) => (reply.kind === "digests" ? reply.digests : []));
   }
 
-  /** By the name of each host that answers. */
+  /** Returns the metrics of each host that answers, keyed by its name. */
   async metrics(): Promise<ReadonlyMap<string, readonly ProcessMetrics[]>> {
     const ask = async ({ record, isUp }: KnownHost) => {
       const reply = isUp ? await this.#ask(record, { verb: "metrics" }) : undefined;

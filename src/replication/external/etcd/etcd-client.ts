@@ -60,7 +60,7 @@ export class EtcdClient {
       const { token } = await this.#gateway.post("/v3/auth/authenticate", this.#user, undefined);
       return String(token);
     } catch (error) {
-      // So the hosts can get their password before the operator enables authentication.
+      // This lets the hosts get their password before the operator enables authentication.
       if (isEtcdError(error, "no-authentication")) return undefined;
       this.#loginAgainAt = performance.now() + (isEtcdError(error, "wrong-password") ? loginAgainMs : 0);
       throw error;

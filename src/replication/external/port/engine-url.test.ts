@@ -58,7 +58,7 @@ const modes: Readonly<Record<string, TlsMode>> = {
   "postgres://a?sslrootcert=system": "verify-full",
   "postgres://a?sslmode=disable&sslrootcert=x": "disable",
   "postgres://a?sslmode=verify-full&ssl=true": "verify-full",
-  // As providers print them.
+  // These addresses are written as providers print them.
   "postgresql://u:p@ep-1.neon.example/db?sslmode=require&channel_binding=require": "require",
   "postgresql://u:p@ep-1.neon.example/db?sslmode=require&options=endpoint%3Dep-1&connect_timeout=15":
     "require",

@@ -18,7 +18,7 @@ export interface EngineAddress {
   readonly endpoints: readonly { readonly host: string; readonly port: number }[];
   /** The name of the market on this engine. */
   readonly name: string;
-  /** Only of PostgreSQL. */
+  /** The database's name. Only PostgreSQL has one. */
   readonly database?: string;
   readonly options: ReadonlyMap<string, string>;
 }

@@ -66,7 +66,7 @@ export class PostgresCluster {
     }
   }
 
-  /** For a log on these servers. */
+  /** Returns the options for a log on these servers. */
   optionsFor(
     servers: readonly PostgresServer[] = this.#servers,
     changes: Partial<PostgresOptions> = {},
@@ -87,7 +87,7 @@ export class PostgresCluster {
     return found;
   }
 
-  /** As in a crash: PostgreSQL writes nothing more, and its processes end at once. */
+  /** Stops the server as in a crash: PostgreSQL writes nothing more, and its processes end at once. */
   async kill(server: PostgresServer): Promise<void> {
     const { process: child } = server;
     server.process = undefined;

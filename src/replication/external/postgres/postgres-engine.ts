@@ -71,7 +71,7 @@ export class PostgresEngine implements Engine {
     return true;
   }
 
-  /** Also confirmed: a deposed primary can have other entries at these indexes. */
+  /** This read is confirmed like a write, because a deposed primary can have other entries at these indexes. */
   async chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]> {
     const found = await this.#run<{ readonly data: Buffer | null }>(
       `SELECT data, ${standbys} FROM ${confirmed} LEFT JOIN (
@@ -122,7 +122,7 @@ export class PostgresEngine implements Engine {
     );
   }
 
-  /** Also confirmed if there was a text already, which a deposed primary may have alone. */
+  /** The result is confirmed even if the record existed already, because a deposed primary may have the only copy. */
   async addRecord(key: string, value: string): Promise<boolean> {
     const [answer] = await this.#run<{ readonly done: boolean }>(
       `WITH added AS (

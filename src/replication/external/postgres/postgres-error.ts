@@ -18,7 +18,10 @@ export class PostgresError extends Error {
 
 const checkPassword = "check the user and the password in the address, or in BAZAAR_LOG_PASSWORD";
 
-/** By SQLSTATE, because the server's texts are translated, or by the text of the package `pg`. */
+/**
+ * Advice for known errors. Patterns match the SQLSTATE, because the server's texts are translated, or a text of the
+ * package `pg`.
+ */
 const advice: readonly (readonly [RegExp, string])[] = [
   [/^28P01|client password must be/, checkPassword],
   [

@@ -17,8 +17,9 @@ export interface PostgresOptions extends ConnectOptions {
 }
 
 /**
- * For the FROM clause of every statement whose commit matters. It holds for that transaction, whatever the server, the
- * database, the role or the address have set, and although a pooler may run it in another session than the one before. The
+ * This belongs in the FROM clause of every statement whose commit matters. It holds for that transaction, whatever the
+ * server, the database, the role or the address have set, and although a pooler may run it in another session than the
+ * one before. The
  * commit waits for the standbys, and the warning after a cancelled wait reaches the client.
  */
 export const durably = `pg_catalog.set_config('synchronous_commit', 'on', true) AS synchronous,

@@ -80,7 +80,10 @@ export async function compareReplicas(
   return isForked ? "forked" : "unknown";
 }
 
-/** For an own folder whose end is in no replica's log. `isForked`: the data is known not to continue the folder. */
+/**
+ * Compares the data with its own folder when no replica's log has that folder's end. `isForked` says that the data is
+ * known not to continue the folder.
+ */
 export async function compareOwn(
   folder: MarketFolder,
   end: Inventory,
@@ -107,13 +110,19 @@ export async function compareOwn(
   }
 }
 
-/** For a market that is about to be created. A folder that is too large or too damaged to count may have sales. */
+/**
+ * Judges a folder for a market that is about to be created. A folder that is too large or too damaged to count may have
+ * sales.
+ */
 export async function compareWithNothing(folder: MarketFolder, name: string): Promise<Verdict> {
   const summary = await summaryIfNamed(folder, name);
   return summary !== undefined && mayHaveSold(summary) ? { kind: "unrelated", summary } : clear;
 }
 
-/** For the folder of another market, whose entries up to `acceptedIndex` do not count. Rejects if it cannot be read. */
+/**
+ * Compares the data with the folder of another market, whose entries up to `acceptedIndex` do not count. Rejects if it
+ * cannot be read.
+ */
 export async function compareOther(
   folder: MarketFolder,
   end: Inventory,

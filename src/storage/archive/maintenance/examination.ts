@@ -48,7 +48,7 @@ export async function examine(
   };
 }
 
-/** Those after the newest copy are always listed, because the newest state needs them. */
+/** The segments after the newest copy are always listed, because the newest state needs them. */
 async function soundSegments(
   objects: MarketObjects,
   findings: Findings,

@@ -14,7 +14,7 @@ const findingsKey = "findings-1.json.gz";
 
 /** Times are Unix milliseconds. */
 export interface Findings {
-  /** Those that have examined the archive, the latest last. See `UpkeepRun`. */
+  /** The surveyors that have examined the archive, the latest last. See `UpkeepRun`. */
   surveyors: readonly string[];
   survey?: ArchiveSurvey;
   /** The keys of segments and the folders of copies, each with the index of its last entry. */

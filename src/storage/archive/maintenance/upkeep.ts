@@ -35,7 +35,7 @@ export interface Upkeep extends UpkeepRun {
   readonly objects: MarketObjects;
   /** The path or URL of `objects`. */
   readonly folder: string;
-  /** Those of this host (storage/archive/shipping/local-notes.ts). */
+  /** The notes of this host (storage/archive/shipping/local-notes.ts). */
   readonly notes: MarketObjects;
   readonly keepDays: number;
   readonly origin: Origin;
@@ -65,7 +65,7 @@ export async function keepUp(upkeep: Upkeep): Promise<void> {
     if (await prune(objects, examined, keepDays, now()))
       examined = await examine(objects, findings, through, now());
   } finally {
-    // Also if nothing may be deleted.
+    // A due copy is made even if nothing may be deleted.
     await renew(upkeep, findings, examined.survey);
   }
 }

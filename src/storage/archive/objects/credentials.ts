@@ -10,7 +10,7 @@ interface Keys {
 }
 
 export interface CredentialSource {
-  /** For messages. */
+  /** The source's name in messages. */
   readonly name: string;
   load(): Promise<Keys>;
 }

@@ -8,7 +8,7 @@ import type { Objects } from "./objects.ts";
 import { type Bucket, promptly, type Retries } from "./s3-client.ts";
 import { S3Objects } from "./s3-objects.ts";
 
-/** For a restore or a check, which one failed request of thousands would abort. */
+/** The retry policy for a restore or a check, which one failed request of thousands would abort. */
 export const patiently: Retries = {
   forMs: 60_000,
   attempts: 3,

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 interface S3Request {
   readonly method: "GET" | "PUT" | "DELETE" | "LIST";
-  /** For a list, its prefix. */
+  /** The object's key, or the prefix of a list request. */
   readonly key: string;
   readonly headers: IncomingHttpHeaders;
 }
@@ -27,7 +27,7 @@ const pageSize = 1_000;
 const error = (status: number, code = "SlowDown"): Reply => [status, `<Error><Code>${code}</Code></Error>`];
 
 export class MockS3 {
-  /** By key, without the bucket's name, which may be any. */
+  /** The objects by key. The bucket's name is ignored. */
   readonly stored = new Map<string, Uint8Array>();
   readonly requests: S3Request[] = [];
   /** Answers 403 for a missing key, as Ceph does if a policy allows lists only below a prefix. */

@@ -47,7 +47,7 @@ export async function testObjects(t: TestContext, objects: Objects, many: number
   });
 }
 
-/** For tests of what uses a storage. */
+/** An object storage in memory, for tests of the code that uses one. */
 export class MemoryObjects implements Omit<Objects, "folders"> {
   readonly stored = new Map<string, Uint8Array>();
 

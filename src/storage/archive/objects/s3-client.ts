@@ -21,7 +21,7 @@ export interface Retries {
   readonly onDelay?: (problem: string) => void;
 }
 
-/** For a running market, which reports the failure and tries again by itself. */
+/** The retry policy for a running market, which reports the failure and tries again by itself. */
 export const promptly: Retries = { forMs: 500, attempts: 1 };
 /**
  * Replaces `promptly` where throttling is normal. R2 allows one write a second to a key, and several replicas may write the

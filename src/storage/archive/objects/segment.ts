@@ -28,13 +28,13 @@ export interface Segment {
   readonly key: string;
   readonly first: number;
   readonly last: number;
-  /** Of the last entry that has a time, in Unix milliseconds. */
+  /** The time of the last entry that has one, in Unix milliseconds. */
   readonly atMs: number;
   readonly fingerprint: string;
 }
 
 export interface SegmentContents {
-  /** At least one. */
+  /** A segment has at least one entry. */
   readonly entries: readonly LogEntry[];
   readonly stateHash: string | undefined;
 }

@@ -22,7 +22,7 @@ export interface HistoryReading extends Scratch {
   /** The groups of changes, the order numbers and the ids of relatives whose changes are not carried over. */
   readonly undo?: ReadonlySet<string>;
   readonly dropped?: DroppedSink;
-  /** With a moment: called while `scratch` has the closed database of the newest state. */
+  /** If a moment was requested, this is called while `scratch` has the closed database of the newest state. */
   onNewest?(moment: Replayed): void;
 }
 

@@ -124,7 +124,7 @@ interface RestorerOptions {
   readonly at?: number;
   /** The version of the rules to adopt first. */
   readonly rules?: number;
-  /** As for `appendEntry`. */
+  /** Has the same meaning as in `appendEntry`. */
   readonly body?: Hash128 | undefined;
 }
 

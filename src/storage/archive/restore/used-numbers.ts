@@ -14,7 +14,7 @@ import type { ArchivedMarket, Replayed } from "./replay.ts";
 
 /** The leader limits an entry by its work. */
 const ordersPerEntryMax = workPerTurn / smallWork;
-/** For all unreadable entries together. The index of orders needs numbers below 2^32. */
+/** The most orders that are assumed for all unreadable entries together. The index of orders needs numbers below 2^32. */
 const unreadOrdersMax = 100_000_000;
 /** Retired items take dropped ids only up to this share of the limit on items, so that there is room for new ones. */
 const itemsShareMax = 0.9;

@@ -18,7 +18,7 @@ import { type UpkeepRunner, UpkeepSchedule } from "./upkeep-schedule.ts";
 const exchangeNotesEveryMs = 1_000;
 
 export interface ArchiverHost extends Pick<ShipperHost, "log" | "keptBytes" | "applied" | "writtenByLeader"> {
-  /** Of the replica. */
+  /** The replica's name. */
   readonly name: string;
   warn(message: string): void;
 }

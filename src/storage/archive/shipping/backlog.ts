@@ -1,4 +1,4 @@
-/** For how long entries have waited for the archive. Times are monotonic milliseconds. */
+/** Tracks how long entries have waited for the archive. Times are monotonic milliseconds. */
 
 /** Entries within this time share a mark, and so do all beyond the last mark that fits. */
 const marks = { everyMs: 100, most: 600 } as const;

@@ -12,7 +12,7 @@ const lossesKey = "acknowledged-losses.json";
 
 export const notesIn = (data: string): MarketObjects => within(new DirectoryObjects(data), "archive-notes/");
 
-/** For a data directory without a market, in which an interrupted start may have left notes. */
+/** Deletes the notes of a data directory without a market, in which an interrupted start may have left notes. */
 export async function forgetNotes(data: string): Promise<void> {
   const notes = notesIn(data);
   for (const key of await keysOf(notes, "")) await notes.delete(key);

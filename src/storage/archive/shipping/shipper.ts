@@ -74,7 +74,7 @@ export class Shipper {
   #last: Segment | undefined;
   /** The same at the time of the previous list, or else the first since. If the next list lacks it, the archive was emptied. */
   #lastListed: Segment | undefined;
-  /** Those that were listed beyond a gap. */
+  /** The segments that were listed beyond a gap. */
   #later: readonly Segment[] = [];
   #written: readonly string[] = [];
   /** The term whose leader was seen to write into this replica's archive. */
@@ -120,7 +120,7 @@ export class Shipper {
     return this.#hasOtherHistory || isAhead ? otherHistory : this.#failure?.message;
   }
 
-  /** To be called for each entry that the replica has applied. */
+  /** Call this for each entry that the replica has applied. */
   add(index: LogIndex, hasCommands: boolean): void {
     (hasCommands ? this.#commands : this.#ticks).add(index, this.#host.now());
   }
@@ -144,7 +144,7 @@ export class Shipper {
     return logIndex(this.#isLocated ? Math.max(0, Math.min(flushed, this.#cursor - 1)) : 0);
   }
 
-  /** To be called several times a second. Resolves when the work that is due is done, or has failed. */
+  /** Call this several times a second. Resolves when the work that is due is done, or has failed. */
   poll(): Promise<void> {
     const isResting = this.#host.now() < (this.#failure?.atMs ?? Number.NEGATIVE_INFINITY) + retryMs;
     if (!isResting && (!this.#isLocated || this.#failure !== undefined || this.#isDue())) this.#begin(false);
@@ -256,7 +256,7 @@ export class Shipper {
     }
   }
 
-  /** Also compares the archive's last entry with this replica's, if that has it. */
+  /** Moves the cursor past these segments, and compares the archive's last entry with this replica's, if the replica has it. */
   async #advance(segments: readonly Segment[]): Promise<void> {
     const reached = chainAfter(segments, this.#cursor).at(-1);
     if (reached !== undefined) {
@@ -297,7 +297,7 @@ export class Shipper {
     this.#cursor = segment.last;
   }
 
-  /** As many of these entries as fit into a segment. Empty if the first was compacted. */
+  /** Reads as many of these entries as fit into a segment. Empty if the first was compacted. */
   async #collect(first: number, through: number): Promise<readonly LogEntry[]> {
     const entries: LogEntry[] = [];
     for (let room = segmentBytes; room > 0 && first + entries.length <= through; ) {

@@ -22,7 +22,7 @@ export function spellingWriter(database: Database.Database): (customer: string, 
   };
 }
 
-/** For the erasure of an order's customer. */
+/** Returns a function that removes the spelling of an order's customer when the customer is erased. */
 export function spellingRemover(database: Database.Database): (customer: string, order: number) => void {
   const remove = database.prepare("DELETE FROM customer_spellings WHERE hash = +? AND number = +?");
   return (customer, order) => remove.run(hashIfMisspelled(customer), order);

@@ -43,7 +43,7 @@ class Runs {
     this.#writer = runWriter(this.database, slow);
   }
 
-  /** As after a restart or a failed transaction. */
+  /** Discards the writer's memory, as a restart or a failed transaction does. */
   forget(): void {
     this.#writer = runWriter(this.database, slow);
   }

@@ -19,7 +19,7 @@ import { customerKey } from "../../../market/values/customer-key.ts";
 import type { Metadata } from "../../../market/values/metadata.ts";
 import { hashOfText } from "../indexes/order-runs.ts";
 
-/** Also replaces NUL, at which SQLite stops comparing. */
+/** Replaces line breaks with spaces, and also NUL, at which SQLite stops comparing. */
 export const oneLine = (text: string): string => text.replace(/[\n\0]/g, " ");
 
 function metadataText(metadata: Metadata = []): string {

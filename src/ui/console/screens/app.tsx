@@ -44,7 +44,7 @@ export interface AppProps {
   readonly state: ViewState;
   readonly actions: Actions;
   readonly api: MarketApi;
-  /** With the query. */
+  /** The path, including its query string. */
   readonly path: string;
   /** Whether frames still arrive. */
   readonly connection: "live" | "lost" | "refused";

@@ -13,7 +13,7 @@ const severityText = {
   notice: "Ends by itself",
 } as const;
 
-/** Of the past there is nothing to mend. */
+/** A view of the past offers no remedies. */
 interface Moment {
   readonly isPast: boolean;
 }
