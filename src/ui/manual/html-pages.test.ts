@@ -119,7 +119,7 @@ test("a page of the manual has its picture, and the contents by reader", async (
   const [, side = ""] = /<div class="wide">(.*?)<\/div>/s.exec(page) ?? [];
   assert.deepEqual(
     Array.from(side.matchAll(/<details( open)?><summary>(\w+)/g), ([, open = "", title]) => title + open),
-    ["Sell open", "Operate", "Learn", "Reference", "Design"],
+    ["Start", "Build", "Manage", "Sell open", "Handle", "Operate", "Learn", "Reference", "Design"],
   );
   assert.match(side, /href="..\/docs\/run-a-sale.md" aria-current="page"/);
 });
