@@ -1,12 +1,12 @@
 /**
  * Counts the requests of three replicas to a shared archive in 30 days, at four orders a second. On a virtual clock, it
- * runs the shippers for ten minutes, and the upkeep for a day on an archive of seven days. Full copies have one part.
+ * runs the shippers for ten minutes, and maintenance for a day on an archive of seven days. Full copies have one part.
  */
 import { mock } from "node:test";
 import { dayMs } from "../src/lib/iso-time.ts";
 import { logIndex, term } from "../src/lib/units.ts";
 import type { LogEntry } from "../src/replication/log/port.ts";
-import { keepUp } from "../src/storage/archive/maintenance/upkeep.ts";
+import { maintainArchive } from "../src/storage/archive/maintenance/maintain-archive.ts";
 import { CopyOutput } from "../src/storage/archive/objects/full-copy.ts";
 import { MemoryObjects } from "../src/storage/archive/objects/objects.test-support.ts";
 import { ArchiveFailure, type MarketObjects } from "../src/storage/archive/objects/objects.ts";
@@ -16,7 +16,7 @@ import type { BackupOutput } from "../src/storage/backup/backup-writer.ts";
 import { ChunkEncoder } from "../src/storage/backup/chunks.ts";
 import type { Origin } from "../src/storage/backup/metadata.ts";
 
-const [orderMs, entriesPerSegment, keepDays, upkeepMs, keysPerPage] = [250, 5, 7, 15 * 60_000, 1_000];
+const [orderMs, entriesPerSegment, keepDays, maintenanceMs, keysPerPage] = [250, 5, 7, 15 * 60_000, 1_000];
 const replicas = [0, 1, 2];
 const month = { PUT: 0, GET: 0, DELETE: 0, LIST: 0, "listed keys": 0 };
 const now = (): number => Date.now();
@@ -111,13 +111,19 @@ async function maintain(runMs: number): Promise<void> {
   }
   const common = { notes: new MemoryObjects(), folder: "", origin: {} as Origin, keepDays, now, takeBackup };
   const round = async (objects: MarketObjects): Promise<void> => {
-    mock.timers.tick(upkeepMs);
+    mock.timers.tick(maintenanceMs);
     for (const id of replicas)
-      await keepUp({ ...common, objects, surveyor: `${id}`, through: lastIndex(), report: () => {} });
+      await maintainArchive({
+        ...common,
+        objects,
+        surveyor: `${id}`,
+        through: lastIndex(),
+        report: () => {},
+      });
   };
   // The start does not count.
   await round(archive);
-  for (let ms = 0; ms < runMs; ms += upkeepMs) await round(counted(archive, runMs));
+  for (let ms = 0; ms < runMs; ms += maintenanceMs) await round(counted(archive, runMs));
 }
 
 mock.timers.enable({ apis: ["Date"] });

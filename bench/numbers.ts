@@ -14,7 +14,7 @@ export function median(numbers: readonly number[]): number {
   return (lower + upper) / 2;
 }
 
-/** A whole number with thousands separators. */
+/** An integer with thousands separators. */
 export const round = (n: number): string => Math.round(n).toLocaleString("en-US");
 
 /** Three digits that count, without an exponent: 0.123, 1.23, 12.3, 123, 12,300. */

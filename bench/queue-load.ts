@@ -21,7 +21,7 @@ import { TemporaryDirectory } from "./temporary-directory.ts";
 import { shopOrigin } from "./workload.ts";
 import { scripted, type Work } from "./works.ts";
 
-const tokenLifeMs = 3_600_000;
+const tokenLifetimeMs = 3_600_000;
 /** More than a front-end remembers tokens of, so that each poll's token is verified, as in a large crowd. */
 const pollingBuyers = 110_000;
 const checkoutEveryMs = 50;
@@ -96,7 +96,7 @@ export const polls: Work["measure"] = async (server, seconds) => {
   const { sale, arrival } = present(readTicket(keys, ticket), "a valid ticket");
   const buyers = Array.from({ length: pollingBuyers }, (_, i) => {
     const customer = `customer-${arrival}-${i}`;
-    const token = secret === undefined ? "-" : buyerToken(secret, customer, Date.now() + tokenLifeMs);
+    const token = secret === undefined ? "-" : buyerToken(secret, customer, Date.now() + tokenLifetimeMs);
     return `${token} ${issueTicket(keys, { sale, arrival, customer })}`;
   });
   const script = `
@@ -119,7 +119,7 @@ end`;
  * The buyer has the shop's address, which the front-end knows as it knows that of an admitted buyer.
  */
 async function checkOut(server: Server, secret: string): Promise<readonly number[]> {
-  const token = buyerToken(secret, randomUUID(), Date.now() + tokenLifeMs);
+  const token = buyerToken(secret, randomUUID(), Date.now() + tokenLifetimeMs);
   const beganMs = performance.now();
   const { id } = await post(server, "/holds", token, { lines: [{ id: 1, quantity: 1 }] }, true);
   const heldMs = performance.now();

@@ -32,7 +32,7 @@ end`;
   };
 }
 
-const tokenLifeMs = 3_600_000;
+const tokenLifetimeMs = 3_600_000;
 
 /**
  * A buyer's browser holds a unit of the first item, with its token. The shop's server then confirms the hold, with its
@@ -42,7 +42,7 @@ export function hotItemHolds(connections: number): Work["measure"] {
   return (server, seconds) => {
     const { secret } = server;
     if (secret === undefined) throw new Error("this system has no key");
-    const expiresAtMs = Date.now() + tokenLifeMs;
+    const expiresAtMs = Date.now() + tokenLifetimeMs;
     const tokens = Array.from({ length: customerCount }, (_, i) =>
       buyerToken(secret, `customer-${i + 1}`, expiresAtMs),
     );

@@ -6,7 +6,7 @@
  *     {"client":3,"op":"order","start":1200,"end":5300,"item":"FishCo","side":"buy","quantity":2,"key":"9f…",
  *      "status":200,"position":123,"number":45,"value":{"priceMinor":1799}}
  *
- *   client    a whole number; one client's operations need not be sequential
+ *   client    an integer; one client's operations need not be sequential
  *   op        "order" places an order; "read" looks one item up; "query" asks for an order by number; "list" lists items;
  *             "cancel" cancels an order; "return" brings units of an order back; "change" reprices an item, or adjusts its stock, or adds it to the market; "hold"
  *             reserves units for a buyer; "extend-hold", "confirm-hold" (which orders them) and "release-hold" change a hold;

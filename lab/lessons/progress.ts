@@ -38,12 +38,12 @@ export function progressOf(lesson: Lesson, reference: string, evidence: Evidence
 
 /** Checks that everything broken for the lesson works again, because the next lesson uses the same market. */
 export function repairSteps({ processes, links, leader }: ClusterStatus): readonly Step[] {
-  const lives = new Set(processes.map(({ life }) => life));
+  const states = new Set(processes.map(({ life }) => life));
   const subcommand = links
     ? "heal"
-    : lives.has("paused")
+    : states.has("paused")
       ? "resume all"
-      : lives.has("down")
+      : states.has("down")
         ? "start all"
         : "";
   return [

@@ -55,7 +55,7 @@ export function answered(
     kind: "answered",
     status,
     body,
-    position: wholeNumber(header("bazaar-position")),
+    position: parseInteger(header("bazaar-position")),
     replayed: header("idempotent-replayed") === "true",
     cache: header("x-cache"),
     ageMs: secondsAsMs(header("age")),
@@ -64,11 +64,11 @@ export function answered(
   };
 }
 
-function wholeNumber(text: string | undefined): number | undefined {
+function parseInteger(text: string | undefined): number | undefined {
   return text !== undefined && /^\d{1,15}$/.test(text) ? Number(text) : undefined;
 }
 
 function secondsAsMs(text: string | undefined): number | undefined {
-  const seconds = wholeNumber(text);
+  const seconds = parseInteger(text);
   return seconds === undefined ? undefined : seconds * 1_000;
 }

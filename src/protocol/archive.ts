@@ -14,7 +14,8 @@ export interface ArchiveConfig {
 export const copyEveryMs = (keepDays: number): number => Math.min(1, keepDays / 2) * dayMs;
 
 /** The interval between runs of the archive's maintenance. */
-export const upkeepEveryMs = (keepDays: number): number => Math.min(15 * 60_000, copyEveryMs(keepDays) / 2);
+export const maintenanceEveryMs = (keepDays: number): number =>
+  Math.min(15 * 60_000, copyEveryMs(keepDays) / 2);
 
 /** The target for how far the archive may lag behind the log. */
 export const lagMaxMs = 5_000;

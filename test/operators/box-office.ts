@@ -26,7 +26,7 @@ import { open } from "../../src/replication/wal/model.test-support.ts";
 import { nodeFiles } from "../../src/replication/wal/node-files.ts";
 import type { WriteAheadLog } from "../../src/replication/wal/write-ahead-log.ts";
 import { surveyOf, takeInventory } from "../../src/storage/archive/maintenance/inventory.ts";
-import { currentKey } from "../../src/storage/archive/maintenance/upkeep.ts";
+import { currentKey } from "../../src/storage/archive/maintenance/maintain-archive.ts";
 import { CopyOutput } from "../../src/storage/archive/objects/full-copy.ts";
 import type { MarketObjects } from "../../src/storage/archive/objects/objects.ts";
 import { appendEntry, type Replayed } from "../../src/storage/archive/restore/replay.ts";
@@ -145,7 +145,7 @@ export class BoxOffice {
       writtenByLeader: async () => [],
       warn: () => {},
     };
-    const ports = { objects, notes: notesIn(this.data), now: () => 0, runUpkeep: async () => {} };
+    const ports = { objects, notes: notesIn(this.data), now: () => 0, runMaintenance: async () => {} };
     this.#archiver = new Archiver({ location, keepDays: 1 }, host, ports);
     await this.#archiver.shipper.poll();
   }

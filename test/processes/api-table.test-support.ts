@@ -464,10 +464,10 @@ export function apiTable(definition: MarketDefinition, isStandalone = false): re
 
   const entryPath = ({ data }: Reply): string => `/waiting-list/${(data as { readonly id: string }).id}`;
   const waits = shows({ status: "waiting", name: "Rare" });
-  const changeSale = (verb: string, status: string): Row =>
-    rowsOf(`POST /sales/{name}/${verb}`)(
+  const changeSale = (action: string, status: string): Row =>
+    rowsOf(`POST /sales/{name}/${action}`)(
       `a sale that is ${status}`,
-      `/sales/drop/${verb}`,
+      `/sales/drop/${action}`,
       shows({ status }),
     );
   const selling: readonly Row[] = [

@@ -38,8 +38,8 @@ export class Callers {
   }
 
   /** Wall clocks jump and stay wrong, so the token is dated by the clock of the front-end that gets it. */
-  token({ by, secret }: Key, buyer: string, port: number, lifeMs = 3_600_000): Credentials {
-    const expiresMs = Math.ceil((this.#wallMs(port) + lifeMs) / tokenReuseMs) * tokenReuseMs;
+  token({ by, secret }: Key, buyer: string, port: number, lifetimeMs = 3_600_000): Credentials {
+    const expiresMs = Math.ceil((this.#wallMs(port) + lifetimeMs) / tokenReuseMs) * tokenReuseMs;
     const token = signToken(by.keyId ?? 0, secret, { sub: buyer, exp: expiresMs / 1_000 });
     return { by: { ...by, buyer }, secret: token, expiresMs };
   }

@@ -161,7 +161,7 @@ class Hold {
     if (other !== undefined)
       report(
         "hold-ended-twice",
-        `has ${verbs[how ?? "expired"]}, and has ${verbs[endingOf(other) ?? "expired"]}`,
+        `has ${endingTexts[how ?? "expired"]}, and has ${endingTexts[endingOf(other) ?? "expired"]}`,
         [first, other],
       );
     else if (another !== undefined)
@@ -172,7 +172,7 @@ class Hold {
       this.#answers.find(({ state, start }) => state === "active" && start > ended);
     if (later === undefined) return;
     const what = later.op === "extend-hold" ? "was extended" : "is shown as active";
-    report("hold-after-end", `${what} after an answer said that it has ${verbs[how ?? "expired"]}`, [
+    report("hold-after-end", `${what} after an answer said that it has ${endingTexts[how ?? "expired"]}`, [
       first,
       later,
     ]);
@@ -205,7 +205,7 @@ class Hold {
 
 type Report = (rule: Rule, message: string, told: readonly (Operation | undefined)[]) => void;
 
-const verbs: Readonly<Record<Ending, string>> = {
+const endingTexts: Readonly<Record<Ending, string>> = {
   confirmed: "been confirmed",
   released: "been released",
   expired: "expired",

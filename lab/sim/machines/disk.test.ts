@@ -67,7 +67,7 @@ longTest(
       const random = seededRandom(seed + 1_000);
       await machine.format();
       let acknowledged = 0;
-      for (let life = 0; life < 6; life++) {
+      for (let boot = 0; boot < 6; boot++) {
         const { wal, recovered } = await machine.open();
         assert.ok(
           recovered.lastIndex >= acknowledged,

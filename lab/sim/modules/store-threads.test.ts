@@ -79,7 +79,7 @@ describe("a store on a simulated disk", () => {
       machine = new StoreMachine(seed);
       const random = seededRandom(seed + 500);
       let flushed = 0;
-      for (let life = 0; life < 4; life++) {
+      for (let boot = 0; boot < 4; boot++) {
         const store = await machine.store();
         const { index, state } = await store.load();
         assert.ok(index >= flushed, `seed ${seed}: ${index} is loaded, ${flushed} had been flushed`);
@@ -106,9 +106,9 @@ describe("a store on a simulated disk", () => {
     const source = openMemoryStore();
     appendRange(sampleRows(), 0, 300, [source]);
     const snapshot = await source.openSnapshot();
-    for (let life = 0; ; life++) {
+    for (let boot = 0; ; boot++) {
       const store = await machine.store();
-      assert.equal((await store.load()).copying, life > 0);
+      assert.equal((await store.load()).copying, boot > 0);
       const copy = await store.beginCopy();
       let resolved = copy.progress;
       let isDone = false;
@@ -119,9 +119,9 @@ describe("a store on a simulated disk", () => {
         await copy.install(snapshot.index, snapshot.term, snapshot.state);
         isDone = true;
       })();
-      await Promise.race([copying, machine.pass(2 + 2 * life)]);
+      await Promise.race([copying, machine.pass(2 + 2 * boot)]);
       if (isDone) {
-        assert.ok(life > 2, `it broke off ${life} times`);
+        assert.ok(boot > 2, `it broke off ${boot} times`);
         assert.equal(store.flushed, 300);
         machine.crash();
         await assertSameState(await machine.store(), source);

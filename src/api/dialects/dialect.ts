@@ -195,7 +195,7 @@ export function change(
   currency: string,
   mapping: ReplyMapping<Item>,
 ): Action {
-  // A price that is not a whole number of minor units is passed on as it is, and the API reports the error.
+  // A price that is not an integer in minor units is passed on as it is, and the API reports the error.
   const priceMinor = typeof price === "number" ? (toMinor(price, currency) ?? price) : price;
   const body = { ...(delta !== undefined && { delta }), ...(price !== undefined && { priceMinor }) };
   return call("change", encodeURIComponent(item), mapping, { body, renamed: itemCalled(item) });

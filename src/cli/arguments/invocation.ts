@@ -21,7 +21,7 @@ export function invocationOf(subcommand: string, { npm_lifecycle_event: script }
 export const runsInstalled =
   programFolder.href.includes("/node_modules/") || !existsSync(new URL("src/cli/main.ts", programFolder));
 
-/** Rewrites each command in a text, which is written as `bazaar VERB …` in backticks, to the form that the user typed. */
+/** Rewrites each command in a text, which is written as `bazaar SUBCOMMAND …` in backticks, to the form that the user typed. */
 export function asInvoked(text: string, environment: Environment, isInstalled = runsInstalled): string {
   const rewritten = text.replaceAll(
     /`bazaar ([a-z]+)/g,

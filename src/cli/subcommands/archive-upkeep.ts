@@ -1,4 +1,4 @@
-/** `archive-upkeep`: order replicas run this subcommand (storage/archive/shipping/upkeep-process.ts). It prints each survey as a line of JSON. */
+/** `archive-upkeep`: order replicas run this subcommand (storage/archive/shipping/maintenance-process.ts). It prints each survey as a line of JSON. */
 import { randomBytes } from "node:crypto";
 import { constants, setPriority } from "node:os";
 import {
@@ -10,7 +10,7 @@ import {
 import { seededRandom } from "../../lib/random.ts";
 import { askStatus } from "../../processes/supervisor/control/control-client.ts";
 import { compareWhileRunning } from "../../storage/archive/comparison/record-findings.ts";
-import { keepUp } from "../../storage/archive/maintenance/upkeep.ts";
+import { maintainArchive } from "../../storage/archive/maintenance/maintain-archive.ts";
 import { openArchive } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure, within } from "../../storage/archive/objects/objects.ts";
 import { notesIn } from "../../storage/archive/shipping/local-notes.ts";
@@ -50,7 +50,7 @@ export async function run({
         if (!(error instanceof ArchiveFailure)) throw error;
       },
     );
-    await keepUp({
+    await maintainArchive({
       objects: within(openArchive(archive, process.env), `${origin.cluster}/`),
       keepDays,
       through,

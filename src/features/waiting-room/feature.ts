@@ -172,7 +172,7 @@ const create = command({
   describe: ({ name, items, products }) => `create sale ${name} of ${[...items, ...products].join(", ")}`,
 });
 
-const verbs = { running: "resume", paused: "pause", ended: "end" } as const;
+const actionNames = { running: "resume", paused: "pause", ended: "end" } as const;
 
 const change = command({
   ...common,
@@ -196,7 +196,7 @@ const change = command({
     if (facts.buyers > 0) removeRows(transaction, usesTable, sale.id);
     return store(transaction, { ...facts, state, waves: [], hasQueue: false, frontends: [] });
   },
-  describe: ({ name, state }) => `${verbs[state]} sale ${name}`,
+  describe: ({ name, state }) => `${actionNames[state]} sale ${name}`,
 });
 
 /** Places stay, because a ticket from before the opening depends only on the sale's nonce and the customer. */

@@ -171,10 +171,10 @@ test("the mark remains while a snapshot is being copied", async () => {
 test("a recorded vote that the log lacks shows that the log lost its end: the vote is kept, and the replica is doubtful", async () => {
   await written([1, 1, 2], 3);
   await writeVote(directory, { term: term(5), votedFor: replicaId(1) });
-  for (let life = 0; life < 2; life++) {
+  for (let boot = 0; boot < 2; boot++) {
     const { wal, recovered } = await start();
     assert.deepEqual(recovered.hardState, { term: 5, votedFor: 1 });
-    assert.ok(recovered.cut !== undefined, `life ${life}`);
+    assert.ok(recovered.cut !== undefined, `boot ${boot}`);
     assert.equal(recovered.lastIndex, 3);
     await wal.close();
   }

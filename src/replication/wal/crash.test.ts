@@ -121,7 +121,7 @@ let compactions = 0;
 let resets = 0;
 
 /**
- * One life of a log: open it, check it, write at random, die at a random call. Returns whether a tail was
+ * One run of a log: open it, check it, write at random, die at a random call. Returns whether a tail was
  * cut.
  */
 async function live(files: CrashFiles, random: Random, histories: Histories): Promise<boolean> {
@@ -131,7 +131,7 @@ async function live(files: CrashFiles, random: Random, histories: Histories): Pr
   const failure = new Promise<boolean>((_, reject) => {
     failed = reject;
   });
-  const life = (async () => {
+  const running = (async () => {
     const { wal, recovered } = await open(files, dir, segmentBytes);
     await histories.survived(wal, recovered);
     if (recovered.cut !== undefined && random() < 0.5) await wal.clearCut();
@@ -160,7 +160,7 @@ async function live(files: CrashFiles, random: Random, histories: Histories): Pr
     dead = true;
     return false;
   });
-  return Promise.race([life, ended, failure]);
+  return Promise.race([running, ended, failure]);
 }
 
 async function torture(seed: number, power: (random: Random) => boolean): Promise<void> {
@@ -168,7 +168,7 @@ async function torture(seed: number, power: (random: Random) => boolean): Promis
   const files = new CrashFiles(random);
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
   const histories = new Histories();
-  for (let life = 0; life < 8; life++) {
+  for (let boot = 0; boot < 8; boot++) {
     await live(files, random, histories);
     if (power(random)) files.losePower();
   }

@@ -15,7 +15,7 @@ test("every start gets a higher number than all earlier ones, whatever crashes a
     const files = new CrashFiles(random);
     await firstIncarnation(new LogDirectory(directory, files));
     let last = 0;
-    for (let life = 1; life <= 12; life++) {
+    for (let boot = 1; boot <= 12; boot++) {
       const died = files.dieAfter(Math.floor(random() * 14));
       const next = await Promise.race([nextIncarnation(new LogDirectory(directory, files)), died]);
       if (next === undefined) deaths++;
@@ -65,7 +65,7 @@ test("two starts that lost the same number get different ones, even if the wall 
     await count(files);
     numbers.push(await nextIncarnation(new LogDirectory(directory, files)));
   }
-  assert.ok(Math.min(...numbers) > known + 1, "that may have been the next life's");
+  assert.ok(Math.min(...numbers) > known + 1, "that may have been the next incarnation's");
   assert.equal(new Set(numbers).size, numbers.length);
 });
 

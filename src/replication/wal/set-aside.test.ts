@@ -116,7 +116,7 @@ test("incarnations continue above those that were set aside if the wall clock wa
   });
   assert.ok(
     (await nextIncarnation(new LogDirectory(dir, files))) > before + 1,
-    "it may have been the number of a life that is forgotten",
+    "it may have been the number of an incarnation that is forgotten",
   );
 });
 

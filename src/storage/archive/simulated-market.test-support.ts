@@ -25,7 +25,7 @@ import { openSource } from "../state-copy/copy.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import { sampleDefinition, sampleKey } from "../store/sample-entries.test-support.ts";
 import { takeInventory } from "./maintenance/inventory.ts";
-import { keepUp } from "./maintenance/upkeep.ts";
+import { maintainArchive } from "./maintenance/maintain-archive.ts";
 import { MemoryObjects } from "./objects/objects.test-support.ts";
 import type { MarketObjects } from "./objects/objects.ts";
 import { replay, soundCopy } from "./restore/replay.ts";
@@ -97,10 +97,10 @@ export class SimulatedMarket {
     for (const replica of replicas) {
       const ports = { objects: this.#storageOf(replica), notes: this.notes, now: () => Date.now() };
       const config = { location: "archive", keepDays: 1 };
-      const upkeep = { ...ports, ...config, folder: "archive/c", origin, takeBackup: this.#backUp };
+      const maintenance = { ...ports, ...config, folder: "archive/c", origin, takeBackup: this.#backUp };
       this.archivers[replica] = new Archiver(config, this.#hostOf(replica), {
         ...ports,
-        runUpkeep: (run) => keepUp({ ...upkeep, ...run }),
+        runMaintenance: (run) => maintainArchive({ ...maintenance, ...run }),
       });
     }
   }
@@ -118,7 +118,7 @@ export class SimulatedMarket {
     }
   }
 
-  /** Skips to the next regular upkeep, or further. */
+  /** Skips to the next regular maintenance, or further. */
   async skip(ms = 15 * 60_000): Promise<void> {
     this.#t.mock.timers.tick(ms);
     await this.run(5);

@@ -20,7 +20,7 @@ function mockStreams(t: TestContext): readonly ReadableStreamDefaultController<U
   return streams;
 }
 
-test("a silent stream is replaced, and an empty line is a sign of life", async (t) => {
+test("a silent stream is replaced, and an empty line is a heartbeat", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const streams = mockStreams(t);
   const states: string[] = [];

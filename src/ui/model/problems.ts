@@ -256,7 +256,7 @@ const outages = {
   failed: ["has failed", "The command `status` says why. Fix the cause, then start it.", "start"],
 } as const;
 
-function lifeProblem(row: ProcessRow, cluster: ClusterStatus): readonly Problem[] {
+function lifecycleProblem(row: ProcessRow, cluster: ClusterStatus): readonly Problem[] {
   const { name, life } = row;
   if (row.failedEntry !== undefined) {
     const [meaning = "", ...advice] = (row.failure ?? "").split("\n");
@@ -390,7 +390,7 @@ export function problemsOf(cluster: ClusterStatus): readonly Problem[] {
     ...archiveProblems(cluster),
     ...hostProblems(cluster),
     ...drainProblems(cluster),
-    ...processes.flatMap((row) => lifeProblem(row, cluster)),
+    ...processes.flatMap((row) => lifecycleProblem(row, cluster)),
     ...processes.flatMap((row) => replicaProblem(row, leaderPosition)),
     ...linkProblems(cluster),
   ];

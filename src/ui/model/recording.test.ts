@@ -31,8 +31,8 @@ test("the state at any time follows from the events before it", () => {
   assert.deepEqual([at(6).leader, at(7).leader, at(7).term, at(10).leader], [null, "order-2", 2, null]);
   assert.equal(at(8).links?.cuts.length, 2);
   assert.equal(at(9).links, undefined);
-  const lives = at(10).processes.map(({ name, life, restarts }) => [name, life, restarts]);
-  assert.deepEqual(lives, [
+  const states = at(10).processes.map(({ name, life, restarts }) => [name, life, restarts]);
+  assert.deepEqual(states, [
     ["order-1", "ready", 0],
     ["order-2", "down", 1],
     ["frontend-1", "ready", 0],

@@ -50,7 +50,7 @@ export function leaseHolders(
     if (event.kind === "lease-ended") sessions.delete(event.session);
     if (happenedAt > at) continue;
     if (event.kind === "lease-granted") sessions.set(event.session, event.holder);
-    // The replica's process has a new life, without leases.
+    // The replica's process has restarted, and has no leases.
     if (event.kind === "process-started") sessions.clear();
   }
   return [...new Set(sessions.values())].sort();

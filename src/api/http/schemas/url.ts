@@ -103,7 +103,7 @@ export const repeated = <T>(description: string, schema: Reader<T>): ReturnType<
 
 export const allDigits = /^[0-9]+$/;
 
-/** Whole numbers have one spelling: `1`, neither `01` nor `+1`. */
+/** Integers have one spelling: `1`, neither `01` nor `+1`. */
 const canonical = /^(?:0|[1-9][0-9]{0,15})$/;
 
 /** The number that has these decimal digits. Undefined if the spelling is wrong, or the number too large. */
@@ -112,7 +112,7 @@ export function parseDigits(digits: string): number | undefined {
   return Number.isSafeInteger(number) ? number : undefined;
 }
 
-/** A whole number in a query. */
+/** An integer in a query. */
 export function digits(minimum: number, maximum = Number.MAX_SAFE_INTEGER): Reader<number> {
   return field({ type: "integer", minimum, maximum }, (value) => {
     const text = String(value);

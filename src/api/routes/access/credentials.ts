@@ -15,7 +15,7 @@ import { readPlainToken, readTokenHeader } from "./plain-token.ts";
 import { RecentMap } from "./recent-map.ts";
 
 /** A day, and a minute for clocks that differ. */
-const tokenLifeMsMax = (24 * 60 + 1) * 60_000;
+const tokenLifetimeMsMax = (24 * 60 + 1) * 60_000;
 const tokenCharactersMax = 4_096;
 const rememberedMax = 50_000;
 
@@ -123,7 +123,7 @@ export class Credentials {
     if (!key.scopes.includes("checkout") && !key.scopes.includes("admin"))
       return "A buyer's token must be signed with a key that has the scope checkout.";
     const expiresMs = Number(claims.exp) * 1_000;
-    if (expiresMs > Date.now() + tokenLifeMsMax)
+    if (expiresMs > Date.now() + tokenLifetimeMsMax)
       return "A buyer's token must expire within a day; exp is in Unix seconds.";
     const buyer = readValue(text, claims.sub, "The sub of a buyer's token");
     if ("status" in buyer) return `${buyer.message}.`;

@@ -1,6 +1,6 @@
 /**
  * The days and hours of a time zone, as quarters of an hour since the Unix epoch. Since 1980, every zone's offset from UTC
- * is a whole number of quarters. A day is a date of the calendar, counted from 1 January 1970.
+ * is a multiple of 15 minutes. A day is a date of the calendar, counted from 1 January 1970.
  */
 
 import { firstWhere } from "../../../lib/binary-search.ts";

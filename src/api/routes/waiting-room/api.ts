@@ -158,8 +158,8 @@ const counter: ChangeCounter = {
   help: "Answered requests to create, change, pause, resume or end a sale, by outcome.",
 };
 
-const changeRoute = (verb: string, state: SaleFacts["state"], summary: string): Route<Rooms> =>
-  route(`POST /sales/:name/${verb}`, {
+const changeRoute = (action: string, state: SaleFacts["state"], summary: string): Route<Rooms> =>
+  route(`POST /sales/:name/${action}`, {
     summary,
     allow: operators("stock"),
     since: salesSince,

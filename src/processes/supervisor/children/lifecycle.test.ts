@@ -3,12 +3,12 @@ import { test } from "node:test";
 import { becameReady, exited, type Lifecycle, neverStarted, restartTimes, spawned } from "./lifecycle.ts";
 
 /** The delays before the restarts of a process that exits `count` times, each time after it was ready for this long. */
-function delays(count: number, readyForMs: number | undefined, life = neverStarted): (number | null)[] {
+function delays(count: number, readyForMs: number | undefined, lifecycle = neverStarted): (number | null)[] {
   return Array.from({ length: count }, () => {
-    life = spawned(life);
-    if (readyForMs !== undefined) life = becameReady(life, 0);
-    const exit = exited(life, readyForMs ?? 0);
-    life = exit.life;
+    lifecycle = spawned(lifecycle);
+    if (readyForMs !== undefined) lifecycle = becameReady(lifecycle, 0);
+    const exit = exited(lifecycle, readyForMs ?? 0);
+    lifecycle = exit.lifecycle;
     return exit.restartInMs;
   });
 }
@@ -25,18 +25,24 @@ test("after ten seconds of being ready, a process is restarted immediately again
   const late: Lifecycle = { ...neverStarted, delayMs: 5_000 };
   assert.deepEqual(delays(2, restartTimes.stableAfterMs, late), [0, 0]);
   assert.deepEqual(delays(1, restartTimes.stableAfterMs - 1, late), [5_000]);
-  const recovered = exited(becameReady(late, 0), restartTimes.stableAfterMs).life;
+  const recovered = exited(becameReady(late, 0), restartTimes.stableAfterMs).lifecycle;
   assert.deepEqual(delays(1, 0, recovered), [restartTimes.backoffFirstMs]);
 });
 
 test("becoming ready, however briefly, resets the count of exits", () => {
-  assert.equal(exited(becameReady({ ...neverStarted, exitsBeforeReady: 4 }, 0), 1).life.exitsBeforeReady, 0);
+  assert.equal(
+    exited(becameReady({ ...neverStarted, exitsBeforeReady: 4 }, 0), 1).lifecycle.exitsBeforeReady,
+    0,
+  );
 });
 
 test("a process whose start cannot succeed has failed, and one that was told to stay down is down", () => {
   const starting = spawned(neverStarted);
   const refused = exited({ ...starting, failure: "wrong data" }, 0);
-  assert.deepEqual([refused.life.state, refused.restartInMs], ["failed", null]);
+  assert.deepEqual([refused.lifecycle.state, refused.restartInMs], ["failed", null]);
   const stopped = exited({ ...starting, desired: "down" }, 0);
-  assert.deepEqual([stopped.life.state, stopped.restartInMs, stopped.life.restarts], ["down", null, 0]);
+  assert.deepEqual(
+    [stopped.lifecycle.state, stopped.restartInMs, stopped.lifecycle.restarts],
+    ["down", null, 0],
+  );
 });

@@ -1,5 +1,5 @@
 /**
- * The life of a process across restarts, as a state machine. Pure: the clock is an argument.
+ * The lifecycle of a process across restarts, as a state machine. Pure: the clock is an argument.
  *
  *     down ──spawned──▶ starting ──ready──▶ ready ◀──pause, resume──▶ paused
  *      ▲                   │                  │                          │
@@ -50,17 +50,17 @@ export const neverStarted: Lifecycle = {
   ...noExits,
 };
 
-export function spawned(life: Lifecycle): Lifecycle {
-  return { ...life, state: "starting", desired: "running", readyAtMs: undefined, failure: undefined };
+export function spawned(lifecycle: Lifecycle): Lifecycle {
+  return { ...lifecycle, state: "starting", desired: "running", readyAtMs: undefined, failure: undefined };
 }
 
-export function becameReady(life: Lifecycle, nowMs: number): Lifecycle {
-  return { ...life, state: "ready", readyAtMs: nowMs, failure: undefined };
+export function becameReady(lifecycle: Lifecycle, nowMs: number): Lifecycle {
+  return { ...lifecycle, state: "ready", readyAtMs: nowMs, failure: undefined };
 }
 
 /** An operator starts the process: its earlier exits do not count any more. */
-export function requested(life: Lifecycle): Lifecycle {
-  return { ...life, desired: "running", ...noExits };
+export function requested(lifecycle: Lifecycle): Lifecycle {
+  return { ...lifecycle, desired: "running", ...noExits };
 }
 
 /** Whether the process has exited three times in a row without becoming stable, and is still being restarted. */
@@ -71,19 +71,19 @@ export function keepsExiting({ state, desired, readyAtMs, delayMs }: Lifecycle, 
 
 /** `restartInMs`: the delay before the next start; `null`: there is none. */
 export function exited(
-  life: Lifecycle,
+  lifecycle: Lifecycle,
   nowMs: number,
-): { readonly life: Lifecycle; readonly restartInMs: number | null } {
-  if (life.desired === "down") return { life: { ...life, state: "down" }, restartInMs: null };
-  const { readyAtMs } = life;
-  const exitsBeforeReady = readyAtMs === undefined ? life.exitsBeforeReady + 1 : 0;
-  if (life.failure !== undefined || exitsBeforeReady >= restartTimes.exitsBeforeReadyMax) {
-    return { life: { ...life, state: "failed" }, restartInMs: null };
+): { readonly lifecycle: Lifecycle; readonly restartInMs: number | null } {
+  if (lifecycle.desired === "down") return { lifecycle: { ...lifecycle, state: "down" }, restartInMs: null };
+  const { readyAtMs } = lifecycle;
+  const exitsBeforeReady = readyAtMs === undefined ? lifecycle.exitsBeforeReady + 1 : 0;
+  if (lifecycle.failure !== undefined || exitsBeforeReady >= restartTimes.exitsBeforeReadyMax) {
+    return { lifecycle: { ...lifecycle, state: "failed" }, restartInMs: null };
   }
   const wasStable = readyAtMs !== undefined && nowMs - readyAtMs >= restartTimes.stableAfterMs;
-  const restartInMs = wasStable ? 0 : life.delayMs;
+  const restartInMs = wasStable ? 0 : lifecycle.delayMs;
   const doubledMs = Math.max(restartInMs * 2, restartTimes.backoffFirstMs);
   const delayMs = Math.min(doubledMs, restartTimes.backoffMaxMs);
-  const restarts = life.restarts + 1;
-  return { life: { ...life, state: "down", restarts, delayMs, exitsBeforeReady }, restartInMs };
+  const restarts = lifecycle.restarts + 1;
+  return { lifecycle: { ...lifecycle, state: "down", restarts, delayMs, exitsBeforeReady }, restartInMs };
 }

@@ -114,7 +114,7 @@ export class SupervisedProcess {
   readonly name: string;
   readonly role: ProcessPlan["role"];
   /** Passes connections of the public port to the process, if it is one of several front-ends. */
-  readonly connections = new ConnectionTarget(() => this.#life.state === "ready");
+  readonly connections = new ConnectionTarget(() => this.#lifecycle.state === "ready");
   /** See `ClusterStatus`. */
   certificateProblem: string | undefined;
   readonly #events: SupervisedEvents;
@@ -122,7 +122,7 @@ export class SupervisedProcess {
   /** The last message of each kind. They are sent again after every start. */
   readonly #settings = new Map<Setting["kind"], Setting>();
   #child: Child | undefined;
-  #life = neverStarted;
+  #lifecycle = neverStarted;
   /** SIGKILL was sent by `kill --stay-down`, and the process has not exited yet. */
   #killed = false;
   #isLogLost = false;
@@ -145,7 +145,7 @@ export class SupervisedProcess {
 
   /** `paused` too if the process was stopped by a signal from outside, where /proc shows it. */
   get life(): LifecycleState {
-    const { state } = this.#life;
+    const { state } = this.#lifecycle;
     return state === "ready" && this.pid !== undefined && isStopped(this.pid) ? "paused" : state;
   }
 
@@ -154,23 +154,23 @@ export class SupervisedProcess {
   }
 
   get restarts(): number {
-    return this.#life.restarts;
+    return this.#lifecycle.restarts;
   }
 
   /** Why the process has failed; `undefined`: it has not. */
   get failure(): string | undefined {
-    return this.#life.state === "failed" ? this.#reason() : undefined;
+    return this.#lifecycle.state === "failed" ? this.#reason() : undefined;
   }
 
   /** See `ClusterStatus`. */
   get failedEntry(): number | undefined {
-    return this.#life.state === "failed" ? this.#failedEntry : undefined;
+    return this.#lifecycle.state === "failed" ? this.#failedEntry : undefined;
   }
 
   /** See `ClusterStatus`. */
   get crashing(): string | undefined {
     const last = this.#previous;
-    if (last === undefined || !keepsExiting(this.#life, performance.now())) return undefined;
+    if (last === undefined || !keepsExiting(this.#lifecycle, performance.now())) return undefined;
     if (this.#crash?.child === last) return this.#crash.error;
     if (last.killed || last.exitCode === 0) return undefined;
     return last.signalCode === null ? `exit code ${last.exitCode}` : `signal ${last.signalCode}`;
@@ -198,7 +198,7 @@ export class SupervisedProcess {
     clearTimeout(this.#restartTimer);
     const [program, ...args] = this.plan.command;
     assert(program !== undefined, "a command has a program");
-    this.#life = spawned(this.#life);
+    this.#lifecycle = spawned(this.#lifecycle);
     this.#killed = false;
     this.#isLogLost = false;
     this.#failedEntry = undefined;
@@ -246,7 +246,7 @@ export class SupervisedProcess {
     request: RequestOf<Kind>,
     withinMs = respondWithinMs,
   ): Promise<ResponseTo<Kind> | undefined> {
-    if (this.#life.state !== "ready") return undefined;
+    if (this.#lifecycle.state !== "ready") return undefined;
     const response = await this.#requests.open(withinMs, (ticket) =>
       this.#send({ kind, ticket, ...request } as unknown as ToProcess),
     );
@@ -255,7 +255,7 @@ export class SupervisedProcess {
 
   /** Stops the process's scratch role, and returns its error if it has failed. A paused process stops it when it resumes. */
   async stopScratch(withinMs: number): Promise<string | undefined> {
-    if (this.#life.state !== "ready") this.#send({ kind: "scratch", ticket: 0 });
+    if (this.#lifecycle.state !== "ready") this.#send({ kind: "scratch", ticket: 0 });
     return (await this.ask("scratch", {}, withinMs))?.error;
   }
 
@@ -295,7 +295,7 @@ export class SupervisedProcess {
    */
   restart(): boolean {
     if (this.#child !== undefined && !this.#killed) return false;
-    this.#life = requested(this.#life);
+    this.#lifecycle = requested(this.#lifecycle);
     this.#crash = undefined;
     this.#settings.delete("repeated-crash");
     if (this.#child === undefined) this.spawn();
@@ -303,7 +303,7 @@ export class SupervisedProcess {
   }
 
   pause(): boolean {
-    if (this.#life.state !== "ready") return false;
+    if (this.#lifecycle.state !== "ready") return false;
     this.#child?.kill("SIGSTOP");
     this.#setState("paused");
     this.emit({ kind: "process-paused" });
@@ -321,7 +321,7 @@ export class SupervisedProcess {
 
   /** Do not restart the process when it exits. */
   disableRestart(): void {
-    this.#life = { ...this.#life, desired: "down" };
+    this.#lifecycle = { ...this.#lifecycle, desired: "down" };
     this.#killed = false;
     clearTimeout(this.#restartTimer);
   }
@@ -342,7 +342,7 @@ export class SupervisedProcess {
   /** The process received SIGTERM or SIGHUP. Unless all are being stopped by then, stop it cleanly; it is restarted. */
   #stopAfterSignal(child: Child): void {
     setTimeout(() => {
-      if (child === this.#child && this.#life.desired === "running") this.#send({ kind: "stop" });
+      if (child === this.#child && this.#lifecycle.desired === "running") this.#send({ kind: "stop" });
     }, ownSignalWithinMs).unref();
   }
 
@@ -361,7 +361,7 @@ export class SupervisedProcess {
     switch (message.kind) {
       case "ready": {
         const nowMs = performance.now();
-        this.#life = becameReady(this.#life, nowMs);
+        this.#lifecycle = becameReady(this.#lifecycle, nowMs);
         this.#events.changed();
         this.emit({ kind: "process-ready", tookMs: Math.round(nowMs - this.#startedAtMs) });
         this.connections.responded();
@@ -416,7 +416,7 @@ export class SupervisedProcess {
       }
       case "failed":
         this.#failedEntry = message.entry;
-        this.#life = { ...this.#life, failure: message.message };
+        this.#lifecycle = { ...this.#lifecycle, failure: message.message };
         return;
       default:
         // Ignore messages of a newer version, which may have been installed while the supervisor runs.
@@ -435,26 +435,26 @@ export class SupervisedProcess {
     // A replica that is restarted may be needed for an election at once.
     if (start?.kind === "start" && "isCommonStart" in start.config)
       this.#settings.set("start", { ...start, config: { ...start.config, isCommonStart: false } });
-    const { life, restartInMs } = exited(this.#life, performance.now());
-    this.#life = life;
-    this.emit({ kind: "process-exited", code, signal, wanted: life.desired === "down", restartInMs });
+    const { lifecycle, restartInMs } = exited(this.#lifecycle, performance.now());
+    this.#lifecycle = lifecycle;
+    this.emit({ kind: "process-exited", code, signal, wanted: lifecycle.desired === "down", restartInMs });
     if (restartInMs === 0) this.spawn();
     else if (restartInMs !== null) this.#restartTimer = setTimeout(() => this.spawn(), restartInMs);
-    else if (life.state === "failed") this.emit({ kind: "process-failed", message: this.#reason() });
+    else if (lifecycle.state === "failed") this.emit({ kind: "process-failed", message: this.#reason() });
     ended?.resolve();
     this.#events.changed();
   }
 
   /** Why the process failed, as far as known. */
   #reason(): string {
-    if (this.#life.failure !== undefined) return this.#life.failure;
+    if (this.#lifecycle.failure !== undefined) return this.#lifecycle.failure;
     const lines = this.plan.log.lastLines(lastLinesShown);
     const output = lines.length === 0 ? "" : ` Its last output:\n  ${lines.join("\n  ")}`;
     return `It exited several times during startup; see ${this.plan.log.path}.${output}`;
   }
 
   #setState(state: LifecycleState): void {
-    this.#life = { ...this.#life, state };
+    this.#lifecycle = { ...this.#lifecycle, state };
     this.#events.changed();
   }
 }

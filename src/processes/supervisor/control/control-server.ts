@@ -12,16 +12,16 @@ import { closeServer, listen } from "../../../lib/net/server-socket.ts";
 import { highestLevel, isRequestEvent, type WatchLevel } from "../../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../../protocol/timeline.ts";
 import {
+  type ControlKind,
   type ControlReply,
   type ControlRequest,
-  type ControlVerb,
   controlLimits,
   parseRequest,
   refused,
 } from "./control.ts";
 
 export interface ControlEvents {
-  request(request: ControlRequest<Exclude<ControlVerb, "watch">>): Promise<ControlReply>;
+  request(request: ControlRequest<Exclude<ControlKind, "watch">>): Promise<ControlReply>;
   /** Called with the highest level of all watchers, whenever one connects or disconnects. */
   watched(level: WatchLevel): void;
 }

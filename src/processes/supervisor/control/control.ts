@@ -46,14 +46,14 @@ const requestFields = {
   down: {},
 } as const;
 
-export type ControlVerb = keyof typeof requestFields;
+export type ControlKind = keyof typeof requestFields;
 
 type ValueOf<Check> = Check extends (value: unknown) => value is infer Value ? Value : never;
 type FieldsOf<Checks> = { readonly [Name in keyof Checks]: ValueOf<Checks[Name]> };
 
-export type ControlRequest<Verb extends ControlVerb = ControlVerb> = {
-  [V in Verb]: { readonly verb: V } & FieldsOf<(typeof requestFields)[V]>;
-}[Verb];
+export type ControlRequest<Kind extends ControlKind = ControlKind> = {
+  [K in Kind]: { readonly verb: K } & FieldsOf<(typeof requestFields)[K]>;
+}[Kind];
 
 /** The response of an order replica to `check --deep`. */
 export interface NamedDigest {
@@ -105,6 +105,6 @@ export const controlLimits = {
 export function parseRequest(line: string): ControlRequest | undefined {
   const given = parseJsonObject(line) ?? {};
   if (typeof given.verb !== "string" || !Object.hasOwn(requestFields, given.verb)) return undefined;
-  const checks = Object.entries<(value: unknown) => boolean>(requestFields[given.verb as ControlVerb]);
+  const checks = Object.entries<(value: unknown) => boolean>(requestFields[given.verb as ControlKind]);
   return checks.every(([name, isValid]) => isValid(given[name])) ? (given as ControlRequest) : undefined;
 }

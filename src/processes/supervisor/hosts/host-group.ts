@@ -12,9 +12,9 @@ import type { HostStatus } from "../children/joined-status.ts";
 import type { Layout } from "../children/layout.ts";
 import type { Elsewhere, HostFindings, Supervisor } from "../children/supervisor.ts";
 import {
+  type ControlKind,
   type ControlReply,
   type ControlRequest,
-  type ControlVerb,
   done,
   refused,
 } from "../control/control.ts";
@@ -124,7 +124,7 @@ export class HostGroup implements Elsewhere {
     );
   }
 
-  async request(request: ControlRequest<Exclude<ControlVerb, "watch">>): Promise<ControlReply> {
+  async request(request: ControlRequest<Exclude<ControlKind, "watch">>): Promise<ControlReply> {
     if (request.verb === "member-add" && (await this.#record()).isLogLost === true)
       return refused("The log is lost, and a new replica would fail too. `bazaar status` says what to do.");
     const retired = request.verb === "member-remove" ? await this.#retire(request.name) : undefined;

@@ -8,9 +8,9 @@ import type { ClusterStatus } from "../../../protocol/process.ts";
 import { withSlow } from "../children/link-rules.ts";
 import { processesNamed } from "../children/process-selection.ts";
 import {
+  type ControlKind,
   type ControlReply,
   type ControlRequest,
-  type ControlVerb,
   combined,
   done,
   refused,
@@ -18,7 +18,7 @@ import {
 import { type ControlledMarket, cutLinks, handleControlRequest } from "../requests/control-requests.ts";
 import type { OtherHosts } from "./other-hosts.ts";
 
-type Handled = ControlRequest<Exclude<ControlVerb, "watch">>;
+type Handled = ControlRequest<Exclude<ControlKind, "watch">>;
 
 /** The processes that a name stands for, on any host; a text says why there are none. */
 const rowsNamed = ({ processes, leader }: ClusterStatus, name: string) =>

@@ -6,9 +6,9 @@ import { selectProcesses } from "../children/process-selection.ts";
 import type { SupervisedProcess } from "../children/supervised-process.ts";
 import type { Supervisor } from "../children/supervisor.ts";
 import {
+  type ControlKind,
   type ControlReply,
   type ControlRequest,
-  type ControlVerb,
   combined,
   done,
   refused,
@@ -27,10 +27,10 @@ export interface ControlledMarket {
 }
 
 /** `watch` has no handler: the control server itself publishes the events. */
-type HandledVerb = Exclude<ControlVerb, "watch">;
-type Handler<Verb extends HandledVerb> = (
+type HandledKind = Exclude<ControlKind, "watch">;
+type Handler<Kind extends HandledKind> = (
   market: ControlledMarket,
-  request: ControlRequest<Verb>,
+  request: ControlRequest<Kind>,
 ) => Promise<ControlReply>;
 
 const noMembers =
@@ -38,13 +38,13 @@ const noMembers =
 const untilHeal = "until `heal`";
 
 /** Handles a request for each process that its `name` stands for. It is refused only if it is refused for all of them. */
-function forEach<Verb extends "kill" | "start" | "pause" | "resume" | "slow">(
+function forEach<Kind extends "kill" | "start" | "pause" | "resume" | "slow">(
   act: (
     process: SupervisedProcess,
-    request: ControlRequest<Verb>,
+    request: ControlRequest<Kind>,
     supervisor: Supervisor,
   ) => ControlReply | Promise<ControlReply>,
-): Handler<Verb> {
+): Handler<Kind> {
   return async ({ supervisor }, request) => {
     const [processes = []] = await selectProcesses(supervisor, request.name);
     if (typeof processes === "string") return refused(processes);
@@ -55,9 +55,9 @@ function forEach<Verb extends "kill" | "start" | "pause" | "resume" | "slow">(
 }
 
 /** Handles a request for a single process. */
-function forOne<Verb extends "repair" | "member-remove">(
+function forOne<Kind extends "repair" | "member-remove">(
   act: (name: string, market: ControlledMarket) => Promise<ControlReply>,
-): Handler<Verb> {
+): Handler<Kind> {
   return async (market, request) => {
     const [processes = []] = await selectProcesses(market.supervisor, request.name);
     if (typeof processes === "string") return refused(processes);
@@ -68,7 +68,7 @@ function forOne<Verb extends "repair" | "member-remove">(
   };
 }
 
-const handlers: { readonly [Verb in HandledVerb]: Handler<Verb> } = {
+const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
   status: async ({ supervisor }) => ({ kind: "status", cluster: await supervisor.status() }),
   digests: async ({ supervisor }) => ({ kind: "digests", digests: await supervisor.digests() }),
   kill: forEach((process, { stayDown }) => {
@@ -139,7 +139,7 @@ const handlers: { readonly [Verb in HandledVerb]: Handler<Verb> } = {
 };
 
 /** These need roles that can be stopped, started or disconnected one by one. */
-const needsProcesses: ReadonlySet<HandledVerb> = new Set([
+const needsProcesses: ReadonlySet<HandledKind> = new Set([
   "kill",
   "start",
   "pause",
@@ -154,13 +154,13 @@ const needsProcesses: ReadonlySet<HandledVerb> = new Set([
 const isOneProcess =
   "This needs separate processes, but the market runs as one. Stop it, and run `up` without --standalone. docs/standalone.md shows how to add replicas.";
 
-export function handleControlRequest<Verb extends HandledVerb>(
+export function handleControlRequest<Kind extends HandledKind>(
   market: ControlledMarket,
-  request: ControlRequest<Verb>,
+  request: ControlRequest<Kind>,
 ): Promise<ControlReply> {
   if (market.supervisor.isStandalone && needsProcesses.has(request.verb))
     return Promise.resolve(refused(isOneProcess));
-  const handle = handlers[request.verb] as Handler<Verb>;
+  const handle = handlers[request.verb] as Handler<Kind>;
   return handle(market, request);
 }
 

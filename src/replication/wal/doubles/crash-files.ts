@@ -32,9 +32,9 @@ export class CrashFiles implements WalFiles {
   readonly #scheduleCall: CallScheduler;
   readonly #names = new Map<string, CrashContent>();
   #unsynced: NameChange[] = [];
-  /** Counts the lives of the simulated process. Calls of an earlier life are never answered. */
-  #life = 1;
-  /** Operations of the current life that are not carried out yet. */
+  /** Counts the incarnations of the simulated process. Calls of an earlier incarnation are never answered. */
+  #incarnation = 1;
+  /** Operations of the current incarnation that are not carried out yet. */
   readonly #underWay = new Set<() => unknown>();
   #callsLeft = Number.POSITIVE_INFINITY;
   #died: () => void = () => {};
@@ -75,7 +75,7 @@ export class CrashFiles implements WalFiles {
   die(): void {
     for (const act of this.#underWay) if (this.#random() < 0.5) runIgnoringErrors(act);
     this.#underWay.clear();
-    this.#life++;
+    this.#incarnation++;
     this.#callsLeft = Number.POSITIVE_INFINITY;
     this.#died();
   }
@@ -150,19 +150,19 @@ export class CrashFiles implements WalFiles {
    * Carry out the operation and answer later. The process may die before the operation, after it, or before
    * the answer; then nobody is answered. `content`: the file that is synced.
    */
-  #call<T>(life: number, operation: Operation, act: () => T, content?: CrashContent): Promise<T> {
+  #call<T>(incarnation: number, operation: Operation, act: () => T, content?: CrashContent): Promise<T> {
     return new Promise((resolve, reject) => {
-      if (life !== this.#life || this.off) return;
+      if (incarnation !== this.#incarnation || this.off) return;
       this.#underWay.add(act);
       if (this.#callsLeft-- <= 0) {
         this.die();
         return;
       }
       this.#scheduleCall(operation, () => {
-        if (life !== this.#life) return;
+        if (incarnation !== this.#incarnation) return;
         this.#underWay.delete(act);
         const error = this.fault(operation);
-        if (life !== this.#life) return;
+        if (incarnation !== this.#incarnation) return;
         if (error !== undefined) {
           if (this.failedSyncForgets) content?.forget();
           reject(error);
@@ -191,29 +191,29 @@ export class CrashFiles implements WalFiles {
   }
 
   makeDirectory(_path: string): Promise<void> {
-    return this.#call(this.#life, "makeDirectory", () => {});
+    return this.#call(this.#incarnation, "makeDirectory", () => {});
   }
 
   list(path: string): Promise<readonly string[]> {
-    return this.#call(this.#life, "list", () => {
+    return this.#call(this.#incarnation, "list", () => {
       const below = [...this.#names.keys()].filter((name) => name.startsWith(`${path}/`));
       return [...new Set(below.map((name) => name.slice(path.length + 1).split("/", 1)[0] ?? ""))];
     });
   }
 
   open(path: string, how: "existing" | "new"): Promise<WalFile> {
-    const life = this.#life;
-    return this.#call(life, "open", () => {
+    const incarnation = this.#incarnation;
+    return this.#call(incarnation, "open", () => {
       const there = this.#names.get(path);
       if (there !== undefined && how === "new") throw failed("EEXIST", `${path} exists`);
       if (there === undefined && how === "existing") throw failed("ENOENT", `${path} does not exist`);
       const content = there ?? new CrashContent();
       if (there === undefined) this.#unsynced.push(this.#change(path, content));
-      return this.#file(life, content);
+      return this.#file(incarnation, content);
     });
   }
 
-  #file(life: number, content: CrashContent): WalFile {
+  #file(incarnation: number, content: CrashContent): WalFile {
     const write = (bytes: Uint8Array, position: number): void => {
       const more = position + bytes.length - content.length;
       if (more > 0 && this.capacity !== Number.POSITIVE_INFINITY && this.usedBytes + more > this.capacity) {
@@ -222,8 +222,9 @@ export class CrashFiles implements WalFiles {
       content.write(bytes, position);
     };
     const pwrite: WalFile["pwrite"] = (bytes, position) =>
-      this.#call(life, "pwrite", () => write(bytes, position));
-    const fdatasync = (): Promise<void> => this.#call(life, "fdatasync", () => content.sync(), content);
+      this.#call(incarnation, "pwrite", () => write(bytes, position));
+    const fdatasync = (): Promise<void> =>
+      this.#call(incarnation, "fdatasync", () => content.sync(), content);
     return {
       pwrite,
       fdatasync,
@@ -232,15 +233,15 @@ export class CrashFiles implements WalFiles {
         await pwrite(bytes, position);
         await fdatasync();
       },
-      pread: (into, position) => this.#call(life, "pread", () => content.read(into, position)),
-      size: () => this.#call(life, "size", () => content.length),
-      fsync: () => this.#call(life, "fsync", () => content.sync(), content),
-      close: () => this.#call(life, "close", () => {}),
+      pread: (into, position) => this.#call(incarnation, "pread", () => content.read(into, position)),
+      size: () => this.#call(incarnation, "size", () => content.length),
+      fsync: () => this.#call(incarnation, "fsync", () => content.sync(), content),
+      close: () => this.#call(incarnation, "close", () => {}),
     };
   }
 
   rename(from: string, to: string): Promise<void> {
-    return this.#call(this.#life, "rename", () => {
+    return this.#call(this.#incarnation, "rename", () => {
       const moved = [...this.#names].filter(([name]) => name === from || name.startsWith(`${from}/`));
       const parts = moved.flatMap(([name, content]) => [
         this.#change(name, undefined),
@@ -258,19 +259,19 @@ export class CrashFiles implements WalFiles {
   }
 
   remove(path: string): Promise<void> {
-    return this.#call(this.#life, "remove", () => {
+    return this.#call(this.#incarnation, "remove", () => {
       this.#unsynced.push(this.#change(path, undefined));
     });
   }
 
   syncDirectory(path: string): Promise<void> {
-    return this.#call(this.#life, "syncDirectory", () => {
+    return this.#call(this.#incarnation, "syncDirectory", () => {
       this.#unsynced = this.#unsynced.filter((change) => change.directory !== path);
     });
   }
 
   freeBytes(): Promise<number> {
-    return this.#call(this.#life, "freeBytes", () =>
+    return this.#call(this.#incarnation, "freeBytes", () =>
       this.reportsFreeBytes ? Math.max(0, this.capacity - this.usedBytes) : Number.POSITIVE_INFINITY,
     );
   }

@@ -1,5 +1,5 @@
 /**
- * What the upkeep has found out about an archive, so that the next run need not list and read all of it. It is kept in
+ * What maintenance has found out about an archive, so that the next run need not list and read all of it. It is kept in
  * the archive, so exactly those replicas share it that share the archive. If it is lost, damaged or overwritten by a
  * concurrent run, the work is done again. A restore does not need it.
  */
@@ -14,7 +14,7 @@ const findingsKey = "findings-1.json.gz";
 
 /** Times are Unix milliseconds. */
 export interface Findings {
-  /** The surveyors that have examined the archive, the latest last. See `UpkeepRun`. */
+  /** The surveyors that have examined the archive, the latest last. See `MaintenanceRun`. */
   surveyors: readonly string[];
   survey?: ArchiveSurvey;
   /** The keys of segments and the folders of copies, each with the index of its last entry. */

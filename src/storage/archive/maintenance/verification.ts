@@ -1,4 +1,4 @@
-/** Reads a bounded part of an archive in each run of the upkeep, and records in the findings what is damaged. */
+/** Reads a bounded part of an archive in each maintenance run, and records in the findings what is damaged. */
 
 import { dayMs } from "../../../lib/iso-time.ts";
 import { damageOfCopy, type FullCopy, hasAllParts, listCopies } from "../objects/full-copy.ts";

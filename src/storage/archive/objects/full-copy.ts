@@ -153,7 +153,7 @@ export class CopyOutput implements BackupOutput {
     return this.#end("");
   }
 
-  /** Deletes the objects whose names begin with `prefix`. What is left by a failure is deleted by a later upkeep. */
+  /** Deletes the objects whose names begin with `prefix`. What is left by a failure is deleted by a later maintenance run. */
   async #end(prefix: string): Promise<void> {
     clearInterval(this.#timer);
     await this.#announcing;

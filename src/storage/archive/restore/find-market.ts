@@ -2,7 +2,7 @@
 
 import { CommandFailure, exitCodes, usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { takeInventory } from "../maintenance/inventory.ts";
-import { type Current, currentKey } from "../maintenance/upkeep.ts";
+import { type Current, currentKey } from "../maintenance/maintain-archive.ts";
 import { openArchive, patiently } from "../objects/location.ts";
 import { ArchiveFailure, type MarketObjects } from "../objects/objects.ts";
 import { type MarketSummary, marketFolders, marketLines, summarize } from "./market-summary.ts";

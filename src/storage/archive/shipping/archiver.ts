@@ -1,4 +1,4 @@
-/** The archive's part in an order replica: it joins the shipper, the upkeep and the host's notes, and reports on them. */
+/** The archive's part in an order replica: it joins the shipper, maintenance and the host's notes, and reports on them. */
 import {
   type ArchiveConfig,
   type ArchiveLosses,
@@ -12,8 +12,8 @@ import type { MarketObjects } from "../objects/objects.ts";
 import { isCopyRequested } from "./copy-request.ts";
 import { readFork } from "./fork-note.ts";
 import { acknowledgedLosses, readNote, standingWarnings, writeNote } from "./local-notes.ts";
+import { type MaintenanceRunner, MaintenanceSchedule } from "./maintenance-schedule.ts";
 import { Shipper, type ShipperHost } from "./shipper.ts";
-import { type UpkeepRunner, UpkeepSchedule } from "./upkeep-schedule.ts";
 
 const exchangeNotesEveryMs = 1_000;
 
@@ -23,7 +23,7 @@ export interface ArchiverHost extends Pick<ShipperHost, "log" | "keptBytes" | "a
   warn(message: string): void;
 }
 
-interface ArchiverPorts extends UpkeepRunner {
+interface ArchiverPorts extends MaintenanceRunner {
   readonly objects: MarketObjects;
   readonly notes: MarketObjects;
 }
@@ -40,7 +40,7 @@ export class Archiver {
   readonly #location: string;
   readonly #host: ArchiverHost;
   readonly #ports: ArchiverPorts;
-  readonly #upkeep: UpkeepSchedule;
+  readonly #maintenance: MaintenanceSchedule;
   readonly #lagKey: string;
   readonly #lagResumed: Promise<void>;
   #notedLag: Lag | undefined;
@@ -55,14 +55,14 @@ export class Archiver {
     this.#location = location;
     this.#host = host;
     this.#ports = ports;
-    this.#upkeep = new UpkeepSchedule(keepDays, ports);
+    this.#maintenance = new MaintenanceSchedule(keepDays, ports);
     this.shipper = new Shipper({
       ...host,
       ...ports,
       isForked: async () => (await readFork(ports.notes, location)) !== undefined,
       onGap: (warning) => {
         if (warning !== undefined) host.warn(warning);
-        this.#upkeep.hurry();
+        this.#maintenance.hurry();
       },
     });
     this.#lagKey = `lag-of-${host.name}.json`;
@@ -70,18 +70,18 @@ export class Archiver {
   }
 
   get status(): ArchiveStatus {
-    const problem = this.shipper.problem ?? this.#upkeep.problem;
+    const problem = this.shipper.problem ?? this.#maintenance.problem;
     return {
       location: this.#location,
       lagMs: Math.round(this.shipper.lagMs),
-      ...this.#upkeep.survey,
+      ...this.#maintenance.survey,
       warnings: [...this.#warnings.values()],
       ...(this.#acknowledged && { acknowledged: this.#acknowledged }),
       ...(problem !== undefined && { problem }),
     };
   }
 
-  /** Warns of new trouble, and runs the upkeep if it is due. */
+  /** Warns of new trouble, and runs maintenance if it is due. */
   async maintain(): Promise<void> {
     const { log, warn } = this.#host;
     const { problem, damaged, fullCopyAtMs } = this.status;
@@ -97,7 +97,7 @@ export class Archiver {
     if (fullCopyAtMs !== this.#knownCopyAtMs) this.shipper.hurry();
     this.#knownCopyAtMs = fullCopyAtMs;
     // A full copy of another history would spoil the archive.
-    if (this.shipper.isVerified) await this.#upkeep.poll(log.leadership.leading, this.shipper.cursor);
+    if (this.shipper.isVerified) await this.#maintenance.poll(log.leadership.leading, this.shipper.cursor);
   }
 
   /** Reads what other processes of this host have noted, and notes the lag for the next start. */
@@ -110,9 +110,11 @@ export class Archiver {
       this.#warnings = await standingWarnings(notes);
       for (const [key, { title, meaning, advice }] of this.#warnings)
         if (!known.has(key)) this.#host.warn(`The archive ${title}. ${meaning} ${advice}`);
-      this.#upkeep.hasOpenCheck = [...this.#warnings.values()].some(({ isProvisional }) => isProvisional);
+      this.#maintenance.hasOpenCheck = [...this.#warnings.values()].some(
+        ({ isProvisional }) => isProvisional,
+      );
       this.#acknowledged = await acknowledgedLosses(notes);
-      this.#upkeep.setCopyRequested(await isCopyRequested(notes));
+      this.#maintenance.setCopyRequested(await isCopyRequested(notes));
       await this.#noteLag(this.shipper.problem === undefined ? lagMaxMs : 0);
     } catch {
       // The log and the store report a failing data directory.

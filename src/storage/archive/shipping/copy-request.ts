@@ -1,4 +1,4 @@
-/** `archive copy` leaves a note for the replicas of its host, and the upkeep deletes it when the copy is complete. */
+/** `archive copy` leaves a note for the replicas of its host, and maintenance deletes it when the copy is complete. */
 import { getIfPresent, type MarketObjects } from "../objects/objects.ts";
 
 const key = "copy-request";

@@ -237,7 +237,7 @@ export class Shipper {
       this.#lastListed = undefined;
       onGap("The archive has lost its newest files. A new full copy is taken.");
     }
-    // At a start, the upkeep reads the newest segments.
+    // At a start, maintenance reads the newest segments.
     if (!isStart)
       await this.#checkUnread(
         segments.filter(({ key, last }) => last > this.#cursor && !readBack.includes(key)),

@@ -7,7 +7,7 @@ import { isUrl, openArchive } from "../objects/location.ts";
 import { within } from "../objects/objects.ts";
 import { Archiver, type ArchiverHost } from "./archiver.ts";
 import { notesIn } from "./local-notes.ts";
-import { runUpkeepProcess } from "./upkeep-process.ts";
+import { runMaintenanceProcess } from "./maintenance-process.ts";
 
 const pollMs = 200;
 /** How long a replica that stops waits for the archive. */
@@ -44,7 +44,7 @@ export function startArchiver(config: ArchiveConfig, cluster: string, host: Arch
     objects: within(openArchive(config.location, process.env), `${cluster}/`),
     notes: notesIn(config.data),
     now: () => performance.now(),
-    runUpkeep: (run) => runUpkeepProcess(config, run, stopped.signal),
+    runMaintenance: (run) => runMaintenanceProcess(config, run, stopped.signal),
   });
   let isPrepared = false;
   void createOnce(config).then(() => {

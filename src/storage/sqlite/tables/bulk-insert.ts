@@ -21,11 +21,11 @@ export function bulkInsert(
   database: Database.Database,
   table: string,
   columns: readonly string[],
-  verb: "INSERT" | "REPLACE" = "INSERT",
+  keyword: "INSERT" | "REPLACE" = "INSERT",
 ): RowWriter<readonly SqlValue[]> {
   const insertOf = (rows: number, bound: number): Database.Statement => {
     const row = columns.map((value, i) => ((bound >> i) & 1 ? value : value.replace("?", "NULL"))).join(",");
-    return database.prepare(`${verb} INTO ${table} VALUES ${Array(rows).fill(`(${row})`).join(",")}`);
+    return database.prepare(`${keyword} INTO ${table} VALUES ${Array(rows).fill(`(${row})`).join(",")}`);
   };
   const one = insertOf(1, -1);
   /** Keyed by the bits of the columns that are bound. */

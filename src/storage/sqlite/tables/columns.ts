@@ -38,7 +38,7 @@ export function hashFromBlob(blob: Buffer, at = 0): Hash128 {
 }
 
 /** Check a number that no constructor of the market's types checks. */
-export function wholeNumber(value: number): number {
+export function checkedInteger(value: number): number {
   assert(Number.isSafeInteger(value), () => `a column contains ${String(value)}, which is not an integer`);
   return value;
 }
@@ -95,7 +95,7 @@ export interface CancellationColumns {
 }
 
 export function cancellationFromColumns(row: CancellationColumns): CancellationRow {
-  return { order: orderNumber(row.number), position: position(row.position), at: wholeNumber(row.at) };
+  return { order: orderNumber(row.number), position: position(row.position), at: checkedInteger(row.at) };
 }
 
 /** The source of `ReturnColumns`. */
@@ -115,10 +115,10 @@ export function returnFromColumns(row: ReturnColumns): ReturnRow {
   return {
     order: orderNumber(row.number),
     position: position(row.position),
-    at: wholeNumber(row.at),
+    at: checkedInteger(row.at),
     lines: JSON.parse(row.lines) as ReturnRow["lines"],
     restocked: row.restocked === 1,
-    ...(row.refund_minor !== null && { refundMinor: wholeNumber(row.refund_minor) }),
+    ...(row.refund_minor !== null && { refundMinor: checkedInteger(row.refund_minor) }),
     ...(row.exchanged_for !== null && { exchangedFor: orderNumber(row.exchanged_for) }),
   };
 }
@@ -132,7 +132,7 @@ export interface JournalColumns {
 export function journalFromColumns(row: JournalColumns): JournalRow {
   return {
     position: position(row.position),
-    at: wholeNumber(row.at),
+    at: checkedInteger(row.at),
     entries: JSON.parse(row.entries) as JournalRow["entries"],
   };
 }

@@ -8,7 +8,7 @@ import type { KeyPart, Table } from "../../../market/tables/table.ts";
 import { keyOf } from "../../../market/tables/table.ts";
 import type { RowWriter, SqlValue } from "./bulk-insert.ts";
 import { bulkInsert } from "./bulk-insert.ts";
-import { hashFromBlob, hashToBlob, wholeNumber } from "./columns.ts";
+import { checkedInteger, hashFromBlob, hashToBlob } from "./columns.ts";
 
 interface Column {
   readonly name: string;
@@ -27,7 +27,7 @@ interface Format {
 const same = <T>(value: T): T => value;
 
 const formats: Readonly<Record<NonNullable<Codec<unknown>["type"]> | "json", Format>> = {
-  integer: { sql: "INTEGER", write: same, read: wholeNumber },
+  integer: { sql: "INTEGER", write: same, read: checkedInteger },
   text: { sql: "TEXT", write: same, read: same },
   boolean: { sql: "INTEGER", write: Number, read: (value: number) => value === 1 },
   bytes: { sql: "BLOB", write: same, read: (value: Buffer) => new Uint8Array(value) },

@@ -31,6 +31,7 @@ import {
   answerFromColumns,
   type CancellationColumns,
   cancellationFromColumns,
+  checkedInteger,
   type JournalColumns,
   joinDetails,
   journalFromColumns,
@@ -43,7 +44,6 @@ import {
   returnFromColumns,
   returnsWithDetails,
   stateFromColumns,
-  wholeNumber,
 } from "./columns.ts";
 import { readTable } from "./described-tables.ts";
 
@@ -113,7 +113,7 @@ export function countersFromColumns(row: StateColumns): Counters {
     hashes: published.map((entry) => ({ position: position(entry.position), hash: hash(entry.hash) })),
     rules: row.rules?.version ?? 1,
     earlierKeysUntil: ticks(row.rules?.earlier_keys_until ?? 0),
-    time: wholeNumber(row.time),
+    time: checkedInteger(row.time),
   };
 }
 
@@ -131,7 +131,7 @@ export function* sessionAnswers(database: Database.Database): Iterable<StoredRep
   for (const value of statement.iterate()) {
     const row = value as AnswerColumns & { session: number; sequence: number };
     yield answerFromColumns(
-      { kind: "session", session: sessionId(row.session), sequence: wholeNumber(row.sequence) },
+      { kind: "session", session: sessionId(row.session), sequence: checkedInteger(row.sequence) },
       row,
     );
   }

@@ -1,5 +1,5 @@
 /**
- * Runs the archive's upkeep (storage/archive/maintenance/upkeep.ts) in a process of its own, because a full copy takes much processor
+ * Runs the archive's maintenance (storage/archive/maintenance/maintain-archive.ts) in a process of its own, because a full copy takes much processor
  * time, and decodes the whole state.
  */
 import { spawn } from "node:child_process";
@@ -9,12 +9,12 @@ import { fileURLToPath } from "node:url";
 import { programFolder } from "../../../lib/module-url.ts";
 import type { ArchiveConfig, ArchiveSurvey } from "../../../protocol/archive.ts";
 import { ArchiveFailure } from "../objects/objects.ts";
-import type { UpkeepRun } from "./upkeep-schedule.ts";
+import type { MaintenanceRun } from "./maintenance-schedule.ts";
 
 /** The process ends when its input does: when `stopped` is aborted, and also when this process is killed. */
-export async function runUpkeepProcess(
+export async function runMaintenanceProcess(
   { location, keepDays, data }: ArchiveConfig,
-  { through, surveyor, report }: UpkeepRun,
+  { through, surveyor, report }: MaintenanceRun,
   stopped: AbortSignal,
 ): Promise<void> {
   const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));

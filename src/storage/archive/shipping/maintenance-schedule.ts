@@ -1,6 +1,6 @@
-/** Decides when a replica runs the archive's upkeep (storage/archive/maintenance/upkeep.ts), and keeps what that reports. */
+/** Decides when a replica runs the archive's maintenance (storage/archive/maintenance/maintain-archive.ts), and keeps what that reports. */
 import { randomUUID } from "node:crypto";
-import { type ArchiveSurvey, upkeepEveryMs } from "../../../protocol/archive.ts";
+import { type ArchiveSurvey, maintenanceEveryMs } from "../../../protocol/archive.ts";
 
 const times = {
   /** While the archive cannot be restored, the pause doubles from the first to the second. */
@@ -11,7 +11,7 @@ const times = {
   runMs: 60 * 60_000,
 } as const;
 
-export interface UpkeepRun {
+export interface MaintenanceRun {
   /** The archive must include the entry with this index. */
   readonly through: number;
   /** Identifies the replica. It changes at a start and at a gap, after which earlier findings cannot be trusted. */
@@ -19,14 +19,14 @@ export interface UpkeepRun {
   report(survey: ArchiveSurvey): void;
 }
 
-export interface UpkeepRunner {
-  runUpkeep(run: UpkeepRun): Promise<void>;
+export interface MaintenanceRunner {
+  runMaintenance(run: MaintenanceRun): Promise<void>;
   /** Monotonic milliseconds. */
   now(): number;
 }
 
-export class UpkeepSchedule {
-  readonly #runner: UpkeepRunner;
+export class MaintenanceSchedule {
+  readonly #runner: MaintenanceRunner;
   readonly #everyMs: number;
   #surveyor = randomUUID();
   #runningSinceMs: number | undefined;
@@ -40,9 +40,9 @@ export class UpkeepSchedule {
   /** The latest that a run has reported. */
   survey: ArchiveSurvey | undefined;
 
-  constructor(keepDays: number, runner: UpkeepRunner) {
+  constructor(keepDays: number, runner: MaintenanceRunner) {
     this.#runner = runner;
-    this.#everyMs = upkeepEveryMs(keepDays);
+    this.#everyMs = maintenanceEveryMs(keepDays);
   }
 
   get problem(): string | undefined {
@@ -51,9 +51,9 @@ export class UpkeepSchedule {
     return isStuck ? "its verification or full copy has not ended within an hour" : this.#failure;
   }
 
-  /** Runs the upkeep if it is due. Never rejects. */
+  /** Runs maintenance if it is due. Never rejects. */
   async poll(isLeading: boolean, through: number): Promise<void> {
-    const { now, runUpkeep } = this.#runner;
+    const { now, runMaintenance } = this.#runner;
     if (this.#runningSinceMs !== undefined) return;
     this.#dueMs ??= now();
     if (now() < this.#dueMs + (isLeading ? 0 : times.followerMs)) return;
@@ -62,7 +62,7 @@ export class UpkeepSchedule {
       if (surveyor === this.#surveyor) this.survey = survey;
     };
     this.#runningSinceMs = now();
-    this.#failure = await runUpkeep({ through, surveyor, report }).then(
+    this.#failure = await runMaintenance({ through, surveyor, report }).then(
       () => undefined,
       ({ message }: Error) => message,
     );

@@ -1,7 +1,7 @@
 /** Keeps an archive restorable and bounded: verifies it, takes a full copy when one is due, and deletes what is too old. */
 
 import { dayMs } from "../../../lib/iso-time.ts";
-import { type ArchiveSurvey, copyEveryMs, upkeepEveryMs } from "../../../protocol/archive.ts";
+import { type ArchiveSurvey, copyEveryMs, maintenanceEveryMs } from "../../../protocol/archive.ts";
 import type { BackupOutput } from "../../backup/backup-writer.ts";
 import type { Contents, Origin } from "../../backup/metadata.ts";
 import {
@@ -15,7 +15,7 @@ import {
 import { isStored, type MarketObjects, putVerified } from "../objects/objects.ts";
 import { keyBefore, segmentsFolder } from "../objects/segment.ts";
 import { endCopyRequest, isCopyRequested } from "../shipping/copy-request.ts";
-import type { UpkeepRun } from "../shipping/upkeep-schedule.ts";
+import type { MaintenanceRun } from "../shipping/maintenance-schedule.ts";
 import { type Examination, examine } from "./examination.ts";
 import { type Findings, freshFindings, readFindings, writeFindings } from "./findings.ts";
 import { checkMarker } from "./folder-marker.ts";
@@ -31,7 +31,7 @@ const abandonedMs = 60 * 60_000;
 export const currentKey = "market.json";
 export type Current = Pick<Origin, "market" | "tokenHash">;
 
-export interface Upkeep extends UpkeepRun {
+export interface MaintenanceOptions extends MaintenanceRun {
   readonly objects: MarketObjects;
   /** The path or URL of `objects`. */
   readonly folder: string;
@@ -44,12 +44,12 @@ export interface Upkeep extends UpkeepRun {
   takeBackup(output: BackupOutput): Promise<Pick<Contents, "index">>;
 }
 
-export async function keepUp(upkeep: Upkeep): Promise<void> {
-  const { objects, folder, notes, keepDays, through, surveyor, now, report } = upkeep;
+export async function maintainArchive(maintenance: MaintenanceOptions): Promise<void> {
+  const { objects, folder, notes, keepDays, through, surveyor, now, report } = maintenance;
   const stored = await readFindings(objects);
   const isTrusted = stored.surveyors.includes(surveyor) && !(await isCopyRequested(notes));
   const findings = isTrusted ? { ...stored } : freshFindings(stored);
-  const shared = surveyByAnother(findings, upkeep);
+  const shared = surveyByAnother(findings, maintenance);
   if (shared !== undefined) {
     await checkMarker(objects, notes, folder);
     return report(shared);
@@ -57,7 +57,7 @@ export async function keepUp(upkeep: Upkeep): Promise<void> {
   findings.surveyors = [...stored.surveyors.filter((each) => each !== surveyor), surveyor].slice(
     -surveyorsKept,
   );
-  let examined = await verify(upkeep, findings, stored);
+  let examined = await verify(maintenance, findings, stored);
   // Bad news does not wait for the writes, which may fail.
   if (!examined.survey.isRestorable) report(examined.survey);
   try {
@@ -66,13 +66,13 @@ export async function keepUp(upkeep: Upkeep): Promise<void> {
       examined = await examine(objects, findings, through, now());
   } finally {
     // A due copy is made even if nothing may be deleted.
-    await renew(upkeep, findings, examined.survey);
+    await renew(maintenance, findings, examined.survey);
   }
 }
 
 /** A verification that fails has skipped objects, so its progress is not stored. */
 async function verify(
-  { objects, through, now }: Upkeep,
+  { objects, through, now }: MaintenanceOptions,
   findings: Findings,
   stored: Findings,
 ): Promise<Examination> {
@@ -92,9 +92,9 @@ async function verify(
 /** Of the replicas that share an archive, the last to examine it continues to do so, until it is late or finds trouble. */
 function surveyByAnother(
   { surveyors, survey }: Findings,
-  { surveyor, keepDays, now }: Upkeep,
+  { surveyor, keepDays, now }: MaintenanceOptions,
 ): ArchiveSurvey | undefined {
-  const isRecent = Math.abs(now() - (survey?.surveyedAtMs ?? 0)) < 1.5 * upkeepEveryMs(keepDays);
+  const isRecent = Math.abs(now() - (survey?.surveyedAtMs ?? 0)) < 1.5 * maintenanceEveryMs(keepDays);
   if (survey === undefined || !isRecent || surveyors.at(-1) === surveyor) return undefined;
   return needsCopy(survey, keepDays, now()) ? undefined : survey;
 }
@@ -106,7 +106,7 @@ const needsCopy = (
 ): boolean => !isRestorable || Math.abs(nowMs - fullCopyAtMs) >= copyEveryMs(keepDays);
 
 async function renew(
-  { objects, folder, notes, keepDays, origin, through, now, takeBackup, report }: Upkeep,
+  { objects, folder, notes, keepDays, origin, through, now, takeBackup, report }: MaintenanceOptions,
   findings: Findings,
   survey: ArchiveSurvey,
 ): Promise<void> {

@@ -8,7 +8,7 @@ import type { Origin } from "../../backup/metadata.ts";
 import { MemoryObjects } from "../objects/objects.test-support.ts";
 import { encodeSegment, segmentOf } from "../objects/segment.ts";
 import { takeInventory } from "./inventory.ts";
-import { keepUp } from "./upkeep.ts";
+import { maintainArchive } from "./maintain-archive.ts";
 
 /** An archive with one entry in each segment. */
 class Archive {
@@ -22,8 +22,8 @@ class Archive {
     await this.objects.put(segmentOf(this.index, entry, Date.now()).key, bytes);
   }
 
-  upkeep(): Promise<void> {
-    return keepUp({
+  maintain(): Promise<void> {
+    return maintainArchive({
       ...{ objects: this.objects, keepDays: 3, through: this.index, origin: {} as Origin, now: Date.now },
       ...{ notes: new MemoryObjects(), folder: "archive", surveyor: "only" },
       takeBackup: async (output) => {
@@ -51,7 +51,7 @@ test("there is a full copy of each day, and nothing older than the oldest moment
     for (let i = 0; i < count; i++) {
       t.mock.timers.tick(dayMs / 2);
       await archive.ship();
-      await archive.upkeep();
+      await archive.maintain();
     }
   };
   await halfDays(12);
@@ -66,12 +66,12 @@ test("there is a full copy of each day, and nothing older than the oldest moment
 test("a gap is followed by a full copy, and stays in the report", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 1_000 });
   const archive = new Archive();
-  await archive.upkeep();
+  await archive.maintain();
   t.mock.timers.tick(1_000);
   await archive.ship();
   archive.index++;
   t.mock.timers.tick(1_000);
-  await archive.upkeep();
+  await archive.maintain();
   assert.deepEqual(archive.survey, {
     isRestorable: true,
     surveyedAtMs: 3_000,
@@ -86,11 +86,11 @@ test("a clock that is far ahead deletes nothing, and neither a full nor a locked
   for (const days of [0, 1, 1]) {
     t.mock.timers.tick(days * dayMs);
     await archive.ship();
-    await archive.upkeep();
+    await archive.maintain();
   }
   t.mock.timers.tick(365 * dayMs);
   await archive.ship();
-  await archive.upkeep();
+  await archive.maintain();
   assert.equal(await archive.contents(), "copies 1,2,3,4; log 1,2,3,4");
 
   t.mock.timers.tick(dayMs);
@@ -98,10 +98,10 @@ test("a clock that is far ahead deletes nothing, and neither a full nor a locked
   const refuse = (method: "put" | "delete") =>
     t.mock.method(archive.objects, method, () => Promise.reject(new Error(method)));
   const locked = refuse("delete");
-  await assert.rejects(archive.upkeep(), /delete/);
+  await assert.rejects(archive.maintain(), /delete/);
   assert.equal(await archive.contents(), "copies 1,2,3,4,5; log 1,2,3,4,5");
   locked.mock.restore();
   refuse("put");
-  await assert.rejects(archive.upkeep(), /put/);
+  await assert.rejects(archive.maintain(), /put/);
   assert.equal(await archive.contents(), "copies 2,3,4,5; log 3,4,5");
 });
