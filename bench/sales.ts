@@ -32,7 +32,7 @@ const { values } = parseArgs({
   options: { orders: { type: "string", default: "10000000" }, items: { type: "string", default: "100000" } },
 });
 const [orders, items] = [Number(values.orders), Number(values.items)];
-/** Of the applied orders. A replica under load writes groups of this size. */
+/** The applied orders come in groups. A replica under load writes groups of this size. */
 const [groups, ordersPerGroup] = [40, 10_000];
 const applied = groups * ordersPerGroup;
 const [firstDay, days] = [Date.parse("2025-01-01") / dayMs, 730];

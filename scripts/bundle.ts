@@ -31,7 +31,7 @@ const programs: Readonly<Record<string, readonly string[]>> = {
 /** Files that the programs read from their own folder. */
 const documents = ["src/ui/manual/reference.html", "src/ui/manual/manual.css"];
 
-/** Of the command line only this part keeps running. It never needs the other subcommands. */
+/** Only this part of the command line keeps running. It never needs the other subcommands. */
 const supervisor = "src/cli/subcommands/up.ts";
 
 /** Parts that are needed only at the start. Loading them later would only cost memory. */
@@ -44,7 +44,7 @@ const startParts = [
   "src/storage/archive/shipping/start-archiver.ts",
 ];
 
-/** Before the processes write their compile cache (src/cli/programs/run-role.ts). */
+/** This delay ends before the processes write their compile cache (src/cli/programs/run-role.ts). */
 const partsAfterMs = 2_500;
 
 /**

@@ -15,7 +15,7 @@ import { type Outcome, outcomes, type Story, type Tally } from "./tally.ts";
 export interface RankCheck {
   /** Buyers who were told a rank. */
   readonly buyers: number;
-  /** Those of them with a ticket from before the opening. */
+  /** How many of these buyers have a ticket from before the opening. */
   readonly early: number;
   /** The number of buyers with any rank that does not follow from the published seed. */
   readonly wrong: number;

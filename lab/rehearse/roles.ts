@@ -10,7 +10,7 @@ export interface Role {
   readonly kind: BuyerKind;
   /** Relative to the opening, in units of the time before it: from -1 on. */
   readonly arrives: number;
-  /** In the same way, if the buyer leaves at a time. The other leaving buyers go when they are admitted. */
+  /** When the buyer leaves, on the scale of `arrives`. The other leaving buyers go when they are admitted. */
   readonly leaves: number | undefined;
   readonly pays: "on-time" | "late" | "twice" | "never";
   readonly joinsWaitingList: boolean;

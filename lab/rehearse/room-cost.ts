@@ -6,7 +6,7 @@ import type { Market } from "../harness/market.ts";
 export interface RoomCost {
   /** Entries with a command of the room. */
   readonly entries: number;
-  /** Those of them that have nothing else, not even the tick that the leader logs every second anyway. */
+  /** How many of these entries have nothing else, not even the tick that the leader logs every second anyway. */
   readonly ownEntries: number;
   readonly commands: number;
   /** The most commands of the room from one tick to the next. */

@@ -144,7 +144,7 @@ export interface LiveItem {
   readonly name: string;
   readonly available: number;
   readonly held: number;
-  /** Of a variant, such as `{ size: "42" }`. */
+  /** The options of a variant, such as `{ size: "42" }`. */
   readonly options?: Readonly<Record<string, string>>;
 }
 

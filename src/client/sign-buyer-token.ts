@@ -5,7 +5,7 @@ export interface BuyerTokenOptions {
   readonly secret: string;
   /** Your id for the buyer: 1 to 128 characters in Unicode's form NFC. It becomes the `customer` of their holds. */
   readonly customer: string;
-  /** For how many seconds the token is valid; default 3,600, at most a day. */
+  /** How many seconds the token is valid; default 3,600, at most a day. */
   readonly expiresIn?: number;
 }
 

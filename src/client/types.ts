@@ -212,7 +212,7 @@ export interface Refused {
   readonly priceMinor: number | undefined;
   /** The order that the request is about, or that the hold has become. */
   readonly order: number | undefined;
-  /** For how many seconds the units can be held at most, if that was the reason. */
+  /** How many seconds the units can be held at most, if that was the reason. */
   readonly secondsLeft: number | undefined;
   /** The item that the refusal is about. */
   readonly name?: string;

@@ -97,7 +97,7 @@ export interface FrontendConfig {
   readonly listen: Address;
   /** Present: connections speak TLS, with the certificate of `ProcessHost`, except those to this port of the supervisor. */
   readonly tls?: { readonly plainPort: number };
-  /** For how long a client's idle connection stays open. */
+  /** How long a client's idle connection stays open. */
   readonly keepAliveMs?: number;
   /** Number of replies that it caches; 0: it has no cache and requests no lease; unset: its memory is the bound. */
   readonly cache?: number | undefined;

@@ -21,7 +21,7 @@ export interface Fact {
 export interface Audit {
   /** The facts that the market does not know. */
   readonly lacking: ReadonlySet<Fact>;
-  /** Those that it would do again. */
+  /** The facts that the market would carry out again. */
   readonly repeatable: ReadonlySet<Fact>;
 }
 

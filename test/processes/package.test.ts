@@ -27,7 +27,7 @@ import { isFullDepth } from "./market.test-support.ts";
 import { root, signalGroup, Terminal } from "./terminal.test-support.ts";
 
 const quickly = "--prefer-offline --no-audit --no-fund";
-/** On a busy machine, and with nothing kept from before. */
+/** This timeout allows for a busy machine and empty caches. */
 const installWithinMs = 200_000;
 const tsc = join(root, "node_modules/.bin/tsc");
 const esbuild = join(root, "node_modules/.bin/esbuild");
@@ -235,7 +235,7 @@ test("an older Node hands over to the project's own, or tells what is needed, wh
     /no file no such file/,
   );
   const up = await terminal.start(`exec ${bazaar} up --port 0 --standalone`);
-  // As a service manager stops it: the signal goes to this process alone.
+  // A service manager sends the signal to this process alone.
   up.child.kill("SIGTERM");
   assert.deepEqual(await once(up.child, "close"), [0, null]);
   assert.deepEqual(terminal.pidsSeen.filter(isAlive), []);
@@ -284,7 +284,7 @@ if (isFullDepth) {
     assert.equal(installed(other.directory).join("\n"), installed(terminal.directory).join("\n"));
     assert.match(await other.run("npx --no-install bazaar --version"), /^\d+\.\d+\.\d+\n$/);
 
-    // As it is where npm may not run scripts.
+    // This folder is missing where npm may not run scripts.
     rmSync(join(other.directory, "node_modules/bazaar/dist"), { recursive: true });
     assert.match(
       await other.run("npx --no-install bazaar up 2>&1 || test $? -eq 2"),

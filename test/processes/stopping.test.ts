@@ -88,7 +88,7 @@ const ways: readonly (readonly [name: string, isTerminal: boolean, tell: (starte
     false,
     ({ up }) => {
       const all = descendants(up.child);
-      // Those of the market first: they have to wait for the supervisor's word.
+      // The market's processes come first: they have to wait for the supervisor's word.
       for (const pid of all.toReversed()) process.kill(pid, "SIGTERM");
       // Some service managers send SIGHUP too. npm does not know this signal.
       for (const pid of all.slice(1)) process.kill(pid, "SIGHUP");

@@ -179,7 +179,7 @@ export async function proveOrdersFirst(
   // One pause of the machine decides the p99 of a short measurement, and must not be blamed on the load.
   for (const [name, measured] of alone)
     judge(name, measured.orders, Math.max(first.orders.p99Ms, last.orders.p99Ms));
-  // For the long one, neither a lucky quiet measurement nor a disturbed one sets the limit.
+  // For the long measurement, neither a lucky quiet measurement nor a disturbed one sets the limit.
   const [, medianMs = 0] = [first, between, last].map((quiet) => quiet.orders.p99Ms).sort((a, b) => a - b);
   findings.figure("quiet: median p99 of orders", `${medianMs} ms`);
   if (all !== undefined) judge("all at once", all.orders, medianMs);

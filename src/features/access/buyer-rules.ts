@@ -57,7 +57,7 @@ export function unitsRefusal(market: Market, buyer: string, requested: number): 
   return { reason: "buyer-limit", limit: "units", allowed, available, ticks };
 }
 
-/** For how many of the requested ticks the buyer may hold these items from now on. Refuses if that is not beyond `heldUntil`. */
+/** How many of the requested ticks the buyer may hold these items from now on. Refuses if that is not beyond `heldUntil`. */
 function allowedTicks(
   market: Market,
   buyer: string,

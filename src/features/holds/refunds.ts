@@ -65,7 +65,7 @@ export const paymentRefused = keyedByHold(
   }),
 );
 
-/** For how long after its end a hold can be taken again: 30 days. */
+/** How long after its end a hold can be taken again: 30 days. */
 const retakeTicks = 30 * 24 * 60 * 60;
 
 export const retakeBefore = ({ marks }: HoldRow, end: HoldEnd): number =>

@@ -26,7 +26,7 @@ const unitsMax = outsideBody(integer(1, holdRequestLimits.unitsMax, "a limit on 
 
 export const holdBody = {
   ...linesBody,
-  /** For how long the units are held. */
+  /** How long the units are held. */
   ticks,
   /** A repeated request brings another random id, and gets the first hold. */
   hold: outsideBody(hash),
@@ -61,7 +61,7 @@ export const changeBody = {
   version: expectations.version,
   unitsMax,
   admission: linesBody.admission,
-  /** For how long from now this client may hold added units. Absent: for as long as the hold lasts. */
+  /** How long from now this client may hold added units. Absent: for as long as the hold lasts. */
   ticksMax: outsideBody(optional(2, ticks)),
 };
 

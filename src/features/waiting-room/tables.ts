@@ -140,7 +140,7 @@ export const thresholdOf = ({ waves }: SaleRow): number => waves.at(-1)?.below ?
 export const missedBelow = ({ waves }: SaleRow, ticks: number): number =>
   waves.findLast(({ expires }) => expires <= ticks)?.below ?? 0;
 
-/** For how many more ticks the rank is admitted, unless it is not yet or no longer. */
+/** How many more ticks the rank is admitted, unless it is not yet or no longer. */
 export function standingOf({ waves }: SaleRow, rank: number, ticks: number): number | "waiting" | "missed" {
   const wave = waves.find(({ below }) => rank < below);
   if (wave === undefined) return "waiting";

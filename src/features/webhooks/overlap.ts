@@ -1,2 +1,2 @@
-/** For how long deliveries are also signed with the previous secret after a rotation. */
+/** How long deliveries are also signed with the previous secret after a rotation. */
 export const overlapSeconds = { default: 24 * 60 * 60, max: 30 * 24 * 60 * 60 } as const;

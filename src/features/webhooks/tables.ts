@@ -12,7 +12,7 @@ export const webhookRules = ruleSet(
     webhooksMax: 0,
     /** A front-end loses its claim to a webhook when it has reported nothing for so long. */
     webhookClaimTicks: 15,
-    /** For how long a change is tried again before its webhook has failed. */
+    /** How long a change is tried again before its webhook has failed. */
     webhookRetryTicks: 3 * 24 * 60 * 60,
   },
   { [journalSince]: { webhooksMax: 20 } },

@@ -44,7 +44,10 @@ export function* erasuresIn(journal: readonly JournalRow[]): Iterable<Erasure> {
 
 const personalTexts = new Set(["customer", "reference", "payment", "tracking", "metadata"]);
 
-/** Also erases the texts in an order's `details` and a hold's `marks`, and removes these fields if nothing is left of them. */
+/**
+ * Removes a row's customer and reference. It also erases the texts in an order's `details` and a hold's `marks`, and
+ * removes these fields if nothing is left of them.
+ */
 export function withoutCustomer<Row extends Omit<PersonalRow, "position">>(
   row: Row,
 ): Omit<Row, "customer" | "reference"> {

@@ -19,7 +19,7 @@ export interface NamedItem {
   topic: string | undefined;
   sku: string | undefined;
   terms: StoredTerms | undefined;
-  /** Only `setLinks` may change them. */
+  /** Only `setLinks` may change the links. */
   links: ItemLinks | undefined;
 }
 

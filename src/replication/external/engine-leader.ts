@@ -67,7 +67,7 @@ export class EngineLeader {
     return this.#last;
   }
 
-  /** For how long the engine has confirmed nothing. */
+  /** How long the engine has confirmed nothing. */
   get unconfirmedMs(): number {
     return performance.now() - this.#confirmedAt;
   }

@@ -53,7 +53,7 @@ export class RecordWriter {
     return this.#newest.bytes - this.#newest.baseBytes;
   }
 
-  /** For how long there was no newer record. */
+  /** How long there was no newer record. */
   get silentMs(): number {
     return performance.now() - this.#newsAt;
   }

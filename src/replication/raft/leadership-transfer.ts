@@ -26,7 +26,7 @@ import { raftTimes } from "./raft-times.ts";
 
 /** A follower counts as caught up if it lacks at most this many entries. */
 const caughtUpEntries = 1_000;
-/** By how much longer than the fastest follower the preferred one may take to answer. */
+/** How many times longer than the fastest follower the preferred one may take to answer. */
 const slowerFactorMax = 2;
 const slowerMsMax = 20;
 /** How long the target may take to win its election. */

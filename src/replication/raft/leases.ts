@@ -89,7 +89,7 @@ function removeExpired({ now }: Raft, { leases }: LeaderState): void {
   for (const [holder, { expiresAt }] of leases) if (expiresAt <= now) leases.delete(holder);
 }
 
-/** For how many milliseconds a lease could be granted now. */
+/** How many milliseconds a lease could be granted now. */
 function grantableMs({ config, commit, now }: Raft, leaderState: LeaderState): number {
   // A lease needs a confirmed round. The leader must also know everything that former leaders may have committed.
   if (

@@ -1,4 +1,4 @@
-/** For how long a replica can do without ticks, if no other input comes. Waking up is most of what an idle market costs. */
+/** Computes how long a replica can do without ticks, if no other input comes. Waking up is most of what an idle market costs. */
 import type { Raft } from "./raft.ts";
 import { silentSince } from "./raft.ts";
 import { raftTimes } from "./raft-times.ts";

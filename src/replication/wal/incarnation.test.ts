@@ -27,7 +27,7 @@ test("every start gets a higher number than all earlier ones, whatever crashes a
       else files.die();
     }
   }
-  assert.ok(deaths > 50, `${deaths} lives ended before they had their number`);
+  assert.ok(deaths > 50, `${deaths} incarnations ended before they had their number`);
 });
 
 test("a damaged number is an error: counting does not restart from 1", async () => {

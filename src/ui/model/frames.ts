@@ -63,7 +63,7 @@ export interface ShopperState {
   /** Rounds a second, all clients together. */
   readonly rate: number;
   readonly placed: number;
-  /** Of these, how many the checkers have examined. */
+  /** How many of the placed orders the checkers have examined. */
   readonly judged: number;
   /** Requests that failed although a majority of the replicas worked. */
   readonly errors: number;

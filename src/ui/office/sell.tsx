@@ -51,7 +51,7 @@ const screens: readonly SellScreen[] = [
   { path: "/webhooks", title: "Webhooks", scopes: ["admin"], Page: Webhooks },
 ];
 
-/** Only the search box leads to it. */
+/** Only the search box leads to this screen. */
 const results: SellScreen = { path: "/search", title: "Search", scopes: anyScope, Page: Search };
 
 const messageMs = { here: 10_000, elsewhere: 3_000 } as const;

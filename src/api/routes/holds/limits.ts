@@ -38,7 +38,7 @@ export function longestHold({ context, exchange }: AnyCall, limits: Limits, requ
   return refused.reason === "invalid-token" ? refused : Math.min(ticksMax, secondsWithoutToken);
 }
 
-/** For how long this client may hold units that it adds to a hold. The shop has no such limit. */
+/** How long this client may hold units that it adds to a hold. The shop has no such limit. */
 export function addedUnitsLimit({ context, exchange }: AnyCall): { readonly ticksMax?: number } {
   const isLimited =
     (context.replicas.rules?.version ?? 1) >= integritySince &&

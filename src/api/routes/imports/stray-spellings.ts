@@ -21,7 +21,7 @@ export interface StraySpelling {
 const plainKey = (title: string): string => nameKey(title.normalize("NFKC").replace(/[.。]$/, ""));
 
 export class StraySpellings {
-  /** By `nameKey`. */
+  /** The keys come from `nameKey`. */
   readonly #titles = new Map<string, Title>();
   readonly #unusual: Title[] = [];
 

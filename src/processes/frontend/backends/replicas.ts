@@ -95,7 +95,7 @@ export interface ReplicasHost {
   beforeFlush(): void;
   /** Called on every tick of the one timer, after deadlines were checked. */
   afterTick(nowMs: number): void;
-  /** For how long the host needs no tick, unless something is sent meanwhile. */
+  /** How long the host needs no tick, unless something is sent meanwhile. */
   restMs(nowMs: number): number;
 }
 

@@ -314,7 +314,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     if (due !== undefined) this.#host.sendRequest(due.link, due.request);
   }
 
-  /** For how long `tick` has nothing to do. */
+  /** How long `tick` has nothing to do. */
   restMs(nowMs: number): number {
     if (this.waiting > 0) return 0;
     return this.isWanted ? Math.max(0, this.#lease.nextRequestMs - nowMs) : Number.POSITIVE_INFINITY;

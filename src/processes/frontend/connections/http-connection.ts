@@ -35,7 +35,7 @@ export interface ConnectionHost {
   /** Undefined: the connection is beyond the limit. */
   readonly slot: Slot | undefined;
   readonly polls: PollQueue;
-  /** For how long an idle connection stays open. */
+  /** How long an idle connection stays open. */
   readonly keepAliveMs: number;
   now(): number;
 }

@@ -127,9 +127,9 @@ test("a process that is killed, started and stopped immediately stays down", asy
 
 test("a replica that exits by itself, as after a failed fsync, is restarted each time", async (t) => {
   const { process: supervised, ready } = start(t, failing);
-  for (let lives = 1; lives <= 4; lives++) {
+  for (let starts = 1; starts <= 4; starts++) {
     await ready();
-    assert.equal(supervised.restarts, lives - 1);
+    assert.equal(supervised.restarts, starts - 1);
     assert.equal(supervised.life, "ready");
     supervised.set({ kind: "watch", on: true });
     supervised.set({ kind: "watch", on: false });

@@ -83,7 +83,7 @@ export class DirectoryObjects implements Objects {
     }
   }
 
-  /** Also lists the `.part` files of interrupted writes, so that they are deleted with their neighbours. */
+  /** The list includes the `.part` files of interrupted writes, so that they are deleted with their neighbours. */
   async *list(folder: string, after = ""): AsyncGenerator<string> {
     for (const name of await this.#names(folder)) {
       const key = folder + name;

@@ -109,7 +109,7 @@ export class Shipper {
     return this.#isVerified && !this.#hasOtherHistory;
   }
 
-  /** For how long the oldest command that is not known to be in the archive has waited. Ticks do not count. */
+  /** How long the oldest command that is not known to be in the archive has waited. Ticks do not count. */
   get lagMs(): number {
     return this.#commands.ageMs(this.#isLocated ? this.#cursor : -1, this.#host.now());
   }
