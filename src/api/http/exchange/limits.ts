@@ -186,6 +186,11 @@ export const httpLimits = {
   evictableAfterMs: 1_000,
   /** If idle connections that are not spared take more than this share, the oldest can be closed sooner. */
   newcomersShare: 1 / 8,
+  /**
+   * With more than this share of them busy, the number of waiting polls and handshakes stops growing. It exceeds the share of
+   * live streams, and leaves more than `newcomersShare`.
+   */
+  busyShare: 13 / 16,
   /** Connections that wait in the kernel to be accepted. A client that finds this queue full retries only after a second. */
   backlog: 4_096,
   /** File descriptors reserved for everything except client connections. */

@@ -5,6 +5,7 @@ import { connect, type Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import type { Peer } from "../../../api/http/exchange/caller.ts";
+import { liveLimits } from "../../../api/routes/live/limits.ts";
 import { until } from "../testing/fake-world.test-support.ts";
 import { listenerFor } from "../testing/listener.test-support.ts";
 
@@ -106,4 +107,15 @@ test("a waiting poll keeps its late body and the request behind it, also after t
   await Promise.race(ahead);
   assert.equal((await text(last.end(`{}${get("/behind")}`))).match(/200 OK/g)?.length, 2);
   assert.deepEqual(log.slice(-2), ["/sales/late/queue", "/behind"]);
+});
+
+test("waiting polls do not take the connections that live streams leave for orders", async (t) => {
+  const { connections, log, open, used } = await serve(t, 64);
+  const streams = connections.max * liveLimits.connectionShare;
+  for (let i = 0; i < streams; i++) open().write(get("/never"));
+  await until("all streams", () => log.length === streams);
+  await Promise.all(
+    Array.from({ length: 60 }, (_, i) => used(i % 20 === 19 ? "/holds" : "/sales/drop/queue")),
+  );
+  assert.equal(connections.refusals, 0);
 });

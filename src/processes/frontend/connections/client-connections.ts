@@ -75,6 +75,11 @@ export class ClientConnections {
     return this.#open > this.max * httpLimits.crowdedShare;
   }
 
+  /** Whether so many connections are busy that soon none could be closed for a new one. */
+  get areMostBusy(): boolean {
+    return this.#open - this.#ordinary.count - this.#spared.count > this.max * httpLimits.busyShare;
+  }
+
   /** Counts a new connection until it closes. Undefined: it is refused, and may be destroyed already. */
   add(socket: Socket): Slot | undefined {
     if (this.#open >= this.max && !this.#evict()) {

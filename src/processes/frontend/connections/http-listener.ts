@@ -63,7 +63,7 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   const open = new Set<HttpConnection>();
   /** The connections that Node's server knows, by their streams. One beyond the limit is not served. */
   const attached = new Map<Duplex, { readonly connection: HttpConnection; readonly isServed: boolean }>();
-  const polls = new PollQueue(now, connections.max);
+  const polls = new PollQueue(now, connections);
   let draining = false;
   let keepsAlive = true;
 

@@ -5,6 +5,7 @@
  * Node takes one connection from the kernel's accept queue in each turn, and that queue has no priorities. Slices are therefore
  * put off while connections arrive: the crowd then waits here, where a checkout can pass it.
  */
+import type { ClientConnections } from "./client-connections.ts";
 import type { RequestHead } from "./request-head.ts";
 
 /** Polls get half as long as other work took since the last slice, within these bounds, so that it cannot starve them. */
@@ -40,6 +41,7 @@ class Tasks {
 
 export class PollQueue {
   readonly #now: () => number;
+  readonly #connections: ClientConnections;
   readonly #waitingMax: number;
   /** A connection has at most one poll here, which bounds their number. */
   readonly #polls = new Tasks();
@@ -52,9 +54,10 @@ export class PollQueue {
   #hasAccepted = false;
   #postponedTurns = 0;
 
-  constructor(now: () => number, connectionsMax: number) {
+  constructor(now: () => number, connections: ClientConnections) {
     this.#now = now;
-    this.#waitingMax = waitingShare * connectionsMax;
+    this.#connections = connections;
+    this.#waitingMax = waitingShare * connections.max;
   }
 
   noteAccepted(): void {
@@ -63,13 +66,16 @@ export class PollQueue {
 
   add(answer: Task): void {
     this.#polls.add(answer);
+    // A connection that waits here cannot be closed for a new one, and live streams may have most of the others.
+    if (this.#connections.areMostBusy) this.#polls.runOldest();
     this.#schedule();
   }
 
   /** Each slice begins one handshake, which costs about as much as all its polls. */
   addHandshake(begin: Task): void {
     this.#handshakes.add(begin);
-    if (this.#handshakes.size > this.#waitingMax) this.#handshakes.runOldest();
+    if (this.#handshakes.size > this.#waitingMax || this.#connections.areMostBusy)
+      this.#handshakes.runOldest();
     this.#schedule();
   }
 
