@@ -48,6 +48,8 @@ test("orders get the same replies as through Node's server", async (t) => {
     order(one),
     order(one, json, "/api/orders"),
     order(one, json, "/orders/"),
+    order(one, json, "/%6Frders"),
+    order(one, json, "/orders%C3"),
     order(one, json, "/orders?limit=1"),
     order(one, `Accept: */*\r\n${json}Connection: keep-alive\r\n`),
     order(one, `${json}Connection: close\r\n`),

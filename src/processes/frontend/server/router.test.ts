@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { raw, shareWorld } from "../testing/fake-world.test-support.ts";
+import { Router, type ServedRoute } from "./router.ts";
 
 const world = shareWorld({
   token: "sesame",
@@ -71,4 +72,10 @@ test("a request may give the whole URL", async () => {
   const request =
     "GET http://a.example/stocks/FishCo HTTP/1.1\r\nHost: a.example\r\nConnection: close\r\n\r\n";
   assert.match(await raw(world.port, request), /^HTTP\/1\.1 200 [\s\S]*"name":"FishCo"/);
+});
+
+test("polls take the direct path whatever their sale is called", () => {
+  const router = new Router([{ method: "POST", path: "/sales/:name/queue", isDirect: true } as ServedRoute]);
+  for (const segment of ["drop", "Summer drop", "Zoë's (no. 2)!", "50 % / 50 %"].map(encodeURIComponent))
+    assert.equal(router.findDirect(`/api/-/sales/${segment}/queue`)?.segment, segment);
 });

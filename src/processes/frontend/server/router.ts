@@ -47,6 +47,8 @@ function partAt(path: string, place: number): string {
 const yieldingSince = 6;
 
 const directUrlsMax = 1_000;
+/** A path whose parts are written as by `encodeURIComponent`. A sale's name may have any characters. */
+const usualPath = /^(?:\/[\w.!~*'()%-]+)+$/;
 
 const firstPart = (path: string): string | undefined => path.split("/")[1];
 
@@ -97,8 +99,14 @@ export class Router {
   /** The route of a `POST`, if it is direct and the URL is spelt in the usual way. */
   findDirect(url: string): RouteMatch | undefined {
     const known = this.#direct.get(url);
-    if (known !== undefined || !/^(?:\/[\w-]+)+$/.test(url)) return known;
-    const found = this.find("POST", url);
+    if (known !== undefined || !usualPath.test(url)) return known;
+    let found: RouteMatch | undefined;
+    try {
+      found = this.find("POST", url);
+    } catch {
+      // The ordinary path explains the malformed escape.
+      return undefined;
+    }
     if (found?.route.isDirect !== true) return undefined;
     if (this.#direct.size >= directUrlsMax) this.#direct.clear();
     this.#direct.set(url, found);
