@@ -117,13 +117,13 @@ export interface CallOf<Kind extends keyof Requests> {
 }
 export type Call = { [Kind in keyof Requests]: CallOf<Kind> }[keyof Requests];
 
-/** What an `admit` says of the sale that was created at the position `sale`. It admits the ranks below `below`. */
 /** Nobody from `rank` on is admitted before the tick `until`. */
 export interface Barrier {
   readonly rank: number;
   readonly until: number;
 }
 
+/** What an `admit` says of the sale that was created at the position `sale`. It admits the ranks below `below`. */
 export interface Threshold {
   readonly sale: number;
   readonly below: number;

@@ -214,6 +214,10 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
         {isRunning && (
           <DialogButton label="End the sale" kind="danger" run={() => change("end")}>
             <p>The queue is dissolved, and anybody can buy what is left. An ended sale cannot be resumed.</p>
+            <p>
+              In a queue of many thousands, buyers hear of the end up to ten minutes late. Let a new sale for
+              them open after that.
+            </p>
           </DialogButton>
         )}
       </Heading>
@@ -241,6 +245,9 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
                     <>
                       <Badge status={sale.status} />
                       {sale.status === "paused" && " Nobody more is admitted, and nobody loses their place."}
+                      {sale.admitsIn !== undefined &&
+                        sale.status === "open" &&
+                        ` Admissions wait ${formatInteger(sale.admitsIn)} s, until all waiting buyers have checked their places.`}
                     </>,
                   ],
                   ["Opening", when(sale.opensAt)],
