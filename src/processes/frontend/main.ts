@@ -168,6 +168,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
   const routeContext: RouteContext = {
     ...{ ...context, ...services, config, items, pages, lease: leased, maxQuantity: market.maxQuantity },
     connectionsMax: connections.max,
+    backlogSinceMs: () => connections.backlogSinceMs,
     lookups: new RowLookups(services, leased),
     exports: new Exports(context, services, config.cluster),
     emit: (event) => host.emit(event),

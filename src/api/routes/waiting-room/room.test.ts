@@ -10,8 +10,10 @@ import { seededRandom } from "../../../lib/random.ts";
 import { ticks } from "../../../lib/units.ts";
 import { marketState } from "../../../market/state/market.ts";
 import { StoredRowCache } from "../../../market/state/stored-rows.ts";
+import type { RouteContext } from "../../http/route-context.ts";
 import { IdempotencyKeys } from "../../http/writes/idempotency-keys.ts";
 import { Room } from "./room.ts";
+import { Rooms } from "./rooms.ts";
 import { lotOf, readTicket, seedOf } from "./ticket.ts";
 
 const keys = new IdempotencyKeys("ab".repeat(32));
@@ -174,6 +176,34 @@ test("when a host dies with the leader, the next one waits for that front-end's 
 test("buyers are not taken for gone and passed while an overloaded market answers all of them late", () => {
   const { admitted } = play({ buyers: 1_500, units: 100, late: 0.3, backlogMs: 20_000 });
   assert.ok(admitted < 180, `${admitted} admitted`);
+});
+
+test("an overdue buyer is counted while polls wait at the front-end, for up to ten minutes", () => {
+  const shop = openShop();
+  const { market } = shop;
+  const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
+  shop.run([{ kind: "create-sale", id: inSession(0), ...sale }]);
+  const countedAt = (nowMs: number, backlogSinceMs?: number): number | undefined => {
+    const context: Partial<RouteContext> = {
+      idempotencyKeys: keys,
+      now: () => 0,
+      backlogSinceMs: () => backlogSinceMs,
+    };
+    const rooms = new Rooms(context as RouteContext);
+    let counted: number | undefined;
+    rooms.reads.ask = (query, then) => {
+      assert.ok(query.kind === "sale");
+      counted = query.report?.census.near.length;
+      then({ views: sales.queries[0].run(market, query), more: false, position: market.position });
+    };
+    rooms.find("drop", (room) => (room as Room).visit("ann", undefined, 0));
+    rooms.tick(nowMs);
+    return counted;
+  };
+  assert.equal(countedAt(300_000), 0);
+  assert.equal(countedAt(300_000, 500), 1);
+  assert.equal(countedAt(300_000, 200_000), 0, "she had left before the backlog began");
+  assert.equal(countedAt(700_000, 500), 0);
 });
 
 test("after an outage of all front-ends, the first who return do not move the threshold past the others", () => {

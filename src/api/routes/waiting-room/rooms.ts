@@ -9,6 +9,8 @@ import { SaleReads } from "./sale-reads.ts";
 const reportEveryMs = 500;
 /** An empty room is closed after this time without a request. */
 const idleMs = 10_000;
+/** A backlog keeps overdue buyers in the census for at most so long. Those who have really left slow the sale meanwhile. */
+const backlogMsMax = 600_000;
 
 /** `unknown`: there is no such sale. `unavailable`: no leader has answered. */
 type Found = Room | "unknown" | "unavailable";
@@ -67,10 +69,16 @@ export class Rooms implements Background {
   }
 
   #ask(name: string, slot: Slot, sentMs: number): void {
-    const { idempotencyKeys, now } = this.#context;
+    const { idempotencyKeys, now, backlogSinceMs } = this.#context;
     const { room, waiting } = slot;
     Object.assign(slot, { askedMs: sentMs, isAsking: true, waiting: [] });
-    const report = room && { sale: room.view.sale.id, frontend: room.id, census: room.takeCensus(sentMs) };
+    // An overdue buyer's poll may be in the backlog. If they counted as gone, the threshold would pass them uncounted.
+    const caughtUpMs = Math.max(backlogSinceMs() ?? sentMs, sentMs - backlogMsMax);
+    const report = room && {
+      sale: room.view.sale.id,
+      frontend: room.id,
+      census: room.takeCensus(caughtUpMs),
+    };
     const query = { kind: "sale", name, withCensus: true, ...(report && { report }) } as const;
     this.reads.ask(query, (answer) => {
       const rows = answer?.views;

@@ -88,14 +88,16 @@ for (const path of ["/direct", "/node"]) {
 }
 
 test("a hold on a new connection overtakes polls that arrived before it, and all are answered", async (t) => {
-  const { log, ask, used } = await serve(t, 100);
+  const { connections, clock, log, ask, used } = await serve(t, 100);
   const buyers = await Promise.all(Array.from({ length: 60 }, () => used("/")));
   log.length = 0;
+  const beganMs = clock.ms;
   await Promise.all([
     ...buyers.map((buyer, i) => ask(buyer, `/sales/${i % 2 ? "node" : "drop"}/queue`)),
-    used("/holds"),
+    used("/holds").then(() => assert.equal(connections.backlogSinceMs, beganMs)),
   ]);
   assert.ok(log.indexOf("/holds") < 20, `${log.indexOf("/holds")} polls went first`);
+  await until("the backlog to end", () => connections.backlogSinceMs === undefined);
 });
 
 test("a waiting poll keeps its late body and the request behind it, also after the client's end", async (t) => {

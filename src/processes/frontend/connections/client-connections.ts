@@ -35,6 +35,8 @@ interface IdleSlots {
 
 export class ClientConnections {
   readonly max: number;
+  /** `PollQueue` sets it while polls or handshakes wait there, and until the kernel's accept queue is empty too. */
+  backlogSinceMs: number | undefined;
   readonly #now: () => number;
   readonly #warn: (message: string) => void;
   /** It includes connections that have not completed a handshake or the head of a request. */

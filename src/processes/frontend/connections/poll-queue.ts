@@ -90,8 +90,9 @@ export class PollQueue {
   }
 
   #schedule(): void {
-    if (this.#scheduledMs !== undefined || this.#waiting === 0) return;
+    if (this.#scheduledMs !== undefined) return;
     this.#scheduledMs = this.#now();
+    this.#connections.backlogSinceMs ??= this.#scheduledMs;
     setImmediate(this.#endTurn);
   }
 
@@ -108,7 +109,8 @@ export class PollQueue {
     this.#runSlice(nowMs + Math.min(sliceMs.max, Math.max(leastMs, waitedMs / 2)));
     this.#postponedTurns = 0;
     this.#scheduledMs = undefined;
-    this.#schedule();
+    if (hasAccepted || this.#waiting > 0) this.#schedule();
+    else this.#connections.backlogSinceMs = undefined;
   };
 
   #runSlice(untilMs: number): void {
