@@ -98,6 +98,8 @@ export const policies = {
       endBoughtEntries,
     ],
     "keep-refund": [dropRefundedEntry],
+    "keep-shipped-hold": [],
+    "keep-shipped-key": [],
     "release-holds": [requeueWithdrawnOffer],
     "expire-holds": [],
 

@@ -1388,6 +1388,7 @@ export const refusalDetails = {
   "waiting-list-full": { parsers: {}, required: [] },
   "entry-not-found": { parsers: {}, required: [] },
   "refund-due": { parsers: {cause: f.text}, required: ["cause"] },
+  "shipped-before-restore": { parsers: {order: f.number}, required: ["order"] },
   "too-many-payments": { parsers: {}, required: [] },
   "hold-unloaded": { parsers: {}, required: [] },
   "invalid-ticket": { parsers: {}, required: [] },

@@ -66,6 +66,7 @@ test("every other reply throws", async (t) => {
     [ok(order), "undecided"],
     [refusal(404, "hold-not-found"), "undecided"],
     [refusal(409, "too-many-payments"), "undecided"],
+    [refusal(409, "shipped-before-restore", { order: 7 }), "undecided"],
     [refusal(409, "hold-expired"), "undecided"],
     [refusal(400, "invalid-request"), "undecided"],
     [refusal(422, "idempotency-key-reused"), "undecided"],

@@ -39,5 +39,8 @@ export const salesSince = 8;
  */
 export const integritySince = 9;
 
-/** A restore carries later shipments, refunds, returns and cancellations over, and marks them as copies. */
+/**
+ * A restore carries later shipments, refunds, returns and cancellations over, and marks them as copies. The request of a
+ * dropped order that was shipped is refused.
+ */
 export const correctionsSince = 10;

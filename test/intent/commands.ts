@@ -247,6 +247,8 @@ export const commands: { readonly [Kind in Command["kind"]]: Drawn<Kind> | strin
   "skip-orders": restore,
   "skip-items": restore,
   "keep-refund": restore,
+  "keep-shipped-hold": restore,
+  "keep-shipped-key": restore,
   refund: unrelated,
   "reverse-refund": unrelated,
   fulfill: unrelated,

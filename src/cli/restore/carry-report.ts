@@ -23,6 +23,10 @@ const dangers: Readonly<Record<UncarriedChange["reason"], string>> = {
     "have a refund, return or parcel from each of two markets, perhaps the same one twice",
 };
 
+/** The stock cannot fall below the units of open orders, and only the shop can choose which buyer goes without. */
+const shortageAdvice =
+  'If the shelves lack the units of an open order, cancel it with `"restock": false`. A plain cancellation would put the shipped units on sale.';
+
 function dangerText(uncarried: readonly UncarriedChange[], reason: UncarriedChange["reason"]): string[] {
   const orders = [...new Set(uncarried.filter((each) => each.reason === reason).map(({ order }) => order))];
   return orders.length === 0
@@ -47,7 +51,7 @@ export async function reportCarried(
       : ["A part of the archive could not be read, so its shipments and refunds are unknown."]),
     ...dangerText(uncarried, "beyond-damage"),
     ...dangerText(uncarried, "conflict"),
-    ...dangerText(uncarried, "not-written-off"),
+    ...dangerText(uncarried, "not-written-off").map((text) => `${text} ${shortageAdvice}`),
     ...doubts.flatMap((reason) => dangerText(uncarried, reason)),
   ];
   if (unexpected.length > 0) {

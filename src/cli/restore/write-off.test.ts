@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { findItem, named, order, tick, underKey } from "../../app/fixture.test-support.ts";
 import { activeHolds } from "../../app/reserved-stock.ts";
-import { type Command, latestRules } from "../../app/schema.ts";
+import { type Command, latestRules, type Reply } from "../../app/schema.ts";
 import { importRow } from "../../features/imports/import-rows.ts";
 import { areOffersPaused } from "../../features/waiting-lists/pause.ts";
 import { entriesTable } from "../../features/waiting-lists/tables.ts";
@@ -155,5 +155,78 @@ longTest(
     const restored = await shop.restore();
     await restored.run(tick);
     assert.deepEqual([stock(restored), stock(await restored.restore())], ["5 at default", "5 at default"]);
+  },
+);
+
+const settle = (id: number, reference = "paid") =>
+  command("settle-hold", { ...withId(id), reference, searched: Number.MAX_SAFE_INTEGER, recorded: 0 });
+
+/** The kind of each reply or the reason of its refusal, also if it is repeated for a key. */
+async function answers(shop: ArchivedShop, ...commands: Command[]): Promise<string> {
+  const text = (reply: Reply): string => {
+    if (reply.kind === "replayed" && reply.answer.outcome.kind === "reply")
+      return text(reply.answer.outcome.reply as Reply);
+    if (reply.kind !== "refused") return reply.kind;
+    const { refusal } = reply;
+    return refusal.reason === "shipped-before-restore" ? `shipped ${refusal.order}` : refusal.reason;
+  };
+  return (await shop.run(...commands)).map(text).join(", ");
+}
+
+test("the payment of a dropped order that was shipped is neither refunded nor ordered again", async (t) => {
+  const payments = () => [settle(1), settle(2), settle(3), settle(4)];
+  const restored = await rewound(
+    t,
+    [hold(1, 6), hold(2, 1), release(2), hold(4, 1)],
+    [hold(3, 1), ...payments(), settle(1, "twice"), settle(3, "twice"), ship(0), ship(1), ship(2)],
+  );
+  const shipped = "shipped 0, shipped 1, shipped 2";
+  for (const shop of [await restored.restore(), restored]) {
+    assert.equal(await answers(shop, ...payments()), `${shipped}, placed`);
+    assert.equal(await answers(shop, confirm(1), confirm(2), confirm(3)), shipped);
+    assert.equal(await answers(shop, settle(1, "twice"), settle(3, "twice")), "refund-due, refund-due");
+    assert.equal(stock(shop), "1 at default");
+  }
+});
+
+longTest("a repeated order is refused if it was shipped, unless that was cancelled or undone", async (t) => {
+  const vase = command("add-item", { item: { name: "Vase", priceMinor: 1, quantity: 1, terms } });
+  const orders = [buy(1), buy(1, "Vase"), buy(1), buy(1), buy(1)];
+  const recall = command("cancel-fulfillment", { order: 2, fulfillment: 1 });
+  const restored = await rewound(t, [], [vase, ...orders, ship(1), ship(0), ship(2), recall, ship(3)], "3");
+  assert.equal(await answers(restored, ...orders), "shipped 0, shipped 1, placed, placed, placed");
+});
+
+longTest("a repeated batch places only the orders that were not shipped", async (t) => {
+  const orders = [1, 2, 3].flatMap((word) =>
+    [0, 1, 2].map((place) => {
+      const key = [word, 7, 7, 7] as const;
+      return order(
+        { kind: "client", key, earlier: [], batch: { place, content: key } },
+        "buy",
+        named("Lamp", 1),
+      );
+    }),
+  );
+  const parcels = [2, 4, 5, 8, 6].map((number) => ship(number));
+  const restored = await rewound(t, orders.slice(0, 1), [...orders.slice(1), ...parcels]);
+  assert.equal(
+    await answers(restored, ...orders),
+    "replayed, placed, shipped 2, placed, shipped 4, shipped 5, shipped 6, placed, shipped 8",
+  );
+});
+
+longTest(
+  "if another market has shipped an open order's units, the advised cancellation frees none",
+  async (t) => {
+    const shop = await shopAfter(t, hold(1, 10));
+    const other = await shop.restore();
+    await accept(shop, settle(1));
+    await accept(other, settle(1), ship(0));
+    const restored = await shop.restore();
+    assert.equal(await answers(restored, settle(1)), "ordered-before");
+    assert.match(restored.file("archive-notes/warnings/not-carried.json"), /cancel it with .*restock.*false/);
+    await accept(restored, command("cancel", { order: 0, writeOff: true }));
+    assert.equal(stock(restored), "");
   },
 );

@@ -14,7 +14,7 @@ import { hash } from "../../market/values/field-codecs.ts";
 import { orderWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
 import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
 import { affectsLines, describeLines, linesSince, shapeProblem, stockWork } from "../orders/order-request.ts";
-import { invalidAdjustments, lineRefusals, placedReply } from "../orders/replies.ts";
+import { invalidAdjustments, lineRefusals, placedReply, shippedBeforeRestore } from "../orders/replies.ts";
 import { unitsWrittenOff, writeOffField } from "../orders/write-off.ts";
 import { annotateHold } from "./annotate-hold.ts";
 import { changeHold } from "./change-hold.ts";
@@ -55,6 +55,7 @@ import {
 } from "./rules.ts";
 import { holdFilter, selectHolds } from "./select-holds.ts";
 import { holdSettings } from "./settings.ts";
+import { shippedRefusal } from "./shipped-orders.ts";
 import { holdRow, holdsTable, sizeOf } from "./tables.ts";
 
 const common = { since: journalSince, from: "client", loads: nothing, work: unknownLinesWork } as const;
@@ -129,9 +130,14 @@ const confirm = command({
   },
   workIn: heldWork,
   replies: [placedReply],
-  refusals: [...inactiveRefusals, holdChanged, invalidAdjustments, refundRefusal],
+  refusals: [...inactiveRefusals, holdChanged, invalidAdjustments, refundRefusal, shippedBeforeRestore],
   changes: [holdEnded, orderPlaced],
-  decide: confirmHold,
+  decide(transaction, request) {
+    const { market } = transaction;
+    return (
+      shippedRefusal(market, request, currentHold(market, request.hold)) ?? confirmHold(transaction, request)
+    );
+  },
   describe: ({ hold }) => `confirm ${describeHold(hold)}`,
 });
 

@@ -21,7 +21,7 @@ import { unknownLinesWork } from "../../market/values/work.ts";
 import { salesSince } from "../../market/versions.ts";
 import { countLines } from "../customers/purchases.ts";
 import { selectLines } from "../orders/place-order.ts";
-import { invalidAdjustments, placedReply } from "../orders/replies.ts";
+import { invalidAdjustments, placedReply, shippedBeforeRestore } from "../orders/replies.ts";
 import { addHeldOrder, changedRefusal, confirmationRefusal } from "./confirmation.ts";
 import { affectsHeld, heldWork } from "./feature.ts";
 import { hasOutcome, paymentDigest, refusalCause, refusedPaymentsMax } from "./payment-outcomes.ts";
@@ -47,6 +47,7 @@ import {
 } from "./replies.ts";
 import { confirmationBody, confirmationSince, holdRules } from "./requests.ts";
 import { expireHold, orderHeld, storeEnded } from "./rules.ts";
+import { keepShippedHold, keepShippedKey, shippedHoldsTable, shippedRefusal } from "./shipped-orders.ts";
 import { type HoldEnd, type HoldRow, holdsTable } from "./tables.ts";
 import { type TakenLine, takenLines } from "./taken-lines.ts";
 
@@ -232,6 +233,7 @@ const settle = command({
     holdChanged,
     invalidAdjustments,
     refundRefusal,
+    shippedBeforeRestore,
     refusal("too-many-payments", 160, {}),
     transient(refusal("hold-unloaded", 121, {})),
   ],
@@ -239,16 +241,19 @@ const settle = command({
   decide(transaction, request) {
     const { market } = transaction;
     const found = indexOf(market, holdsTable).find(request.hold) ?? recordedHold(transaction, request);
+    if (found !== undefined && "reason" in found) return found;
+    const shipped = shippedRefusal(market, request, found);
+    if (shipped !== undefined) return shipped;
     if (found === undefined) return { reason: "hold-not-found" } as const;
-    return "reason" in found ? found : settlePayment(transaction, found, request);
+    return settlePayment(transaction, found, request);
   },
   describe: ({ hold }) => `confirm or retake ${describeHold(hold)}`,
 });
 
 export const payments = {
   name: "payments",
-  tables: [],
-  commands: [settle, keepRefund],
+  tables: [shippedHoldsTable],
+  commands: [settle, keepRefund, keepShippedHold, keepShippedKey],
   queries: [],
   rewind: { final: [finalRefund, finalRefusal] },
 } as const satisfies Feature;

@@ -34,7 +34,13 @@ import {
   stockWork,
 } from "./order-request.ts";
 import { addOrder, adjustmentsRefusal, type Placed, selectLines, totalOf } from "./place-order.ts";
-import { invalidAdjustments, lineRefusals, placedReply, reversalRefusals } from "./replies.ts";
+import {
+  invalidAdjustments,
+  lineRefusals,
+  placedReply,
+  reversalRefusals,
+  shippedBeforeRestore,
+} from "./replies.ts";
 import {
   applyReturn,
   planReturn,
@@ -158,6 +164,7 @@ const exchange = command({
   workIn: stockWork,
   replies: [placedReply],
   refusals: [
+    shippedBeforeRestore,
     ...reversalRefusals,
     ...returnRefusals,
     ...lineRefusals,

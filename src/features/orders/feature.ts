@@ -32,6 +32,7 @@ import {
   placedReply,
   returnedReply,
   reversalRefusals,
+  shippedBeforeRestore,
   stateReply,
 } from "./replies.ts";
 import { skipOrders } from "./skip-orders.ts";
@@ -54,7 +55,7 @@ const place = command({
   work: orderWork,
   workIn: stockWork,
   replies: [placedReply],
-  refusals: [...lineRefusals, invalidAdjustments],
+  refusals: [...lineRefusals, invalidAdjustments, shippedBeforeRestore],
   changes: [orderPlaced],
   decide: placeOrder,
   describe: (request) => `${request.side} ${describeLines(request)}`,

@@ -130,3 +130,11 @@ export const reversalRefusals = [
   refusal("order-not-found", 8, ofOrder, ({ order }) => `${order}`),
   refusal("already-cancelled", 9, ofOrder, ({ order }) => `${order}`),
 ] as const;
+
+/** The request became an order that was shipped, and that a restore has dropped. See holds/shipped-orders.ts. */
+export const shippedBeforeRestore = refusal(
+  "shipped-before-restore",
+  162,
+  { order: varint<OrderNumber>() },
+  ({ order }) => `${order}`,
+);

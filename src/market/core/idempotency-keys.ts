@@ -29,7 +29,7 @@ export interface NewRequest {
 const scratch = new ByteWriter(32);
 
 /** The derived key of an order in a batch. The order that was decided first uses the batch's key instead. */
-function batchOrderKey(key: Hash128, place: number): Hash128 {
+export function batchOrderKey(key: Hash128, place: number): Hash128 {
   scratch.reset();
   hash.write(scratch, key);
   scratch.varint(place);

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import type { CommandOf } from "../../../../src/app/schema.ts";
 import type { payments } from "../../../../src/features/holds/payments.ts";
-import { itemId, position, ticks } from "../../../../src/lib/units.ts";
+import { itemId, orderNumber, position, ticks } from "../../../../src/lib/units.ts";
 import { type CommandGenerator, requestId } from "../../generator.test-support.ts";
 import { holdId } from "../generator.test-support.ts";
 
@@ -46,4 +46,12 @@ const keepRefund: fc.Arbitrary<CommandOf<"keep-refund">> = fc
 export const generator: CommandGenerator<typeof payments> = {
   "settle-hold": { weight: 6, arbitrary: settle },
   "keep-refund": { weight: 1, arbitrary: keepRefund },
+  "keep-shipped-hold": {
+    weight: 1,
+    arbitrary: holdId.map((hold) => ({ kind: "keep-shipped-hold", hold, number: orderNumber(900) })),
+  },
+  "keep-shipped-key": {
+    weight: 1,
+    arbitrary: requestId.map((id) => ({ kind: "keep-shipped-key", id, number: orderNumber(900) })),
+  },
 };

@@ -2,7 +2,7 @@
 import { refusedPaymentsMax } from "../../../features/holds/payment-outcomes.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { describe } from "../../http/schemas/reader.ts";
-import { string } from "../../http/schemas/replies.ts";
+import { integer, string } from "../../http/schemas/replies.ts";
 import { shownHold } from "./schemas.ts";
 
 const cause = describe(
@@ -23,6 +23,15 @@ export const api = featureApi({
       facts: { cause },
       message: (refusal) =>
         `This payment could not buy the hold's units (${refusal.cause}). It will never become an order: refund the payment.`,
+    },
+    "shipped-before-restore": {
+      status: 409,
+      meaning:
+        "Goods were shipped for this hold or idempotency key, and a restore has dropped their `order`. Do not refund or order again.",
+      isFinal: true,
+      facts: { order: integer },
+      message: ({ order }) =>
+        `Goods for this purchase were shipped under order ${order}, before a restore dropped that order. Nothing was ordered now. Do not refund or order again until you have checked that order's payment and parcels in the restore's files.`,
     },
     "too-many-payments": {
       status: 409,

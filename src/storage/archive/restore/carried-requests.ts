@@ -1,7 +1,10 @@
-/** Keeps the idempotency keys of carried changes, so that a client's retry does not ship or refund a second time. */
+/** Finds the idempotency keys of carried changes and shipped orders, so that a client's retry does not ship or refund a second time. */
 
-import type { Hash128 } from "../../../lib/hash128.ts";
+import { equalHash, type Hash128 } from "../../../lib/hash128.ts";
 import type { Position } from "../../../lib/units.ts";
+import { batchOrderKey } from "../../../market/core/idempotency-keys.ts";
+import type { BatchMember } from "../../../market/values/request-id.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Store } from "../../store/port.ts";
 import { readRange } from "../../store/row-ranges.ts";
 
@@ -11,6 +14,7 @@ const rangeBytes = 1024 * 1024;
 export interface KeyedRequest {
   readonly key: Hash128;
   readonly body: Hash128;
+  readonly batch?: BatchMember;
 }
 
 /** Finds the requests that were decided at these ascending positions. Those without a client's own key are absent. */
@@ -31,6 +35,40 @@ export async function keyedRequestsAt(
         if (id.kind === "key" && requested.has(position)) requests.set(position, { key: id.key, body });
       });
       if (readThrough < next) break;
+    }
+  } finally {
+    await snapshot.close();
+  }
+  return requests;
+}
+
+/**
+ * As `keyedRequestsAt`, for orders. An order of a batch that began after `shared` gets the batch's key, because its derived
+ * key counts only while the market has the batch's first answer (market/core/idempotency-keys.ts).
+ */
+export async function keyedOrdersAt(
+  store: Store,
+  positions: readonly Position[],
+  shared: Position,
+): Promise<ReadonlyMap<Position, KeyedRequest>> {
+  const requests = new Map(await keyedRequestsAt(store, positions));
+  // The size of a batch is not stored, so every place is tried. Formatting each key would be too slow.
+  const byFirstWord = Map.groupBy(requests, ([, { key }]) => key[0]);
+  const last = [...requests.keys()].at(-1);
+  if (last === undefined) return requests;
+  const snapshot = await store.openSnapshot();
+  try {
+    for (let after: number = shared; after < last; ) {
+      const range = await snapshot.rows("answers", after, rangeBytes);
+      after = readRange("answers", range, after, ({ id, body: content, position }) => {
+        if (id.kind !== "key" || id.place === undefined) return;
+        for (let place = 0; place < requestLimits.ordersPerBatch; place++) {
+          const stored = place === id.place ? id.key : batchOrderKey(id.key, place);
+          for (const [at, { key, body }] of byFirstWord.get(stored[0]) ?? [])
+            if (at >= position && equalHash(key, stored))
+              requests.set(at, { key: id.key, body, batch: { place, content } });
+        }
+      });
     }
   } finally {
     await snapshot.close();

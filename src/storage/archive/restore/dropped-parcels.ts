@@ -10,6 +10,7 @@ import { defaultLocation, stockAt, stocksOf } from "../../../market/items/item-s
 import { itemWithId } from "../../../market/state/market.ts";
 import { eventsOfKind, type RecordedEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
+import { type KeyedRequest, keyedOrdersAt } from "./carried-requests.ts";
 import { type LaterChange, originOf, originsOfOrder, survives } from "./later-changes.ts";
 import { changesAfter } from "./newest-state.ts";
 import type { Replayed } from "./replay.ts";
@@ -28,6 +29,10 @@ export interface DroppedParcel {
   readonly atMs: number;
   /** The hold that became its order. */
   readonly hold?: Hash128 | undefined;
+  /** The request that placed its order, if that had no hold. */
+  readonly request?: KeyedRequest | undefined;
+  /** Whether its fulfillment was cancelled, so that it never left. */
+  readonly isCancelled?: boolean;
   /** The units that have not come back. */
   readonly parts: readonly ShippedUnits[];
 }
@@ -64,7 +69,7 @@ export async function droppedShipping(
   source: Replayed,
   shared: Position,
 ): Promise<DroppedShipping> {
-  const parcels: DroppedParcel[] = [];
+  const found: (DroppedParcel & { readonly placed: Position })[] = [];
   const holds = new HoldOutcomes();
   const itemCount = moment.market.items.length;
   const imported = itemsToImport(moment.market);
@@ -82,9 +87,22 @@ export async function droppedShipping(
       const parts = unitsGone(change, state)
         .filter(({ id }) => id <= lastSharedItem)
         .map((part) => ({ ...part, locations: [...part.locations, ...drained(moment, source, part.id)] }));
-      parcels.push({ origin: originOf(row), order, atMs: row.at, hold: holds.byOrder.get(order), parts });
+      found.push({
+        origin: originOf(row),
+        order,
+        atMs: row.at,
+        hold: holds.byOrder.get(order),
+        parts,
+        placed: state.order.position,
+        isCancelled: eventsOfKind(state, "fulfillment-cancelled").some(({ id }) => id === change.id),
+      });
     }
   }
+  const positions = found
+    .flatMap(({ hold, placed }) => (hold === undefined ? placed : []))
+    .sort((a, b) => a - b);
+  const requests = await keyedOrdersAt(source.store, positions, shared);
+  const parcels = found.map(({ placed, ...parcel }) => ({ ...parcel, request: requests.get(placed) }));
   return { parcels, abandonedHolds: [...holds.abandoned] };
 }
 

@@ -18,6 +18,7 @@ import { noUsableCopy } from "./newest-state.ts";
 import type { Relative } from "./relatives.ts";
 import { type ArchivedMarket, type Replayed, replay, type SoundCopy, soundCopy } from "./replay.ts";
 import { protect, runAll, runAsRestorer } from "./rewind.ts";
+import { refuseShippedRequests } from "./shipped-requests.ts";
 import { skippingCommands } from "./used-numbers.ts";
 import { type WrittenOff, writeOffParcels } from "./write-off-parcels.ts";
 
@@ -129,7 +130,7 @@ async function correct(
   );
   const parcels = [...byOrigin.values()]
     .filter(isDue)
-    .filter(({ order, parts }) => parts.length > 0 && !undo.has("fulfillments") && !undo.has(`${order}`));
+    .filter(({ order, isCancelled }) => !isCancelled && !undo.has("fulfillments") && !undo.has(`${order}`));
   const abandonedHolds = histories.flatMap((history) => history.abandonedHolds);
   const beyondDamage = histories.flatMap((history) => history.beyondDamage ?? []);
   // Freed units must stay free until the parcels have taken theirs. The market makes the due offers when it starts.
@@ -139,6 +140,7 @@ async function correct(
   // A dropped order may have bought units that a carried cancellation has freed.
   const writtenOff = await writeOffParcels(restored, { parcels, abandonedHolds }, outcomes);
   if (pausesOffers) await runAsRestorer(restored, { kind: "set-offers", isPaused: false });
+  await refuseShippedRequests(restored, parcels);
   const { counts, uncarried } = summarize(outcomes);
   return {
     carried: { counts, uncarried: [...uncarried, ...writtenOff.uncarried, ...beyondDamage] },

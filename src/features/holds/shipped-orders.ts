@@ -1,0 +1,97 @@
+/**
+ * A restore can drop an order whose goods were shipped. If its request were decided again, the shop would ship the goods
+ * twice or refund them. So the restore makes the market refuse that request, by its hold or by its idempotency key.
+ */
+import { type Described, record, type ValueOf, varint } from "../../lib/codec.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import type { OrderNumber } from "../../lib/units.ts";
+import { command, noItems, nothing } from "../../market/core/command.ts";
+import { indexOf, type Market } from "../../market/state/market.ts";
+import { putRow } from "../../market/state/transaction.ts";
+import { type TableIndex, table } from "../../market/tables/table.ts";
+import { commandPosition, hash } from "../../market/values/field-codecs.ts";
+import { smallWork } from "../../market/values/work.ts";
+import { correctionsSince } from "../../market/versions.ts";
+import { shippedBeforeRestore } from "../orders/replies.ts";
+import type { Confirmation } from "./confirmation.ts";
+import { hasOutcome, refusalCause } from "./payment-outcomes.ts";
+import { describeHold } from "./replies.ts";
+import type { HoldRow } from "./tables.ts";
+
+const droppedOrder = varint<OrderNumber>();
+const shippedHold = record("a shipped hold", { position: commandPosition, hold: hash, number: droppedOrder });
+type ShippedHold = Described<typeof shippedHold>;
+
+class ShippedHoldIndex implements TableIndex<ShippedHold> {
+  /** By the hold's id as text. */
+  readonly orders = new Map<string, OrderNumber>();
+
+  constructor(rows: readonly ShippedHold[]) {
+    for (const row of rows) this.replace(undefined, row);
+  }
+
+  replace(before: ShippedHold | undefined, after: ShippedHold | undefined): void {
+    if (before !== undefined) this.orders.delete(formatHash(before.hold));
+    if (after !== undefined) this.orders.set(formatHash(after.hold), after.number);
+  }
+}
+
+/** Only a restore adds rows, at most one for each order that it drops. They stay, because a callback may come at any time. */
+export const shippedHoldsTable = table({
+  name: "shipped_holds",
+  since: correctionsSince,
+  code: 162,
+  row: shippedHold,
+  key: ["position"],
+  index: (rows) => new ShippedHoldIndex(rows),
+});
+
+/** `known`: the hold, if the market has it. An outcome that it stores for this payment is final, and takes precedence. */
+export function shippedRefusal(
+  market: Market,
+  { hold, reference }: Confirmation,
+  known: HoldRow | undefined,
+): ValueOf<typeof shippedBeforeRestore> | undefined {
+  const { orders } = indexOf(market, shippedHoldsTable);
+  const order = orders.size === 0 ? undefined : orders.get(formatHash(hold));
+  if (order === undefined || hasOutcome(known)) return undefined;
+  if (known !== undefined && refusalCause(known, reference) !== undefined) return undefined;
+  return { reason: "shipped-before-restore", order };
+}
+
+const common = {
+  since: correctionsSince,
+  loads: nothing,
+  affects: noItems,
+  work: smallWork,
+  replies: [],
+  changes: [],
+} as const;
+
+/** In the restored market the hold may be active, ended, forgotten or not yet made. */
+export const keepShippedHold = command({
+  ...common,
+  kind: "keep-shipped-hold",
+  code: 162,
+  from: "leader",
+  body: { hold: hash, number: droppedOrder },
+  refusals: [],
+  decide(transaction, { hold, number }) {
+    const { market } = transaction;
+    if (!indexOf(market, shippedHoldsTable).orders.has(formatHash(hold)))
+      putRow(transaction, shippedHoldsTable, { position: market.position, hold, number });
+  },
+  describe: ({ hold, number }) => `keep that ${describeHold(hold)} was shipped as order ${number}`,
+});
+
+/** A restore applies this under the dropped request's key, so that the refusal becomes the stored answer. */
+export const keepShippedKey = command({
+  ...common,
+  kind: "keep-shipped-key",
+  code: 163,
+  from: "client",
+  body: { number: droppedOrder },
+  refusals: [shippedBeforeRestore],
+  decide: (_, { number }) => ({ reason: "shipped-before-restore", order: number }),
+  describe: ({ number }) => `keep that this request was shipped as order ${number}`,
+});

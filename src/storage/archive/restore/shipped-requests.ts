@@ -1,0 +1,21 @@
+/** Makes a restored market refuse the requests of dropped orders that were shipped (features/holds/shipped-orders.ts). */
+
+import type { DroppedParcel } from "./dropped-parcels.ts";
+import type { Replayed } from "./replay.ts";
+import { runAsRestorer } from "./rewind.ts";
+
+/** A key that already has an answer keeps it. */
+export async function refuseShippedRequests(
+  restored: Replayed,
+  parcels: readonly DroppedParcel[],
+): Promise<void> {
+  // A batch's first answer must be stored first, because it has only the hash of the whole batch.
+  for (const { order: number, hold, request } of parcels.toSorted((a, b) => a.order - b.order)) {
+    if (hold !== undefined) await runAsRestorer(restored, { kind: "keep-shipped-hold", hold, number });
+    else if (request !== undefined) {
+      const { body, ...keyed } = request;
+      const id = { kind: "client", ...keyed, earlier: [] } as const;
+      await runAsRestorer(restored, { kind: "keep-shipped-key", id, number }, { body });
+    }
+  }
+}
