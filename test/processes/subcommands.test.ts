@@ -308,7 +308,7 @@ test("Ctrl-C ends everything in order, also paused processes; a watcher ends too
   assert.deepEqual(await watcherEnded, [0, null], watched.stderr);
   const after = await market.run("status");
   assert.equal(after.code, 4);
-  assert.match(after.stderr, /npm start/);
+  assert.ok(after.stderr.includes(` --data ${market.data}`), after.stderr);
   const stopped = await market.run("log", "show", "order-3");
   assert.deepEqual(orderLines(stopped.stdout), shownLines, stopped.stderr);
   const json = await market.run("log", "show", "order-3", "--json", "--from", "2", "--limit", "1");

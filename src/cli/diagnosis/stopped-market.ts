@@ -9,7 +9,7 @@ import { damageFoundEarlier } from "../../storage/sqlite/file/damage.ts";
 import { lostDatabaseAdvice } from "../startup/database-guard.ts";
 import { wasStandalone } from "../startup/standalone-mark.ts";
 
-/** Any known damage, and how to start the market again; `undefined` if the general advice is enough. */
+/** Any known damage, and how to start the market again; `undefined` if the directory has no market. */
 export async function adviceForStopped(directory: string): Promise<string | undefined> {
   const data = resolve(directory);
   if (!holdsCluster(data)) return undefined;
@@ -18,7 +18,6 @@ export async function adviceForStopped(directory: string): Promise<string | unde
   const lost = await lostDatabaseAdvice(market);
   if (lost !== undefined) return lost;
   const marks = allReplicaFiles(data).flatMap((files) => damageFoundEarlier(files.directory) ?? []);
-  if (marks.length === 0 && !market.isStandalone) return undefined;
   const purpose = marks.length === 0 ? "" : ", so that it rebuilds the database";
   const start = `Start the market again${purpose}: \`${upCommand(market)}\`, with its other flags as before.`;
   return [...marks, start].join(".\n");
