@@ -78,6 +78,6 @@ export function describeLosses(
     `New items may get the ids of items that ${nextOrder === undefined ? "were added after the backup" : "cannot be read from the archive"}.`,
   );
   say(
-    "Idempotency-Keys that clients chose after the backup are unknown, unless their change was carried over: a client that repeats such a request orders or refunds anew.",
+    "Idempotency-Keys that clients chose after the backup are unknown, unless their change was carried over or their shipped order was written off: a client that repeats such a request orders or refunds anew.",
   );
 }
