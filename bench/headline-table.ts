@@ -73,7 +73,7 @@ function crowdText(samples: readonly Sample[]): string {
   const crowds = samples.flatMap(({ crowd, seconds }) => (crowd ? { ...crowd, seconds } : []));
   if (crowds.length === 0) return "";
   const opened = median(crowds.map(({ connections, seconds }) => connections / seconds));
-  return `${figure(median(crowds.map(({ buyers }) => buyers)))} buyers who need ${figure(median(crowds.map(({ demand }) => demand)))} polls/s, ${figure(opened)} new connections/s, `;
+  return `${figure(median(crowds.map(({ buyers }) => buyers)))} buyers who need ${figure(median(crowds.map(({ demand }) => demand)))} polls/s and got ${figure(median(samples.map(rateOf)))}, ${figure(opened)} new connections/s, `;
 }
 
 function resultCell({ shows }: HeadlineRow, { samples }: Result): string {
