@@ -366,7 +366,8 @@ export type ToProcess =
   | { readonly kind: "ask-status"; readonly ticket: number }
   | { readonly kind: "ask-digest"; readonly ticket: number }
   | { readonly kind: "ask-metrics"; readonly ticket: number }
-  | { readonly kind: "ping" }
+  /** `hasBacklog`: connections to the public port are waiting for a front-end. */
+  | { readonly kind: "ping"; readonly hasBacklog?: true }
   /** Sent together with a socket: a client's connection to the public port. */
   | { readonly kind: "connection" }
   /** The current certificate. Sent to front-ends that speak TLS, before `start` and at every change. */
@@ -436,6 +437,8 @@ export interface RunningProcess {
   connection?(socket: Socket): void;
   /** Front-ends: whether the limit on connections is reached. */
   isFull?(): boolean;
+  /** Called at each `ping`, with its `hasBacklog`. */
+  notePortBacklog?(hasBacklog: boolean): void;
   /** Order replicas: begin a change of members. Returns why it cannot begin; `undefined`: it has begun. */
   changeMembers?(change: MemberChange): ChangeRefusal | undefined;
   /**

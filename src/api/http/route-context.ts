@@ -20,8 +20,8 @@ export interface RouteContext extends ChangeContext, ReadServices, Pick<ProcessH
   readonly maxQuantity: number;
   /** The most client connections that this front-end serves at a time. */
   readonly connectionsMax: number;
-  /** Since when polls have been waiting without a break, by the clock of `now`. Undefined: none waits. */
-  readonly backlogSinceMs: () => number | undefined;
+  /** Since when polls have been waiting without a break, here or at the public port. It is `now()` if none waits. */
+  readonly backlogSinceMs: () => number;
   readonly items: ItemReader;
   readonly lease: HeldLease;
   readonly lookups: RowLookups;

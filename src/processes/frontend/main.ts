@@ -165,10 +165,11 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
   const connections = new ClientConnections(host.openFilesMax, now, (message) =>
     host.emit({ kind: "warning", message }),
   );
+  let portBacklogSinceMs: number | undefined;
   const routeContext: RouteContext = {
     ...{ ...context, ...services, config, items, pages, lease: leased, maxQuantity: market.maxQuantity },
     connectionsMax: connections.max,
-    backlogSinceMs: () => connections.backlogSinceMs,
+    backlogSinceMs: () => Math.min(connections.backlogSinceMs ?? now(), portBacklogSinceMs ?? now()),
     lookups: new RowLookups(services, leased),
     exports: new Exports(context, services, config.cluster),
     emit: (event) => host.emit(event),
@@ -254,6 +255,9 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
     },
     connection: (socket) => http.adopt(socket),
     isFull: () => connections.open >= connections.max,
+    notePortBacklog: (hasBacklog) => {
+      portBacklogSinceMs = hasBacklog ? (portBacklogSinceMs ?? now()) : undefined;
+    },
     stop: async () => {
       if (stopping) return;
       stopping = true;

@@ -108,6 +108,7 @@ class FakeTarget implements Target {
   readonly #turns: number;
   #isBusy = false;
   taken = 0;
+  hasBacklog = false;
 
   constructor(turns: number) {
     this.#turns = turns;
@@ -115,7 +116,9 @@ class FakeTarget implements Target {
 
   onResponse(): void {}
 
-  ping(): void {}
+  ping(hasBacklog = false): void {
+    this.hasBacklog = hasBacklog;
+  }
 
   isResponsive(): boolean {
     return true;
@@ -177,6 +180,17 @@ test("a burst of connections is divided equally, even if one front-end is quicke
   const closed = Array.from({ length: 100 }, () => client(publicPort.port).greeting);
   await Promise.all(closed);
   assert.deepEqual([quick.taken, slow.taken], [50, 50]);
+});
+
+test("pings tell a front-end whether connections are waiting for it", async (t) => {
+  const publicPort = await PublicPort.open([{ host: "127.0.0.1", port: 0 }]);
+  t.after(() => publicPort.close());
+  const target = new FakeTarget(0);
+  target.isResponsive = () => target.hasBacklog;
+  publicPort.serve([target]);
+  await client(publicPort.port).greeting;
+  assert.equal(target.taken, 1);
+  await until("a ping without a backlog", () => !target.hasBacklog);
 });
 
 test("a paused front-end gets no new connections, keeps its own, and gets new ones again when resumed", async (t) => {

@@ -128,7 +128,7 @@ export class PublicPort {
   }
 
   #tick(): void {
-    for (const target of this.#targets) target.ping();
+    for (const target of this.#targets) target.ping(this.#waiting.length > 0);
     this.#dispatch();
     const now = performance.now();
     const expired = this.#waiting.filter(({ untilMs }) => untilMs <= now);

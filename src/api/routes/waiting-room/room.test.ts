@@ -183,7 +183,7 @@ test("an overdue buyer is counted while polls wait at the front-end, for up to t
   const { market } = shop;
   const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
   shop.run([{ kind: "create-sale", id: inSession(0), ...sale }]);
-  const countedAt = (nowMs: number, backlogSinceMs?: number): number | undefined => {
+  const countedAt = (nowMs: number, backlogSinceMs = nowMs): number | undefined => {
     const context: Partial<RouteContext> = {
       idempotencyKeys: keys,
       now: () => 0,

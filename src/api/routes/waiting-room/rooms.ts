@@ -73,7 +73,7 @@ export class Rooms implements Background {
     const { room, waiting } = slot;
     Object.assign(slot, { askedMs: sentMs, isAsking: true, waiting: [] });
     // An overdue buyer's poll may be in the backlog. If they counted as gone, the threshold would pass them uncounted.
-    const caughtUpMs = Math.max(backlogSinceMs() ?? sentMs, sentMs - backlogMsMax);
+    const caughtUpMs = Math.max(backlogSinceMs(), sentMs - backlogMsMax);
     const report = room && {
       sale: room.view.sale.id,
       frontend: room.id,

@@ -51,10 +51,10 @@ export class ConnectionTarget {
     child.once("close", () => this.#failed(child));
   }
 
-  ping(): void {
+  ping(hasBacklog = false): void {
     if (this.#isPinged || !this.#isReady() || this.#child?.connected !== true) return;
     this.#isPinged = true;
-    this.#child.send({ kind: "ping" }, undefined, {}, () => undefined);
+    this.#child.send({ kind: "ping", ...(hasBacklog && { hasBacklog }) }, undefined, {}, () => undefined);
   }
 
   /** The process has sent `pong` or `ready`. */

@@ -200,6 +200,7 @@ export class SupervisedHost implements ProcessHost {
         void this.#answerDigest(message.ticket);
         return;
       case "ping":
+        this.#running?.notePortBacklog?.(message.hasBacklog === true);
         this.#send({ kind: "pong", ...(this.#running?.isFull?.() === true && { isFull: true }) });
         return;
       case "connection":
