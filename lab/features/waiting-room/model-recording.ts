@@ -67,7 +67,7 @@ export interface FeedChange {
   readonly offers?: { readonly paused: boolean };
   readonly sale?: ShownSale;
   readonly item?: ShownItem;
-  /** Of a refused payment. */
+  /** The reference of a refused payment. */
   readonly reference?: string;
 }
 
@@ -140,7 +140,7 @@ export interface LoggedCommand {
   /** The market's time, in Unix milliseconds. */
   readonly time: number;
   readonly isTick: boolean;
-  /** Of an `admit`. */
+  /** The thresholds of an `admit` command. */
   readonly thresholds?: readonly Threshold[];
 }
 

@@ -86,7 +86,7 @@ const cancel = command({
   describe: ({ order, writeOff }) => `cancel ${writeOff ? "and write off " : ""}order ${order}`,
 });
 
-/** Since version 5 of the protocol. One row for each order of `EncodedOrders.bodies`. */
+/** This query needs version 5 of the protocol. The reply has one row for each order of `EncodedOrders.bodies`. */
 const workOfOrders = query({
   kind: "stock-work",
   code: 15,

@@ -171,8 +171,8 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
   const path = `sales/${encodeURIComponent(name)}`;
   const loaded = useRead<Sale>(path, refreshMs.sale);
   const isRunning = may("stock") && (loaded.data?.status ?? "ended") !== "ended";
-  const change = async (verb: string): Promise<string> => {
-    const { data } = await request<Sale>("POST", `${path}/${verb}`, {});
+  const change = async (action: string): Promise<string> => {
+    const { data } = await request<Sale>("POST", `${path}/${action}`, {});
     return `The sale ${name} is ${data.status}.`;
   };
   const reschedule = async ({ opensAt = "" }: Values): Promise<string> => {
@@ -186,7 +186,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
     await request("PATCH", path, { pacing });
     return `The sale ${name} is paced by its ${pacing} stock.`;
   };
-  const [label, verb] = loaded.data?.status === "paused" ? ["Resume", "resume"] : ["Pause", "pause"];
+  const [label, action] = loaded.data?.status === "paused" ? ["Resume", "resume"] : ["Pause", "pause"];
   const known = (count: number | undefined): string | undefined =>
     count === undefined ? undefined : formatInteger(count);
   return (
@@ -210,7 +210,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
             <PacingField value={loaded.data.pacing ?? "total"} />
           </DialogButton>
         )}
-        {isRunning && <ActionButton label={label} run={async () => done(await change(verb))} />}
+        {isRunning && <ActionButton label={label} run={async () => done(await change(action))} />}
         {isRunning && (
           <DialogButton label="End the sale" kind="danger" run={() => change("end")}>
             <p>The queue is dissolved, and anybody can buy what is left. An ended sale cannot be resumed.</p>

@@ -73,7 +73,7 @@ export const queryLimits = {
    * be down.
    */
   staleSwitches: 3,
-  /** For this long, a replica that could not answer gets reads only if there is no other. */
+  /** A replica that could not answer is avoided for this long. It gets reads only if there is no other. */
   avoidMs: 500,
   /**
    * With a lease, any replica may report an order's status within this time. After it, the leader is asked
@@ -108,7 +108,7 @@ export const listLimits = {
 export const changeLimits = {
   /** Readers that are served at once, most of which wait for something new. Beyond this they get a 503. */
   concurrent: 200,
-  /** For how long a reader may wait. */
+  /** The longest time that a reader may wait for changes. */
   waitSeconds: 30,
   /** The same while the host is draining. Without any wait, a reader that still comes here would ask without a pause. */
   drainingWaitMs: 1_000,
@@ -120,10 +120,10 @@ export const changeLimits = {
 
 /** Exports of whole tables. */
 export const exportLimits = {
-  /** Beyond this, exports are refused with 503. */
+  /** Maximum number of exports at once. Further ones are refused with 503. */
   concurrent: 2,
   rowsPerPage: 1_000,
-  /** So many fit into one answer, however long their texts are. */
+  /** This many items fit into one answer, however long their texts are. */
   itemsPerPage: 400,
   /** How far the clocks of leaders may differ. The search for the movements of a period begins so much earlier. */
   clockDifferenceMs: 60 * 60_000,
@@ -202,7 +202,7 @@ export const httpLimits = {
   connectionsRefusedAtOnce: 64,
   /** Such a connection is closed after this, even if no request came. */
   refusedConnectionMs: 1_000,
-  /** At most one warning about refused connections in this time. */
+  /** Minimum time between two warnings about refused connections. */
   refusalWarningEveryMs: 60_000,
   /** A body that is too large is read to its end up to this size, so that the client receives the refusal. */
   drainBytes: requestLimits.bodyBytes * 4,

@@ -28,17 +28,17 @@ interface Habits {
   /** The shares of those who leave before the opening, and who leave when they are admitted. */
   readonly early?: number;
   readonly late?: number;
-  /** From the admission to the order, without asking. */
+  /** The time from admission to order, during which the buyer does not poll. */
   readonly choosingMs?: number;
   /** When the leader's estimates are lost, together with the first front-end. */
   readonly hostDiesMs?: number;
   /** Requests are delayed more and more, up to this. */
   readonly backlogMs?: number;
-  /** From when to when no front-end runs. */
+  /** The start and end of a period in which no front-end runs. */
   readonly outageMs?: readonly [number, number];
   /** When the buyers begin to come, all within a second. By default they come before the opening. */
   readonly burstMs?: number;
-  /** So many admitted buyers do not want the last unit. */
+  /** This many admitted buyers do not want the last unit. */
   readonly declining?: number;
   readonly rules?: Partial<typeof barrierRules.first>;
   /** The buyers' client shortens longer pauses to so many seconds. */

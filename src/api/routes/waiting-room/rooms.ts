@@ -30,7 +30,7 @@ export class Rooms implements Background {
   readonly answers = { waiting: 0, admitted: 0, missed: 0, "sold-out": 0 };
   readonly reads: SaleReads;
   readonly #context: RouteContext;
-  /** By the sale's folded name. */
+  /** One slot for each sale, keyed by the sale's folded name. */
   readonly #slots = new Map<string, Slot>();
 
   constructor(context: RouteContext) {

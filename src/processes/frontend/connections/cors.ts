@@ -53,7 +53,7 @@ export interface Cors {
 export function createCors(allowedOrigins: readonly string[]): Cors | undefined {
   if (allowedOrigins.length === 0) return undefined;
   const allowsAll = allowedOrigins.includes("*");
-  // Also if the request has no Origin: a cache must not give that reply to a page.
+  // `Vary` is sent even if the request has no Origin: a cache must not give that reply to a page.
   const vary = allowsAll ? [] : [["vary", "Origin"] as const];
   const allowing = (origin: string) =>
     [

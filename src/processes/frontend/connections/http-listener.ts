@@ -28,7 +28,7 @@ export interface HttpListener {
   requests(): number;
   /** Accepts no more connections and closes idle ones. Every further request is its connection's last. */
   drain(): void;
-  /** After `drain`: closes all connections. Resolves when the port is closed. */
+  /** Closes all connections, and resolves when the port is closed. Call it after `drain`. */
   close(): Promise<void>;
 }
 

@@ -28,7 +28,7 @@ async function repeated({ port }: World, request: string, times: number): Promis
   return replies;
 }
 
-/** Without what differs from one reply to the next. */
+/** Removes what differs from one reply to the next. */
 function comparable(reply: string): string {
   return reply
     .replace(/(Date|idempotency-key|bazaar-position|content-length): .*/g, "$1")
