@@ -7,6 +7,7 @@ import { after, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
+import { storyTitles } from "../../lab/playground/protocol.ts";
 import { present } from "../../src/lib/assert.ts";
 import {
   assertAccessible,
@@ -265,4 +266,14 @@ test("axe finds nothing on any screen, and nothing came from elsewhere", { skip 
     await assertAccessible(page(), screen);
   }
   assert.deepEqual(wrong, []);
+});
+
+test("the lessons link to all stories of the playground, which the console serves", { skip }, async () => {
+  const links = await page().getByRole("link", { name: "in the playground" }).all();
+  assert.deepEqual(
+    new Set(await Promise.all(links.map((link) => link.getAttribute("href")))),
+    new Set(Object.keys(storyTitles).map((name) => `/playground#story=${name}`)),
+  );
+  const [playground] = await Promise.all([page().context().waitForEvent("page"), links[0]?.click()]);
+  await playground.getByRole("region", { name: storyTitles["reply-lost"] }).waitFor();
 });

@@ -8,7 +8,7 @@ import type { MarketRequest } from "../supervisor/control/running-market.ts";
 import { hasToken, isForThisMachine } from "./access.ts";
 import type { LiveMarket } from "./live-market.ts";
 import { BodyTooLarge, isConsoleCall, passOn, readBody } from "./market-proxy.ts";
-import { consolePage, recordingPage } from "./pages.ts";
+import { consolePage, playgroundPage, recordingPage } from "./pages.ts";
 
 /** What `--lab` adds: each request is answered with JSON. Throws an `Error` whose message the page shows. */
 export type LabRequest = (path: string, body: unknown) => Promise<unknown>;
@@ -114,7 +114,7 @@ async function serve(
   }
   if (request.method !== "GET" || !screenPath.test(path))
     return refuse(response, 404, "There is no such page.");
-  const html = await consolePage();
+  const html = await (path === "/playground" ? playgroundPage() : consolePage());
   response.setHeader("content-security-policy", pagePolicy);
   response.setHeader("content-type", "text/html; charset=utf-8");
   response.end(html);

@@ -14,6 +14,9 @@ async function readPage(name: string): Promise<string> {
 
 export const consolePage = (): Promise<string> => readPage("console.html");
 
+/** The lessons link to the playground's stories. scripts/playground/build.ts builds this page. */
+export const playgroundPage = (): Promise<string> => readPage("playground.html");
+
 /** One file that replays a recording without a server, to attach to an incident. */
 export async function recordingPage(recording: Recording): Promise<string> {
   const html = await readPage("recording.html");

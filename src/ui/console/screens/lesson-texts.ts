@@ -10,6 +10,8 @@ export interface LessonText {
   readonly right: number;
   readonly reason: string;
   readonly page: string;
+  /** The name of the playground's story about the same promise. */
+  readonly story?: string;
 }
 
 export const lessonTexts: readonly LessonText[] = [
@@ -32,6 +34,7 @@ export const lessonTexts: readonly LessonText[] = [
     right: 2,
     reason: "The answers are part of the replicated state, so the next leader knows them too.",
     page: "2-exactly-once.md",
+    story: "reply-lost",
   },
   {
     title: "Ten seats, 31 buyers",
@@ -43,6 +46,7 @@ export const lessonTexts: readonly LessonText[] = [
     reason:
       "One log decides the sequence of all orders. Each order and its effect on the stock are one entry.",
     page: "3-one-log.md",
+    story: "leader-dies",
   },
   {
     title: "A front-end oversleeps",
@@ -54,6 +58,7 @@ export const lessonTexts: readonly LessonText[] = [
     reason:
       "It may use its cache only while it has a lease, and its own clock tells it that the lease has expired.",
     page: "4-coherent.md",
+    story: "invalidation-lost",
   },
   {
     title: "The leader dies",
@@ -64,6 +69,7 @@ export const lessonTexts: readonly LessonText[] = [
     right: 1,
     reason: "The front-end keeps the order, and sends it to the next leader under the same id.",
     page: "5-available.md",
+    story: "leader-returns",
   },
   {
     title: "A leader whom nobody hears",

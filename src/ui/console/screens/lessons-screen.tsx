@@ -92,6 +92,13 @@ function Lesson({ state, actions, lesson, number, progress, reload }: LessonProp
           </button>
         </div>
       )}
+      {lesson.story && (
+        <p>
+          <a href={`/playground#story=${lesson.story}`} target="_blank" rel="noopener">
+            Watch the story of lesson {number} in the playground
+          </a>
+        </p>
+      )}
       <p class="muted">
         More: <code>docs/course/{lesson.page}</code>
       </p>
