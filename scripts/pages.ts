@@ -99,6 +99,7 @@ export async function htmlOf(page: Page): Promise<string> {
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="robots" content="noindex">
 <title>${page.title}</title>
+<!-- Copyright 2026 The Bazaar authors. Licensed under the Apache License, Version 2.0. -->
 <link rel="icon" href="data:,">
 <style>${style}</style>
 ${included.join("\n")}
