@@ -35,6 +35,8 @@ export class Catalog {
   readonly #items = new Map<string, CourseItem>();
   /** Links to the front-ends, which cache items. */
   readonly cachingFrontends = new Set<Link>();
+  /** Observes each trade that has changed the stock, even if nobody is left to receive the reply. */
+  onTrade: ((wish: OrderRequest) => void) | undefined;
 
   constructor(rules: CourseRules, files: CourseFiles) {
     this.#rules = rules;
@@ -77,7 +79,8 @@ export class Catalog {
   }
 
   /** Checks and changes the stock in one step, as flask's catalog does. */
-  async #trade({ name, side, quantity }: OrderRequest): Promise<Reply> {
+  async #trade(wish: OrderRequest): Promise<Reply> {
+    const { name, side, quantity } = wish;
     const { sides, maxQuantity = Number.POSITIVE_INFINITY } = this.#rules;
     const item = this.#items.get(name);
     if (item === undefined) return refused("item-not-found");
@@ -89,6 +92,7 @@ export class Catalog {
     const taken = side === "buy" ? quantity : -quantity;
     const changed = { ...item, quantity: item.quantity - taken, volume: item.volume + quantity };
     await this.#change(changed);
+    this.onTrade?.(wish);
     return { kind: "item", item: changed };
   }
 

@@ -17,10 +17,14 @@ import { OrderReplica } from "./order.ts";
 import { type HttpReply, type Route, toHttp } from "./rendering.ts";
 
 /** Resolves when it listens; rejects with the operating system's error if the port is taken. */
-export async function startCourseCatalog(config: CourseCatalogConfig): Promise<RunningProcess> {
+export async function startCourseCatalog(
+  config: CourseCatalogConfig,
+  onTrade?: Catalog["onTrade"],
+): Promise<RunningProcess> {
   // The supervisor has validated the market.
   const rules = config.market as MarketDefinition;
   const catalog = new Catalog(rules, filesIn(config.directory));
+  catalog.onTrade = onTrade;
   await catalog.load();
   const listener = await listen(config.listen, config.cluster, ({ role }, back) => {
     if (role === "frontend") catalog.cachingFrontends.add(back);

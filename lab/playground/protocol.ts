@@ -58,7 +58,7 @@ export type Request =
 
 export type Response =
   | { readonly kind: "view"; readonly view: View }
-  /** The request changed nothing. The message says why. */
+  /** The request was not carried out, or a replay cannot go on. The message says why. */
   | { readonly kind: "refused"; readonly message: string };
 
 export interface View {
@@ -86,7 +86,7 @@ export interface StoryView {
   readonly state: "waiting" | "running" | "ended";
   /** The number of steps that have begun. */
   readonly begun: number;
-  /** All steps. A system's caption says what happened, and appears when that system has finished the step. */
+  /** All steps. A system's caption says what has happened, and grows while the step runs. */
   readonly steps: readonly ({ readonly title: string } & Readonly<Record<SystemName, string | undefined>>)[];
 }
 
@@ -145,6 +145,8 @@ export interface LogView {
 export interface EntryView {
   /** In the published protocol, the number of the line. */
   readonly index: number;
+  /** Present if this stands for several routine entries, from this index up to `index`. */
+  readonly firstIndex?: number;
   readonly term: number | undefined;
   /** `repeat`: a request that an earlier entry contains too, with the same id. */
   readonly kind: "order" | "repeat" | "other";

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
+import { openPlayground } from "../../lab/playground/engine/playground.test-support.ts";
 import { buildPlayground } from "../../scripts/playground/build.ts";
 import { assertAccessible, launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
 import { isFullDepth } from "./market.test-support.ts";
@@ -87,6 +88,17 @@ test("the playground", { skip: withoutChromium }, async (t) => {
     await press("Skip to the end");
     await untilStopped();
     assert.deepEqual(await texts(state), original);
+  });
+
+  await t.test("has the same hashes as a replay of that link in Node", async (t) => {
+    const link = new URL(page.url()).hash.slice(1);
+    const version = new URLSearchParams(link).get("v") ?? "";
+    const { published, bazaar } = await openPlayground(t, { version }).replay({ link });
+    const [shown = ""] = await texts("#hashes");
+    assert.deepEqual(
+      shown.split(" ").map((hash) => Number.parseInt(hash, 16)),
+      [published.hash, bazaar.hash],
+    );
   });
 
   if (isFullDepth)

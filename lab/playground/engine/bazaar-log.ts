@@ -78,8 +78,9 @@ function viewsOf(log: readonly Entry[]): readonly EntryView[] {
     const orders = commands.filter((command) => command.kind === "place");
     if (orders.length === 0) {
       const label = commands.length === 0 ? "new leader" : "routine";
-      if (label === "routine" && views.at(-1)?.label === label) views.pop();
-      views.push({ ...place, kind: "other", label, requests: [] });
+      const folded = label === "routine" && views.at(-1)?.label === label ? views.pop() : undefined;
+      const range = folded && { firstIndex: folded.firstIndex ?? folded.index };
+      views.push({ ...place, ...range, kind: "other", label, requests: [] });
       continue;
     }
     const seenBefore = seenIds.size;

@@ -148,7 +148,7 @@ function sentenceFor(name: ProcessName, event: ProcessEvent): string | undefined
     case "entry-applied":
       if (event.outcome === "replayed")
         return `${name} finds that an order with this id was already carried out: it repeats the first reply, and takes no stock.`;
-      return `Two of the three replicas have the entry, so it counts: ${name} ${
+      return `The entry is committed, which needs two of the three replicas: ${name} ${
         event.order === undefined
           ? "refuses the order"
           : `takes the stock and records order #${event.order} in one step`

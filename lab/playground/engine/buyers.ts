@@ -57,6 +57,7 @@ export class Buyers {
 
   setCrowd(size: number): void {
     this.#crowdSize = size;
+    if (size === 0 && this.#answers > this.#checkedAnswers) this.#check();
     for (let buyer = 0; buyer < size; buyer++) if (!this.#shopping.has(buyer)) void this.#shop(buyer);
   }
 

@@ -2,7 +2,8 @@
 import type { Request } from "../protocol.ts";
 import { Playground } from "./playground.ts";
 
-const playground = new Playground("test");
+const [version = ""] = process.argv.slice(2);
+const playground = new Playground(version);
 process.on("message", (request: Request) => {
   void playground.handle(request).then((response) => process.send?.(response));
 });

@@ -42,8 +42,9 @@ export function judge(
   const text =
     answers === 0
       ? "No buyer has an answer yet."
-      : `The checker accepts ${count(answers, "answer")}: one shop that serves its buyers in turn could have said the same.`;
-  return { kind: "holds", text, ...noProof };
+      : `The checker has read the buyers' ${count(answers, "answer")}, and found no contradiction.`;
+  const hint = doubled.size > 0 ? " But a purchase has taken stock twice: look the item up." : "";
+  return { kind: "holds", text: text + hint, ...noProof };
 }
 
 function broken(history: Recording, contradiction: Contradiction, doubled: ReadonlySet<number>): VerdictView {
@@ -64,14 +65,14 @@ function broken(history: Recording, contradiction: Contradiction, doubled: Reado
   const culprit = isStale
     ? orders.findLast(({ status, end }) => status === 200 && end !== null && end <= stuck.start)
     : orders.find(({ client }) => doubled.has(client));
-  const name = culprit?.number === undefined ? "An unconfirmed order" : `Order #${culprit.number}`;
+  const outcome = culprit?.number === undefined ? "never confirmed" : `confirmed as order #${culprit.number}`;
   const cause = isStale
-    ? "was confirmed before, but the answer does not show it"
-    : "took its stock more than once";
+    ? `Order #${culprit?.number} was confirmed before, but the answer does not show it.`
+    : `One purchase, ${outcome}, took stock more than once.`;
   const finding = `A buyer was told that the stock of ${stuck.item} is ${shown}, but the buyers' orders leave ${state.quantity}.`;
   return {
     kind: "broken",
-    text: culprit === undefined ? finding : `${finding} ${name} ${cause}.`,
+    text: culprit === undefined ? finding : `${finding} ${cause}`,
     proof,
     requests: [...new Set(culprit === undefined ? violation.operations : [culprit, stuck])].map(
       ({ client }) => client,

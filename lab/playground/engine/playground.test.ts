@@ -1,45 +1,8 @@
 import assert from "node:assert/strict";
-import { fork } from "node:child_process";
-import { once } from "node:events";
-import type { TestContext } from "node:test";
 import { byDepth, longTest } from "../../../src/lib/depth.test-support.ts";
-import type { Action, Request, Response, StoryName, SystemView, View } from "../protocol.ts";
-
-function openPlayground(t: TestContext, mutant?: string) {
-  const child = fork(new URL("child.test-support.ts", import.meta.url), {
-    execArgv: ["--import", import.meta.resolve("../../sim/hooks.ts")],
-    env: { ...process.env, BAZAAR_SIM_MUTANT: mutant },
-    serialization: "advanced",
-  });
-  t.after(() => child.kill());
-  const exited = new AbortController();
-  child.on("exit", () => exited.abort());
-  const ask = async (request: Request): Promise<View> => {
-    child.send(request);
-    const [response] = (await once(child, "message", { signal: exited.signal })) as [Response];
-    if (response.kind === "refused") throw new Error(response.message);
-    return response.view;
-  };
-  /** Carries out the action, and lets time pass. */
-  const act = async (action: Action, ms = 0): Promise<View> => {
-    await ask({ kind: "act", action });
-    return await ask({ kind: "advance", ms });
-  };
-  const play = async (story: StoryName, seed = 1): Promise<View> => {
-    let view = await ask({ kind: "start", seed, story });
-    while (view.story?.state !== "ended")
-      view = await (view.story?.state === "waiting"
-        ? act({ kind: "next-step" })
-        : ask({ kind: "advance", ms: 1_000 }));
-    return view;
-  };
-  const replay = async ({ link = "" }: View): Promise<View> => {
-    let view = await ask({ kind: "open", link });
-    while (view.replay !== undefined) view = await ask({ kind: "advance", ms: 333.3 });
-    return view;
-  };
-  return { ask, act, play, replay };
-}
+import type { Action, StoryName, SystemView } from "../protocol.ts";
+import { encodeLink } from "./link.ts";
+import { openPlayground } from "./playground.test-support.ts";
 
 const buyLamp: Action = { kind: "buy", item: "Lamp", quantity: 1 };
 const lookUpLamp: Action = { kind: "look-up", item: "Lamp" };
@@ -51,19 +14,19 @@ const outcomes: readonly (readonly [StoryName, bazaarCaptions: RegExp, published
   [
     "leader-dies",
     /stock is 10.*order-3 discards/,
-    /is 8, but .* leave 9\. Order #0 took its stock more than once/,
+    /is 8, but .* leave 9\. One purchase, confirmed as order #0, took stock more than once/,
   ],
   [
     "reply-lost",
     /reply is lost.*already carried out/,
-    /is 8, but .* leave 9\. Order #1 took its stock more than once/,
+    /is 8, but .* leave 9\. One purchase, confirmed as order #1, took stock more than once/,
   ],
   [
     "invalidation-lost",
     /cache says 10.*empties its cache/,
     /is 10, but .* leave 9\. Order #0 was confirmed before/,
   ],
-  ["leader-returns", /is paused.*elect.*order-3 now follows/, /is 8, but .* leave 9\. Order #0 took/],
+  ["leader-returns", /is paused.*elect.*order-3 now follows/, /is 8, but .* leave 9\. One purchase/],
 ];
 
 longTest("the playground", async (t) => {
@@ -123,6 +86,45 @@ longTest("the playground", async (t) => {
     assert.ok((await ask({ kind: "advance", ms: 1_000, stopsAtMessage: true })).elapsedMs < 30);
   });
 
+  await t.test("a follower shows an entry only after its copy has arrived", async () => {
+    await ask({ kind: "start", seed: 1 });
+    await act(buyLamp);
+    const seen = new Set<string>();
+    for (let i = 0; i < 12; i++) {
+      const { messages, logs, nowMs } = (await ask({ kind: "next-message", skipsRoutine: true })).bazaar;
+      for (const { to, arrivesMs = 0 } of messages.filter(({ label }) => label.startsWith("copy entry"))) {
+        const isShown = logs.some(
+          ({ process, entries }) => process === to && entries.some(({ kind }) => kind === "order"),
+        );
+        if (arrivesMs > nowMs) assert.equal(isShown, false);
+        seen.add(`${to} ${isShown}`);
+      }
+    }
+    assert.equal(seen.size, 4, "both followers were seen without the entry, and with it");
+  });
+
+  await t.test(
+    "stock that was taken twice gets a hint, and a look-up reveals it to the checker",
+    async () => {
+      await ask({ kind: "start", seed: 1 });
+      await act(buyLamp, 35);
+      const { published, bazaar } = await act({ kind: "kill", target: "leader" }, 1_000);
+      assert.match(published.verdict.text, /look the item up/);
+      assert.doesNotMatch(bazaar.verdict.text, /look the item up/);
+      assert.equal((await act(lookUpLamp, 100)).published.verdict.kind, "broken");
+    },
+  );
+
+  await t.test("a flood of requests is refused, from a visitor and from a link", async () => {
+    await ask({ kind: "start", seed: 1 });
+    await act({ kind: "kill", target: "frontend-1" });
+    for (let i = 0; i < 12; i++) await act(buyLamp);
+    await assert.rejects(act(lookUpLamp), /12 of your requests are unanswered/);
+    const actions = Array.from({ length: 600 }, () => ({ atUs: 0, action: buyLamp }));
+    const link = encodeLink("test", { seed: 1, story: undefined, actions, untilUs: 1e6 }) ?? "";
+    await assert.rejects(ask({ kind: "open", link }), /impossible run/);
+  });
+
   await t.test("a link replays a story and the faults after it exactly, at another pace", async () => {
     let view = await play("reply-lost", 5);
     const actions: readonly Action[] = [
@@ -152,7 +154,7 @@ longTest("the playground", async (t) => {
 });
 
 longTest("with a deliberate bug that ignores ids, the checkers reject Bazaar too", async (t) => {
-  const { story, bazaar } = await openPlayground(t, "sessions-not-looked-up").play("reply-lost");
+  const { story, bazaar } = await openPlayground(t, { mutant: "sessions-not-looked-up" }).play("reply-lost");
   assert.match(bazaar.verdict.text, /is 8, but .* leave 9/);
   assert.deepEqual(accused(bazaar), ["Buy 1 Lamp", "Look up Lamp"]);
   assert.doesNotMatch(

@@ -22,6 +22,12 @@ export class PublishedFrames {
     this.#narrate = narrate;
   }
 
+  /** Frames do not show every trade, because the catalog sends no reply to a leader that has died. */
+  noteTrade({ reference }: OrderRequest): void {
+    if (this.#taken.includes(reference)) this.doubled.add(Number(reference));
+    else keepNewest(this.#taken, reference, rememberedMax);
+  }
+
   describe(frame: SentFrame): Description {
     const { kind, body, from, to } = frame;
     if (kind !== frames.request && kind !== frames.reply)
@@ -85,10 +91,10 @@ export class PublishedFrames {
         this.#stockTaken(request.wish, to, reply.item.quantity);
         return { label: "taken", topic: "order" };
       case "record":
-        this.#narrate(`${from} confirms its copy of order #${request.order.number}.`);
+        this.#narrate(`The replica ${from} confirms its copy of order #${request.order.number}.`);
         return { label: `have order #${request.order.number}`, topic: "replication" };
       case "invalidate":
-        return { label: "dropped", topic: "cache" };
+        return { label: "invalidated", topic: "cache" };
       case "ping":
       case "leader-is":
         return { label: "ok", topic: "election" };
@@ -98,10 +104,7 @@ export class PublishedFrames {
   }
 
   #stockTaken({ name, quantity, reference }: OrderRequest, replica: string, left: number): void {
-    const isAgain = this.#taken.includes(reference);
-    if (isAgain) this.doubled.add(Number(reference));
-    else keepNewest(this.#taken, reference, rememberedMax);
-    const again = isAgain ? " again, for the same order" : "";
+    const again = this.doubled.has(Number(reference)) ? " again, for the same order" : "";
     this.#narrate(`${replica} has taken ${quantity} ${name} from the catalog's stock${again}: ${left} left.`);
   }
 }

@@ -34,7 +34,10 @@ export class Published implements Implementation {
     const common = { log: "course", cluster, name, id: listen.id, directory: `/${name}` } as const;
     const peers = { orders: replicaNames.map(addressOf), catalog: addressOf("catalog-1") };
     const role = roleOf(name);
-    if (role === "catalog") return await startCourseCatalog({ role, ...common, listen, market });
+    if (role === "catalog")
+      return await startCourseCatalog({ role, ...common, listen, market }, (wish) =>
+        this.#frames.noteTrade(wish),
+      );
     if (role === "order") return await startCourseOrder({ role, ...common, ...peers }, host);
     const cache = market.items.length;
     const frontend = await startCourseFrontend({ role, ...common, ...peers, listen, cache, market }, host);

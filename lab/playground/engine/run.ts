@@ -19,6 +19,8 @@ import { networkConditions, System } from "./system.ts";
 
 /** The most time that one request lets pass, so that the worker stays responsive. */
 const advanceUsMax = 1e6;
+/** Maximum unanswered requests of the visitor. The checker's search grows quickly with the number of concurrent requests. */
+const pendingMax = 12;
 
 export class Run {
   readonly #record: RunRecord;
@@ -64,6 +66,9 @@ export class Run {
   }
 
   #obstacleTo({ kind }: Action): string | undefined {
+    const isBusy = Object.values(this.#systems).some(({ buyers }) => buyers.pending.size >= pendingMax);
+    if (isBusy && (kind === "buy" || kind === "look-up"))
+      return `${pendingMax} of your requests are unanswered. Let some time pass before the next.`;
     const state = this.#story?.state ?? "ended";
     if (kind !== "next-step")
       return state === "ended" ? undefined : "Finish the story first, or start a run without one.";
@@ -87,9 +92,13 @@ export class Run {
       this.#obstacleTo(this.#nextRecorded.action) === undefined
     )
       this.#carryOut(this.#nextRecorded.action);
-    // The actions of a link that was written by hand may not fit its story. The replay then ends early.
-    const isStuck = this.#nextRecorded?.atUs === this.#nowUs || this.#moving.length === 0;
-    if (isStuck || this.#nowUs >= this.#record.untilUs) this.#isReplaying = false;
+    const isOver = this.#nowUs >= this.#record.untilUs;
+    const isStuck = this.#nextRecorded?.atUs === this.#nowUs || (this.#moving.length === 0 && !isOver);
+    if (isStuck || isOver) this.#isReplaying = false;
+    if (isStuck)
+      throw new Refusal(
+        "This link describes an impossible run, so its replay has ended. Ask for the original link.",
+      );
   }
 
   /** The systems in which time passes. */

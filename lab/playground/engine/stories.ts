@@ -4,6 +4,7 @@
  */
 import { present } from "../../../src/lib/assert.ts";
 import type { ProcessName, StoryName, StoryView, SystemName, VerdictView } from "../protocol.ts";
+import { replicaNames } from "./shop.ts";
 import type { System } from "./system.ts";
 import type { Description, Message } from "./traffic.ts";
 
@@ -65,6 +66,14 @@ function sayStock({ system, say }: Scene): void {
   say(`The stock is ${system.implementation.stock().find(({ item }) => item === "Lamp")?.quantity}.`);
 }
 
+function sayLogs({ system, leader, say }: Scene): void {
+  const ordersOf = (name: ProcessName): readonly string[] =>
+    system.implementation.entries(name).flatMap(({ kind, label }) => (kind === "order" ? label : []));
+  const others = replicaNames.filter((name) => name !== leader).flatMap(ordersOf);
+  for (const label of ordersOf(leader))
+    if (!others.includes(label)) say(`Only ${leader} has “${label}” in its log.`);
+}
+
 function sayCache({ system, say }: Scene): void {
   const { items, lease } = system.implementation.cache();
   if (items[0] === undefined) return say("The cache is empty.");
@@ -96,7 +105,7 @@ const leaderDies: Story = {
     "Three replicas keep a log of the orders, and one of them leads. The leader writes an order to its own disk, and dies before the others get a copy.",
   assumption: {
     isExcluded: true,
-    text: "The published design (Asterix) excludes this fault. It assumes that a leader crashes only before an order, or after it has notified all replicas.",
+    text: "It assumes that a leader crashes only before an order, or after it has notified all replicas.",
   },
   steps: [
     {
@@ -142,7 +151,7 @@ const replyLost: Story = {
     "The leader carries out an order, and copies it to the other replicas. Then it dies, and its reply never reaches the front-end, which repeats the request.",
   assumption: {
     isExcluded: false,
-    text: "The published design (Asterix) allows this fault: the leader crashes after it has notified all replicas.",
+    text: "Its leader may crash after it has notified all replicas. Another published system returns an error instead of repeating.",
   },
   steps: [
     { title: "A buyer orders a lamp, and the leader replies", play: (scene) => orderUntil("reply", scene) },
@@ -156,7 +165,7 @@ const invalidationLost: Story = {
   reasons: {
     bazaar: {
       holds:
-        "A front-end that hears nothing loses its lease, and stops using its cache. So a lost message cannot leave an old number there.",
+        "The front-end does not trust its cache for an item that it is ordering, nor after its lease has ended. So a lost message cannot leave an old number there.",
     },
     published: {
       broken:
@@ -167,7 +176,7 @@ const invalidationLost: Story = {
     "The front-end answers look-ups from its cache. When the stock changes, a message called an invalidation tells it to drop the old number. That message is lost.",
   assumption: {
     isExcluded: true,
-    text: "The published design (Asterix) excludes this fault: it handles only crashes of order replicas. Its cache entries also expire after a while. Here they stay, as in the toy store, another published system.",
+    text: "It handles only crashes of order replicas. Its cache entries also expire after a while. Here they stay, as in the toy store, another published system.",
   },
   steps: [
     {
@@ -190,6 +199,8 @@ const invalidationLost: Story = {
         scene.system.traffic.breakChannel(channel);
         scene.say(`Nothing from ${view.from} reaches the front-end.`);
         yield* wait(700);
+        if (scene.system.buyers.pending.size > 0)
+          scene.say("The order's reply has not arrived either, so the buyer still waits.");
         sayCache(scene);
       },
     },
@@ -223,7 +234,7 @@ const leaderReturns: Story = {
     "The leader freezes just before an order reaches it. The others take it for dead, and carry on. Then it wakes up, finds the order, and still believes that it leads.",
   assumption: {
     isExcluded: true,
-    text: "The published design (Asterix) excludes this fault: it handles only crashes, and takes a silent leader for a dead one.",
+    text: "It handles only crashes, and takes a silent leader for a dead one. Its documents name no timeout, so we chose one.",
   },
   steps: [
     {
@@ -241,6 +252,7 @@ const leaderReturns: Story = {
         scene.system.act({ kind: "resume", target: scene.leader });
         scene.say(`${scene.leader} reads the order that has waited for it.`);
         yield* wait(500);
+        sayLogs(scene);
         sayStock(scene);
       },
     },

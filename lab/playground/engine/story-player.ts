@@ -78,6 +78,8 @@ export class StoryPlayer {
   view(): StoryView {
     const { steps, introduction, assumption } = stories[this.#name];
     const { bazaar, published } = this.#parts;
+    const caption = ({ captions, sentences }: Part, step: number): string | undefined =>
+      captions[step] ?? (step < this.#begun ? [...sentences].join(" ") : undefined);
     return {
       name: this.#name,
       introduction,
@@ -86,8 +88,8 @@ export class StoryPlayer {
       begun: this.#begun,
       steps: steps.map(({ title }, i) => ({
         title,
-        bazaar: bazaar.captions[i],
-        published: published.captions[i],
+        bazaar: caption(bazaar, i),
+        published: caption(published, i),
       })),
     };
   }

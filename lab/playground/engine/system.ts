@@ -238,6 +238,7 @@ export class System {
       cluster,
       messages: this.traffic
         .view()
+        .filter(({ sentMs }) => sentMs >= this.#readyMs)
         .map(({ sentMs, arrivesMs, ...message }) => ({
           ...message,
           sentMs: sinceReady(sentMs),

@@ -35,7 +35,7 @@ export function ActionControls({ player, view }: PlayerProps): JSX.Element {
         {button("Look up", { kind: "look-up", item })}
         {button("Buy", { kind: "buy", item, quantity: 1 }, "primary")}
         <Select
-          label="Crowd"
+          label="Crowd buying rope"
           value={`${view.buyers}`}
           options={crowds}
           choose={(buyers) => void player.act({ kind: "crowd", buyers: Number(buyers) })}
@@ -43,7 +43,7 @@ export function ActionControls({ player, view }: PlayerProps): JSX.Element {
         <span class="muted">
           {player.state.isStopped
             ? "Time is stopped. Press Run to see what an action does."
-            : "Try this: buy, and kill the leader while the order travels."}
+            : "Try this: buy, kill the leader as soon as one stock drops, wait for the answers, and look up."}
         </span>
       </div>
       <div class="row">
@@ -71,7 +71,7 @@ export function ActionControls({ player, view }: PlayerProps): JSX.Element {
         </span>
         {button("Restart", { kind: "restart", target })}
         {button("Resume", { kind: "resume", target })}
-        {button("Heal links", { kind: "heal" })}
+        {button("Heal cuts", { kind: "heal" })}
         {button("Heal everything", { kind: "heal-all" })}
       </div>
     </section>

@@ -32,6 +32,10 @@ function StoryLinks({ player }: { readonly player: Player }): JSX.Element {
           </a>
         );
       })}
+      {/* The address holds the run, so this cannot be a link to an anchor. */}
+      <button type="button" onClick={() => document.getElementById("explanation")?.focus()}>
+        Explain the words
+      </button>
     </nav>
   );
 }
@@ -65,7 +69,8 @@ export function App({ player }: { readonly player: Player }): JSX.Element {
       <header>
         <h1>{document.title}</h1>
         <p class="muted">
-          Two shops get the same faults. Their code is real; clock, network and disks are simulated.
+          The same faults hit Bazaar's real code, and our rebuild of Asterix, a published course project.
+          Clock, network and disks are simulated.
         </p>
       </header>
       <StoryLinks player={player} />

@@ -6,21 +6,30 @@ import type { View } from "../protocol.ts";
 const terms = {
   "Front-end":
     "It takes the buyers' requests. If the leader does not answer an order, it sends the order to the next leader.",
+  Catalog: "It answers the look-ups that the front-end cannot answer from its cache.",
   Replica: "The processes order-1 to order-3 each keep a copy of all orders, so that one of them may die.",
+  Order:
+    "This is a recorded purchase, numbered from #0. So order #1 is a purchase, and order-1 is a process.",
+  Id: "Bazaar's front-end names each request before it sends it. The id 2.1 is request 1 of that front-end's session 2.",
   Leader:
-    "This replica takes new orders, and copies them to the others. Bazaar's replicas elect it, and number each leadership with a term.",
+    "This replica takes new orders, and copies them to the others. In the published protocol, the front-end picks one that answers its ping.",
+  Election:
+    "Bazaar's leader sends heartbeats to show that it runs. Without them, another replica becomes a candidate. With two of the three votes it leads, for a numbered term. This algorithm is called Raft.",
   Log: "This is the list on a replica's disk. Bazaar logs requests with their ids, and answers a repeated id without ordering again.",
   Routine: "These entries contain no order. They record the time, for example.",
   Committed:
-    "Two of Bazaar's three replicas have the entry, so it is final. Only then does it take effect. The leader knows this first, and tells the others later.",
+    "The entry is final, and takes effect. For that, Bazaar's leader must hear that two of the three replicas have it. It tells the others later. Until then, the entry has a dashed border.",
   Cache:
     "The front-end remembers the items that were looked up. An invalidation tells it to forget one that has changed.",
-  Lease: "Bazaar's front-end may use its cache only for this long, unless the leader renews the permission.",
+  Lease:
+    "Bazaar's front-end may use its cache only for this long, unless the leader renews the permission. So a front-end that is cut off soon stops showing old numbers.",
+  Checker:
+    "It sees only what the buyers were told. It asks whether a single shop, serving one request at a time, could have said the same (linearizability). Its proof calls each request a client, and counts nanoseconds.",
 };
 
 export function Explanation({ view }: { readonly view: View | undefined }): JSX.Element {
   return (
-    <div class="sides">
+    <div class="sides" id="explanation" tabIndex={-1}>
       <Section title="The words on this page">
         <dl class="terms">
           {Object.entries(terms).map(([term, meaning]) => (
@@ -38,16 +47,20 @@ export function Explanation({ view }: { readonly view: View | undefined }): JSX.
         </p>
         <p>
           <b>Simulated:</b> the clock, the network and the disks, including the database file. The times say
-          nothing about the speed of either system. Nothing leaves your browser.
+          nothing about the speed of either system. In a story, a system's clock stops while it waits for the
+          other to finish a step. Nothing leaves your browser.
         </p>
         <p>
-          <b>The published protocol</b> is our implementation of the design that three published solutions of
-          a university course share. They were designed only for certain crashes, and each story says whether
-          its fault is among those.
+          <b>The published protocol</b> is our implementation of a design that three published solutions of a
+          university course share. It follows Asterix, whose documents say the most; the timeouts are our
+          choice. Asterix promises to survive only crashes of replicas, and not that of a leader between
+          starting an order and copying it. Pauses, cuts, wiped disks and other crashes go beyond that. In
+          return, it can sell with one replica, while Bazaar needs two.
         </p>
         {view && (
           <p class="muted">
-            This run has the seed {view.seed}. A replay of its link ends with the same hashes of all events:{" "}
+            All random choices in this run follow from its seed, {view.seed}. At the same moment, a replay of
+            its link shows the same checksums of all events so far:{" "}
             <code id="hashes">
               {[view.published, view.bazaar]
                 .map(({ hash }) => (hash >>> 0).toString(16).padStart(8, "0"))

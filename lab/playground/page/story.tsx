@@ -10,7 +10,7 @@ export function StoryIntroduction({ story }: { readonly story: StoryView }): JSX
     <section class="card sides" aria-label={storyTitles[story.name]}>
       <p>{story.introduction}</p>
       <p class="muted">
-        <b>{isExcluded ? "Beyond" : "Within"} the assumptions.</b> {text}
+        <b>Asterix {isExcluded ? "does not promise" : "promises"} to survive this.</b> {text}
       </p>
     </section>
   );

@@ -60,7 +60,7 @@ export function SystemDetails({ name, player, view }: SystemProps): JSX.Element 
           <li key={request.id} class={isBlamed(request) ? "blamed" : ""}>
             {requestText(request)}
             {request.trace.length > 0 && (
-              <Disclosure summary="Trace">
+              <Disclosure summary="Trace, timed from its arrival at the front-end">
                 {() => <pre tabIndex={0}>{request.trace.join("\n")}</pre>}
               </Disclosure>
             )}
@@ -70,8 +70,8 @@ export function SystemDetails({ name, player, view }: SystemProps): JSX.Element 
       {verdict.proof !== undefined && (
         <Disclosure summary="The checker's proof">{() => <pre tabIndex={0}>{verdict.proof}</pre>}</Disclosure>
       )}
-      <Disclosure summary="Messages, newest first">{messageTable}</Disclosure>
-      <Disclosure summary="Events, newest first">
+      <Disclosure summary="The last messages, newest first">{messageTable}</Disclosure>
+      <Disclosure summary="The last events, newest first">
         {() => <ol class="events flat">{eventRows(events.toReversed(), seconds)}</ol>}
       </Disclosure>
     </Section>

@@ -3,9 +3,9 @@ import type { JSX } from "preact";
 import { ProcessNode } from "../../../src/ui/console/screens/diagram.tsx";
 import { formatInteger } from "../../../src/ui/shared/format.ts";
 import { Section } from "../../../src/ui/shared/parts.tsx";
-import type { LogView, SystemName, SystemView } from "../protocol.ts";
+import type { LogView, SystemName, SystemView, View } from "../protocol.ts";
 import { MessageDiagram } from "./message-diagram.tsx";
-import type { PlayerProps } from "./player.ts";
+import { isInStory, type PlayerProps } from "./player.ts";
 import { systemTitles } from "./systems.ts";
 
 export interface SystemProps extends PlayerProps {
@@ -17,7 +17,11 @@ const catalogTexts = {
   bazaar: "Answers look-ups from a copy of the stock.",
 } as const;
 
-const verdictTexts = { holds: "✓ Correct so far.", broken: "✗ Violation.", undecided: "Undecided." } as const;
+const verdictTexts = {
+  holds: "✓ No wrong answer yet.",
+  broken: "✗ Violation.",
+  undecided: "Undecided.",
+} as const;
 
 const entriesShown = 4;
 const requestsShown = 2;
@@ -60,9 +64,9 @@ function Cache({ system }: { readonly system: SystemView }): JSX.Element {
 function Log({ log, blamed }: { readonly log: LogView; readonly blamed: readonly number[] }): JSX.Element {
   const { process, commitIndex } = log;
   const entries = log.entries.slice(-entriesShown);
-  const rows = entries.map(({ index, term, kind, label, requests }) => (
+  const rows = entries.map(({ index, firstIndex, term, kind, label, requests }) => (
     <li key={index} class={`entry ${kind}${requests.some((id) => blamed.includes(id)) ? " blamed" : ""}`}>
-      {term !== undefined && <i>{index}</i>}
+      {term !== undefined && <i>{firstIndex === undefined ? index : `${firstIndex}–${index}`} </i>}
       {kind === "repeat" ? `repeat: ${label}` : label}
     </li>
   ));
@@ -78,9 +82,18 @@ function Log({ log, blamed }: { readonly log: LogView; readonly blamed: readonly
   }
   return (
     <ol class="log" aria-label={`Log of ${process}`}>
+      {(entries[0]?.firstIndex ?? entries[0]?.index ?? 1) > 1 && <li class="muted">… earlier entries</li>}
       {rows.length > 0 ? rows : <li class="muted">The log is empty.</li>}
     </ol>
   );
+}
+
+function captionOf(name: SystemName, view: View): string | undefined {
+  const { leader, processes } = view[name].cluster;
+  const replicas = processes.filter(({ role, life }) => role === "order" && life === "ready");
+  if (name === "bazaar" && !isInStory(view) && (leader === null || replicas.length < 2))
+    return "Bazaar needs two replicas that run, have their data, reach each other and agree on a leader. Until then, buyers wait or get an error.";
+  return view.story?.steps[view.story.begun - 1]?.[name];
 }
 
 export function SystemPanel({ name, player, view }: SystemProps): JSX.Element {
@@ -112,8 +125,8 @@ export function SystemPanel({ name, player, view }: SystemProps): JSX.Element {
   return (
     <Section title={systemTitles[name]} aside={stock}>
       <MessageDiagram system={system} player={player} node={node} />
-      <p class={story ? "caption" : ""} aria-live="polite">
-        {story?.steps[story.begun - 1]?.[name]}
+      <p class={story ? "caption" : ""} aria-live="polite" aria-busy={story?.state === "running"}>
+        {captionOf(name, view)}
       </p>
       <p class={`promise ${verdict.kind}`}>
         <span class="verdict" role="status">

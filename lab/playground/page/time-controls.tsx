@@ -82,6 +82,7 @@ export function TimeControls(props: PlayerProps): JSX.Element {
         <div class="row progress">
           <h2 aria-live="polite">{progressText(view)}</h2>
           {view.story && button("Next step", () => player.nextStep(), isInStory(view) && player.rate === 0)}
+          {view.story && button("Start again", () => player.open(`story=${view.story?.name}`))}
           {button(
             "Skip to the end",
             () => player.set({ isSkipping: true, isStopped: false }),

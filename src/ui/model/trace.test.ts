@@ -19,7 +19,7 @@ const elected = {
   text: "was elected",
 } as const;
 
-test("the reason for a slow order names the fault and who carried it out then", () => {
+test("the reason for a slow order names the fault and who answered it then", () => {
   const events = [killed, elected];
   assert.match(
     reasonFor({ timing: timing(900), events }),

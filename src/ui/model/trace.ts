@@ -76,7 +76,7 @@ export function disturbanceIn(events: readonly ShownEvent[]): string | undefined
   const cause = during.find(({ tone, kind }) => tone === "bad" || /paused|cut|slowed|transferred/.test(kind));
   const elected = during.find(({ kind, tone }) => kind === "state-changed" && tone === "good");
   if (cause !== undefined && elected !== undefined)
-    return `It waited because ${cause.process} ${cause.text}. Then ${elected.process} ${elected.text} and carried it out.`;
+    return `It waited because ${cause.process} ${cause.text}. Then ${elected.process} ${elected.text} and answered it.`;
   if (cause !== undefined) return `It probably waited because ${cause.process} ${cause.text}.`;
   return elected && `It waited for an election: ${elected.process} ${elected.text}.`;
 }

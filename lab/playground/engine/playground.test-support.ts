@@ -1,0 +1,44 @@
+/** Drives the playground in Node, as the page does in a browser. */
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import type { TestContext } from "node:test";
+import type { Action, Request, Response, StoryName, View } from "../protocol.ts";
+
+export function openPlayground(
+  t: TestContext,
+  { mutant, version = "test" }: { readonly mutant?: string; readonly version?: string } = {},
+) {
+  const child = fork(new URL("child.test-support.ts", import.meta.url), [version], {
+    execArgv: ["--import", import.meta.resolve("../../sim/hooks.ts")],
+    env: { ...process.env, BAZAAR_SIM_MUTANT: mutant },
+    serialization: "advanced",
+  });
+  t.after(() => child.kill());
+  const exited = new AbortController();
+  child.on("exit", () => exited.abort());
+  const ask = async (request: Request): Promise<View> => {
+    child.send(request);
+    const [response] = (await once(child, "message", { signal: exited.signal })) as [Response];
+    if (response.kind === "refused") throw new Error(response.message);
+    return response.view;
+  };
+  /** Carries out the action, and lets time pass. */
+  const act = async (action: Action, ms = 0): Promise<View> => {
+    await ask({ kind: "act", action });
+    return await ask({ kind: "advance", ms });
+  };
+  const play = async (story: StoryName, seed = 1): Promise<View> => {
+    let view = await ask({ kind: "start", seed, story });
+    while (view.story?.state !== "ended")
+      view = await (view.story?.state === "waiting"
+        ? act({ kind: "next-step" })
+        : ask({ kind: "advance", ms: 1_000 }));
+    return view;
+  };
+  const replay = async ({ link = "" }: Pick<View, "link">): Promise<View> => {
+    let view = await ask({ kind: "open", link });
+    while (view.replay !== undefined) view = await ask({ kind: "advance", ms: 333.3 });
+    return view;
+  };
+  return { ask, act, play, replay };
+}
