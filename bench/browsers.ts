@@ -34,7 +34,7 @@ export interface CrowdResult {
 }
 
 /** The crowd gathers until it has this size, or for so many times as long as the measurement. */
-const gathering = { buyers: 250_000, times: 2.5 } as const;
+const gathering = { buyers: 200_000, times: 2.5 } as const;
 /** Buyers who join together return together, so in a second the crowd grows by at most the greater of these. */
 const growth = { buyers: 600, share: 0.05 } as const;
 const inFlightMax = 2_000;
