@@ -731,7 +731,7 @@ export interface components {
             readonly hideSalesFigures?: boolean;
         };
         readonly Actor: {
-            /** @description The key's name, `BAZAAR_TOKEN`, or `local` for a verb. */
+            /** @description The key's name, `BAZAAR_TOKEN`, or `local` for a subcommand. */
             readonly key: string;
             readonly keyId?: number;
             readonly buyer?: string;

@@ -210,7 +210,7 @@ function changeSchema(apis: readonly FeatureApi[]): Reader {
   const by = named(
     "Actor",
     reply(
-      { key: describe("The key's name, `BAZAAR_TOKEN`, or `local` for a verb.", string) },
+      { key: describe("The key's name, `BAZAAR_TOKEN`, or `local` for a subcommand.", string) },
       { keyId: integer, buyer: string },
     ),
   );

@@ -71,7 +71,7 @@ export const labSubcommands = {
       ),
       product: texts("NAME", "sell the variants of this product; may be repeated"),
       units: integer("N", [1, 1_000_000], "stock of each item in the copy (default: as in the market)"),
-      buyers: integer("N", [1, 500_000], "number of buyers; each wants one unit", 2_000),
+      buyers: integer("N", [1, 500_000], "number of buyers", 2_000),
       greedy: number("P", [0, 1], "share of buyers who ask early and often, and try to cheat", 0.01),
       leave: number("P", [0, 1], "share of buyers who leave, before or at their admission", 0.333),
       "pay-late": number("P", [0, 1], "share of buyers who pay after their hold has expired", 0.05),
