@@ -23,14 +23,14 @@ const faultTests =
   /^test\/processes\/(copies|disks|host-faults|hosts|links|lost-log|membership|postgres-log|promises|recovery|stopping|torture)\.test/;
 
 const longUnitTests = [
-  /^src\/storage\/sqlite\/(file\/damage|disk-full|order-history|read-only-view|refill-note|revenue\/revenue)\./,
+  /^src\/storage\/sqlite\/(file\/damage|disk-full|many-items|order-history|read-only-view|refill-note|revenue\/revenue)\./,
   /^src\/storage\/sqlite\/(open-sqlite-store|skipped-orders|snapshots|indexes\/(clock-steps|customer-spellings|fulfillment-index))\./,
   /^src\/storage\/archive\/(maintenance\/verification|storage-faults)\./,
   /^src\/api\/(routes\/waiting-room\/room|routes\/webhooks\/webhooks|spreadsheets\/xlsx\/workbook)\.test/,
-  /^src\/api\/(openapi\/openapi|routes\/imports\/repeated-imports)\.test/,
+  /^src\/api\/(openapi\/openapi|routes\/imports\/repeated-imports|spreadsheets\/row-limit)\.test/,
   /^src\/(cli\/restore\/|ui\/manual\/html-pages\.)/,
   /^lab\/sim\/(mutant-hunt|course-search|modules\/store-threads)\./,
-  /^lab\/(check|cli|console|course|evaluate|lessons|rehearse|shopper|sim\/market|torture)\//,
+  /^lab\/(check|cli|console|course|evaluate|lessons|playground|rehearse|shopper|sim\/market|torture)\//,
   /^scripts\/(api-types|layers|test-file)\./,
 ];
 
@@ -55,12 +55,8 @@ export const groups: readonly Group[] = [
   },
   group("cluster", /^(src\/replication\/raft|test\/cluster)\//, 600_000),
   // readers.test.ts erases a customer too, and unit tests show that lists give way to orders.
-  // office.test.ts uses the screens of the record label's story, and large-market.test.ts stores many items.
-  group(
-    "variants",
-    /^(test\/processes\/(forget-customer|orders-first|record-label)|src\/storage\/sqlite\/many-items)\./,
-    600_000,
-  ),
+  // office.test.ts uses the screens of the record label's story.
+  group("variants", /^test\/processes\/(forget-customer|orders-first|record-label)\./, 600_000),
   group("unit", /^(src|lab|scripts|bench|test\/frozen)\//, 300_000),
   group("histories", /^test\/sim\/histories\./, 1_200_000),
   group("engine-histories", /^test\/sim\/engine-histories\./, 1_200_000),

@@ -8,7 +8,6 @@ import type { Market } from "../../lab/harness/market.ts";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { cannotMount, ResizableDisk } from "../../lab/torture/resizable-disk.ts";
-import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { portProblem } from "../../src/lib/net/port-blocks.ts";
 import { startCatalog } from "../../src/processes/catalog/main.ts";
@@ -76,27 +75,23 @@ test("a market with little free space sells without a warm-up", { skip: cannotMo
   );
 });
 
-// The first test ends a warm-up early too, and the last one stops scratch roles that cannot go on.
-fullTest(
-  "a replica that is paused while the warm-up ends closes its scratch files when it resumes",
-  async (t) => {
-    // The warm-up could end before a transfer of leadership.
-    const market = await startMarket(t, { ...small, orders: 3 }, { awaitsLeader: false });
-    const { pid } = await market.process("order-1");
-    const hasOpenFiles = () => spawnSync("ls", ["-l", `/proc/${pid}/fd`]).stdout.includes("/warm-up/");
-    await eventually("scratch orders", () => hasScratchOrders(market));
-    assert.equal((await market.run("pause", "order-1")).code, 0);
-    const body = { orders: Array(200).fill({ name: "FishCo", quantity: 1, type: "sell" }) };
-    await eventually("the warm-up to end", async () => {
-      await call(`${market.url}/orders/batch`, { body });
-      return market.said.includes("warm-up ended early");
-    });
-    assert.ok(hasOpenFiles());
-    await market.run("resume", "order-1");
-    await eventually("the files to be closed", () => !hasOpenFiles());
-    assert.equal((await market.process("order-1")).pid, pid);
-  },
-);
+test("a replica that is paused while the warm-up ends closes its scratch files when it resumes", async (t) => {
+  // The warm-up could end before a transfer of leadership.
+  const market = await startMarket(t, { ...small, orders: 3 }, { awaitsLeader: false });
+  const { pid } = await market.process("order-1");
+  const hasOpenFiles = () => spawnSync("ls", ["-l", `/proc/${pid}/fd`]).stdout.includes("/warm-up/");
+  await eventually("scratch orders", () => hasScratchOrders(market));
+  assert.equal((await market.run("pause", "order-1")).code, 0);
+  const body = { orders: Array(200).fill({ name: "FishCo", quantity: 1, type: "sell" }) };
+  await eventually("the warm-up to end", async () => {
+    await call(`${market.url}/orders/batch`, { body });
+    return market.said.includes("warm-up ended early");
+  });
+  assert.ok(hasOpenFiles());
+  await market.run("resume", "order-1");
+  await eventually("the files to be closed", () => !hasOpenFiles());
+  assert.equal((await market.process("order-1")).pid, pid);
+});
 
 test("scratch roles that still wait for their replicas can be stopped", async () => {
   const address = async () => ({ host: "127.0.0.1", port: await choosePort() });

@@ -1,0 +1,17 @@
+import assert from "node:assert/strict";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { root } from "./check.ts";
+import { groups, quickStages } from "./test-plan.ts";
+
+// CI runs at the standard depth, so it would not notice that such a file fails under `npm test`.
+test("no file of a quick group has only tests that the quick depth leaves out", () => {
+  const quick = quickStages.flatMap((stage) => stage.groups);
+  const empty = globSync("{src,lab,scripts,bench,test}/**/*.test.ts", { cwd: root }).filter((file) => {
+    const text = readFileSync(join(root, file), "utf8");
+    if (!/\b(long|full)Test\(/.test(text) || /^\s*(test|it)\(/m.test(text)) return false;
+    return quick.includes(groups.find((group) => group.matches(file))?.name ?? "");
+  });
+  assert.deepEqual(empty, []);
+});
