@@ -10,7 +10,7 @@ test("no file of a quick group has only tests that the quick depth leaves out", 
   const quick = quickStages.flatMap((stage) => stage.groups);
   const empty = globSync("{src,lab,scripts,bench,test}/**/*.test.ts", { cwd: root }).filter((file) => {
     const text = readFileSync(join(root, file), "utf8");
-    if (!/\b(long|full)Test\(/.test(text) || /^\s*(test|it)\(/m.test(text)) return false;
+    if (!/\b(long|full)Test\(/.test(text) || /^\s*(test\(|it\(|if \(isQuick\))/m.test(text)) return false;
     return quick.includes(groups.find((group) => group.matches(file))?.name ?? "");
   });
   assert.deepEqual(empty, []);
