@@ -43,18 +43,18 @@ function spoilPage(replica: string, name: string): void {
 }
 
 /** Overwrites an old page of a running replica. Its start may have read that page, but only a deep check reads it again. */
-function spoilJournal(replica: string): void {
+function spoilOldOrders(replica: string): void {
   const file = storeFile(replica);
   const database = new Database(file, { readonly: true });
   const offset = database
     .prepare(
-      "SELECT pgoffset FROM dbstat WHERE name = 'journal' AND pagetype = 'leaf' ORDER BY path LIMIT 1, 1",
+      "SELECT pgoffset FROM dbstat WHERE name = 'orders' AND pagetype = 'leaf' ORDER BY path LIMIT 1, 1",
     )
     .pluck()
     .get() as number;
   database.close();
   const descriptor = openSync(file, "r+");
-  writeSync(descriptor, Buffer.alloc(4_096, 0x5a), 0, 4_096, offset);
+  writeSync(descriptor, Buffer.alloc(4_096, 0x5a), 0, 4_096, present(offset, "a second page of orders"));
   closeSync(descriptor);
 }
 
@@ -160,8 +160,9 @@ fullTest(
   async (t) => {
     const operator = await Operator.of(t, single);
     await operator.up(standalone);
-    spoilJournal(replicaOf(operator));
-    assert.match((await operator.run("check", "--deep")).stderr, /is damaged.*--keep-log/s);
+    spoilOldOrders(replicaOf(operator));
+    const checked = await operator.run("check", "--deep");
+    assert.match(checked.stderr, /is damaged.*--keep-log/s, JSON.stringify(checked));
     assert.match(await operator.failure(), /is damaged.*--keep-log/s);
     await operator.follow((await operator.run("doctor")).stderr);
     await operator.assertWorks();
@@ -172,7 +173,7 @@ fullTest("`check --deep` does not pass if a bad page ends one of three replicas"
   const operator = await Operator.of(t, { copies: 3, isCompacted: true });
   await operator.up("");
   await operator.assertWorks();
-  spoilJournal(replicaOf(operator));
+  spoilOldOrders(replicaOf(operator));
   const { code, stdout } = await operator.run("check", "--deep");
   assert.equal(code, 4, stdout + operator.said);
   assert.match(stdout, /order-1 exited while it read its database/);
