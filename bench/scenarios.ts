@@ -1,7 +1,7 @@
 /** The table of everything that `npm run bench` can measure. */
 
 import { resolve } from "node:path";
-import { cacheLimits } from "../src/api/http/exchange/limits.ts";
+import { cacheLimits } from "../src/api/http/request/limits.ts";
 import { startEtcd } from "../test/proof/engine-log.ts";
 import { crowd, polls, saleBazaar } from "./queue-load.ts";
 import { bazaar, bazaarOn, closedBazaar, closedPeer, filledBazaar, forked, type System } from "./servers.ts";

@@ -198,7 +198,7 @@ const readLower: Falsify = (operations, random) => {
   return lower(operations, random);
 };
 
-const exchanged: Falsify = (operations, random) => {
+const swapped: Falsify = (operations, random) => {
   const placed = operations.filter(isPlaced);
   const a = pick(random, placed);
   const b = pick(
@@ -288,7 +288,7 @@ const falsifications: Record<
       isPlaced(a) && isPlaced(b) ? { position: Number(a.position) } : undefined,
     ),
   },
-  "two orders in each other's place": { rules: ["real-time-order"], falsify: exchanged },
+  "two orders in each other's place": { rules: ["real-time-order"], falsify: swapped },
   "an order's quantity, which a later read shows": {
     rules: [...values, "query-mismatch", "quantity-limit"],
     falsify: (operations, random) => {

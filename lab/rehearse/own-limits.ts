@@ -1,5 +1,5 @@
 /** One process plays all buyers, so its open files and its processor time can run out before the market's do. */
-import { httpLimits } from "../../src/api/http/exchange/limits.ts";
+import { httpLimits } from "../../src/api/http/request/limits.ts";
 import type { RehearsalOptions } from "./options.ts";
 
 /** File descriptors for everything but the buyers' connections. */

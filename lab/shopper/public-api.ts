@@ -41,7 +41,7 @@ async function withReply(cause: ClientFailure, options: ClientOptions): Promise<
   const requester = new Requester(options);
   const request = requester.request("GET", "/-/items?limit=1");
   const { answer } = await requester.sender
-    .exchange(request, { kind: "read" })
+    .send(request, { kind: "read" })
     .finally(() => requester.sender.close());
   return new ClientFailure(cause.code, replyText(request, answer), {
     definite: true,

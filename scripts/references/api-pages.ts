@@ -1,7 +1,7 @@
 /** The references of requests, objects and errors, from the description that `GET /openapi.json` serves. */
 
-import { commonErrors } from "../../src/api/http/exchange/problem.ts";
 import { errorKinds } from "../../src/api/http/feature-api.ts";
+import { commonErrors } from "../../src/api/http/request/problem.ts";
 import { describeApi } from "../../src/api/openapi/openapi.ts";
 import { featureApis } from "../../src/api/routes/index.ts";
 import { present } from "../../src/lib/assert.ts";

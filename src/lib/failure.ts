@@ -1,7 +1,7 @@
 /**
  * Operating failures: errors that occur although nobody made a mistake. The table says for each whether the request
  * certainly had no effect (*definite*: retry freely) or may have had one (*indefinite*: retry only with the same
- * key). api/http/exchange/problem.ts says what clients are told.
+ * key). api/http/request/problem.ts says what clients are told.
  */
 
 interface FailureFacts {

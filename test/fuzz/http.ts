@@ -20,7 +20,7 @@ const requestsPerConversation = 6;
 const grownMiBMax = 192;
 
 /** Everything received until the server closes the connection, even if it resets it. */
-export async function exchange(
+export async function sendAndReceive(
   port: number,
   pieces: readonly Uint8Array[],
   halfClose: boolean,
@@ -72,7 +72,7 @@ async function converse(port: number, given: Conversation, ledger: Ledger, tally
   const clear = given.requests.every(({ framed }) => framed);
   const requests = clear && !given.halfClosed ? [...given.requests, closingRequest] : given.requests;
   const bytes = Buffer.concat(requests.map((request) => request.bytes));
-  const received = await exchange(port, cutUp(bytes, given.cuts), !clear || given.halfClosed);
+  const received = await sendAndReceive(port, cutUp(bytes, given.cuts), !clear || given.halfClosed);
   const replies = readReplies(received, requests);
   tally.requests += requests.length;
   for (const [i, reply] of replies.entries()) {

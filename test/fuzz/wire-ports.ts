@@ -12,7 +12,7 @@ import { bytesOf, history, requestFrames } from "./corpus.ts";
 import { readRaftFrame } from "./decoders.ts";
 import { framed } from "./framing.ts";
 import type { FuzzedMarket } from "./fuzzed-market.ts";
-import { exchange } from "./http.ts";
+import { sendAndReceive } from "./http.ts";
 import { cuts, cutUp, mutated } from "./mutations.ts";
 import { type Budget, decoded, type Result, runCases } from "./target.ts";
 
@@ -72,7 +72,7 @@ export async function runWireTarget({ market }: FuzzedMarket, budget: Budget): P
   let count = 0;
   const visit = async (given: Visit): Promise<void> => {
     // Only that the server closes its side too is promised.
-    await exchange(given.port, cutUp(bytesOfVisit(given, market.cluster), given.cuts), true);
+    await sendAndReceive(given.port, cutUp(bytesOfVisit(given, market.cluster), given.cuts), true);
     count += given.frames.length + 1;
   };
   const visitors = { ...budget, count: budget.count / framesPerVisit };

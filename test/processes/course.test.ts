@@ -10,7 +10,7 @@ import { dialects } from "../../src/api/dialects/all.ts";
 import { present } from "../../src/lib/assert.ts";
 import { builtinMarkets } from "../../src/market/definition/builtin-markets.ts";
 import { dialectNames } from "../../src/protocol/dialects.ts";
-import { assertExchange, conversations } from "./documented-exchanges.test-support.ts";
+import { assertCall, conversations } from "./documented-calls.test-support.ts";
 import { startMarket, succeed } from "./market.test-support.ts";
 import { publishedClients } from "./published-clients.test-support.ts";
 
@@ -64,9 +64,8 @@ for (const dialect of dialectNames) {
       dialect,
     );
     const { url } = system;
-    const { contentType, exchanges, leaderless } = conversations[dialect];
-    for (const exchange of exchanges)
-      await assertExchange(url, exchange, contentType, system.address("order-3").port);
+    const { contentType, calls, leaderless } = conversations[dialect];
+    for (const call of calls) await assertCall(url, call, contentType, system.address("order-3").port);
     for (const body of [null, [], { delta: "1" }, { cost: -1 }, { lines: [null], delta: 0.5 }]) {
       const { status } = await system.call(dialect === "pygmy" ? "/update?item=1" : "/orders", body);
       assert.equal(status, 400, JSON.stringify(body));
@@ -79,7 +78,7 @@ for (const dialect of dialectNames) {
     await system.stop("order-1");
     assert.equal((await system.call("/api/orders/0")).status, 500);
     // Only Bazaar answers with 503.
-    for (const exchange of leaderless.filter(({ status }) => status !== 503))
-      await assertExchange(url, exchange, contentType, undefined);
+    for (const call of leaderless.filter(({ status }) => status !== 503))
+      await assertCall(url, call, contentType, undefined);
   });
 }

@@ -8,7 +8,7 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { dialectNames } from "../../src/protocol/dialects.ts";
 import { orderTimes } from "../../src/protocol/request-deadlines.ts";
 import { ordersOf } from "../proof/large-market.ts";
-import { assertExchange, conversations } from "./documented-exchanges.test-support.ts";
+import { assertCall, conversations } from "./documented-calls.test-support.ts";
 import { isFullDepth, leaseWithinMs, startMarket } from "./market.test-support.ts";
 import { publishedClients } from "./published-clients.test-support.ts";
 import { killLeader, Visitor } from "./visitor.test-support.ts";
@@ -23,20 +23,20 @@ for (const dialect of dialectNames) {
       words: ["--dialect", dialect],
     });
     const { url } = market;
-    const { contentType, exchanges, leaderless } = conversations[dialect];
+    const { contentType, calls, leaderless } = conversations[dialect];
     const { resource } = await market.status();
-    for (const exchange of exchanges) {
-      await t.test(`${exchange.ask} ${exchange.status}`, async () => {
+    for (const call of calls) {
+      await t.test(`${call.ask} ${call.status}`, async () => {
         const held = async (): Promise<void> =>
-          assertExchange(url, exchange, contentType, (await market.process(await market.leader())).port);
-        if (exchange.kept === undefined) return await held();
+          assertCall(url, call, contentType, (await market.process(await market.leader())).port);
+        if (call.kept === undefined) return await held();
         // What was read is cached only under a lease, which a busy machine may lose for a moment.
         const isHeld = () =>
           held().then(
             () => true,
             () => false,
           );
-        await eventually(`${exchange.kept} to be cached`, isHeld, leaseWithinMs);
+        await eventually(`${call.kept} to be cached`, isHeld, leaseWithinMs);
       });
     }
 
@@ -64,9 +64,9 @@ for (const dialect of dialectNames) {
       return Number(headers.get("age")) * 1_000 >= orderTimes.leaderlessMs;
     };
     await eventually("no leader to be known for long", isLost);
-    for (const exchange of leaderless) {
-      await t.test(`${exchange.ask} ${exchange.status} without a leader`, async () => {
-        await assertExchange(url, exchange, contentType, undefined);
+    for (const call of leaderless) {
+      await t.test(`${call.ask} ${call.status} without a leader`, async () => {
+        await assertCall(url, call, contentType, undefined);
       });
     }
   });

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
-import { exportLimits } from "../../src/api/http/exchange/limits.ts";
+import { exportLimits } from "../../src/api/http/request/limits.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { until, type World, worldFor } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
 import { startProxy, without } from "./proxy.test-support.ts";

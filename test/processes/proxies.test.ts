@@ -8,7 +8,7 @@ import { pipeline } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { httpLimits } from "../../src/api/http/exchange/limits.ts";
+import { httpLimits } from "../../src/api/http/request/limits.ts";
 import { importLimits } from "../../src/api/routes/imports/limits.ts";
 import { pageOf, stockOf } from "../../src/api/routes/live/page.test-support.ts";
 import { makeCertificate, skipWithoutOpenssl } from "../../src/lib/certificate.test-support.ts";

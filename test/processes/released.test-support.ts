@@ -20,7 +20,7 @@ export function unpack(format: Format, data: string, name = "data.tar.gz"): void
   execFileSync("tar", ["-xzf", archive, "-C", data, "--strip-components=1", "--no-same-owner"]);
 }
 
-interface Exchange {
+interface RecordedCall {
   readonly method: string;
   readonly path: string;
   readonly body?: unknown;
@@ -34,7 +34,7 @@ interface ReleasedPage {
   readonly next?: string;
 }
 
-function readExchanges(format: Format): readonly Exchange[] {
+function readCalls(format: Format): readonly RecordedCall[] {
   const file: unknown = JSON.parse(readFileSync(releasedFile(format, "expected.json"), "utf8"));
   return Object.values(file as object)
     .filter(Array.isArray)
@@ -79,9 +79,9 @@ async function assertSearch(url: string, expected: ReleasedPage): Promise<void> 
 }
 
 export async function answersAsReleased({ url }: Market, format: Format): Promise<void> {
-  const exchanges = readExchanges(format);
-  assert.ok(exchanges.length > 30);
-  for (const { method, path, body, key, status, reply } of exchanges) {
+  const calls = readCalls(format);
+  assert.ok(calls.length > 30);
+  for (const { method, path, body, key, status, reply } of calls) {
     if (path.startsWith("/changes?")) {
       await assertChanges(`${url}${path}`, reply as ReleasedPage);
       continue;

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Answer, call, dataOf, metric, seriesOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { sessionLimits } from "../../src/api/http/exchange/limits.ts";
+import { sessionLimits } from "../../src/api/http/request/limits.ts";
 import type { Findings } from "./findings.ts";
 
 const body = { lines: [{ id: 1, quantity: 1 }] };

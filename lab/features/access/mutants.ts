@@ -35,7 +35,7 @@ export const mutants: MutantTable = {
   "waiting-read-not-checked-again": {
     rule: "a stranger's read gets no answer if the market was closed while it waited",
     file: "processes/frontend/server/http-server.ts",
-    from: "exchange.readers = route.allow;",
+    from: "http.readers = route.allow;",
     to: "{}",
   },
   "token-foreign-until-keys-are-known": {
@@ -52,7 +52,7 @@ export const mutants: MutantTable = {
   },
   "buyer-reads-for-others": {
     rule: "a buyer sees only their own holds and orders",
-    file: "api/http/exchange/own-customer.ts",
+    file: "api/http/request/own-customer.ts",
     from: "actor.buyer === customer",
     to: "customer !== undefined",
   },
@@ -84,7 +84,7 @@ export const mutants: MutantTable = {
     rule: "a request that is repeated with a rotated key is applied once",
     file: "api/http/writes/request-identity.ts",
     from: "identityFromKey(context, text,",
-    to: 'identityFromKey(context, text.replace("key-", "key-" + exchange.caller.actor?.key?.id + "-"),',
+    to: 'identityFromKey(context, text.replace("key-", "key-" + http.caller.actor?.key?.id + "-"),',
   },
   "units-limited-for-each-hold": {
     rule: "the limit of units is for all holds of a buyer together",

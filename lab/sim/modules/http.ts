@@ -1,5 +1,5 @@
 /**
- * Replaces `node:http` for simulated front-ends, with requests and replies that are already parsed. Each exchange
+ * Replaces `node:http` for simulated front-ends, with requests and replies that are already parsed. Each request
  * uses a connection of its own, so replies are not ordered.
  */
 import { EventEmitter } from "node:events";
@@ -23,7 +23,7 @@ export interface Request {
   readonly body?: string;
 }
 
-/** The result of an exchange for the client; `lost`: the connection ended, and the outcome is unknown. */
+/** The result of a request for the client; `lost`: the connection ended, and the outcome is unknown. */
 export type Outcome =
   | {
       readonly kind: "reply";
@@ -54,14 +54,14 @@ type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
 class ServerResponse extends EventEmitter {
   headersSent = false;
-  readonly #exchange: HttpExchange;
+  readonly #roundTrip: HttpExchange;
   statusCode = 0;
   readonly #body: Buffer[] = [];
   readonly #headers = new Map<string, string>();
 
-  constructor(exchange: HttpExchange) {
+  constructor(roundTrip: HttpExchange) {
     super();
-    this.#exchange = exchange;
+    this.#roundTrip = roundTrip;
   }
 
   /** Simulated clients read replies immediately. */
@@ -98,7 +98,7 @@ class ServerResponse extends EventEmitter {
   end(body = "", encoding: BufferEncoding = "utf8"): this {
     const hasText = this.#body.length === 0 && encoding === "utf8";
     const text = hasText ? body : Buffer.concat([...this.#body, Buffer.from(body, encoding)]).toString();
-    this.#exchange.reply(this.statusCode, this.#headers, text);
+    this.#roundTrip.reply(this.statusCode, this.#headers, text);
     this.emit("close");
     return this;
   }

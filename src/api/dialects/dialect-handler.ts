@@ -5,19 +5,19 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Renderer } from "../../market/changes/renderer.ts";
-import type { Gate } from "../http/exchange/caller.ts";
-import { openly } from "../http/exchange/caller.ts";
+import type { CacheableRead } from "../http/reads/item-read.ts";
+import type { Gate } from "../http/request/caller.ts";
+import { openly } from "../http/request/caller.ts";
 import {
   admit,
-  type ExchangeHost,
-  HttpExchange,
+  type HttpServices,
+  NodeHttpContext,
   respond,
   respondProblem,
   type Serve,
-} from "../http/exchange/http-exchange.ts";
-import { readJson } from "../http/exchange/json-body.ts";
-import { describeValue, malformed, type Problem } from "../http/exchange/problem.ts";
-import type { CacheableRead } from "../http/reads/item-read.ts";
+} from "../http/request/http-context.ts";
+import { readJson } from "../http/request/json-body.ts";
+import { describeValue, malformed, type Problem } from "../http/request/problem.ts";
 import { isFields } from "../http/schemas/reader.ts";
 import { readSegment, splitUrl, withoutTrailingSlash } from "../http/schemas/url.ts";
 import type { Action, ApiCall, Dialect } from "./dialect.ts";
@@ -25,7 +25,7 @@ import type { Action, ApiCall, Dialect } from "./dialect.ts";
 /** Answers a `GET` of this URL if its reply is cached. Otherwise it does nothing and returns false. */
 export type AnswerFromCache = (url: string, request: IncomingMessage, response: ServerResponse) => boolean;
 
-interface DialectHost extends ExchangeHost {
+interface DialectHost extends HttpServices {
   readonly resource: string;
   readonly gate: Gate;
   readonly renderer: Renderer;
@@ -117,16 +117,16 @@ export function createDialectHandler(
   const calls = readCalls(host.resource);
   const { currency } = host.renderer;
 
-  const execute = (exchange: HttpExchange, action: Action): void => {
+  const execute = (http: NodeHttpContext, action: Action): void => {
     if ("reply" in action) {
-      return admit(host.gate, exchange, openly("read"), () => {
+      return admit(host.gate, http, openly("read"), () => {
         const { status, body, type } = action.reply((cacheable) => host.leased.cache.forget(cacheable));
-        respond(exchange, status, body, [], type);
+        respond(http, status, body, [], type);
       });
     }
     const [method, url] = calls[action.call];
-    exchange.translator = action;
-    return serve(exchange, method, url + action.at);
+    http.translator = action;
+    return serve(http, method, url + action.at);
   };
 
   return (request, response) => {
@@ -134,21 +134,20 @@ export function createDialectHandler(
     if (dialect.itemsAsInApi && method === "GET" && answerFromCache(url, request, response)) return true;
     const found = findClaim(claims, method, url);
     if (found === undefined) return false;
-    const exchange = new HttpExchange(request, response, host);
-    if (exchange.logged !== undefined) exchange.logged.dialectRoute = found.request;
+    const http = new NodeHttpContext(request, response, host);
+    if (http.logged !== undefined) http.logged.dialectRoute = found.request;
     if (dialect.connection === "closed") response.setHeader("Connection", "close");
     const { answer, argument, query } = found;
-    if (typeof argument !== "string") respondProblem(exchange, argument);
-    else if (method !== "POST") execute(exchange, answer(argument, { body: {}, query, currency }));
+    if (typeof argument !== "string") respondProblem(http, argument);
+    else if (method !== "POST") execute(http, answer(argument, { body: {}, query, currency }));
     else {
       const execution = (body: unknown): void => {
-        if (isFields(body)) execute(exchange, answer(argument, { body, query, currency }));
-        else
-          respondProblem(exchange, malformed(`the body must be a JSON object; got ${describeValue(body)}`));
+        if (isFields(body)) execute(http, answer(argument, { body, query, currency }));
+        else respondProblem(http, malformed(`the body must be a JSON object; got ${describeValue(body)}`));
       };
       // Which call it is depends on the body, which is not read for everybody.
-      admit(host.gate, exchange, { keys: "any", strangers: "open" }, () =>
-        readJson(exchange, execution, { acceptsForms: true }),
+      admit(host.gate, http, { keys: "any", strangers: "open" }, () =>
+        readJson(http, execution, { acceptsForms: true }),
       );
     }
     return true;

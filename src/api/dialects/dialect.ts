@@ -6,9 +6,9 @@
 
 import type { Refusal as MarketRefusal } from "../../app/schema.ts";
 import { toMinor } from "../../market/definition/currency.ts";
-import { type DialectReply, type DialectTranslator, jsonType } from "../http/exchange/http-exchange.ts";
-import type { Reason } from "../http/exchange/problem.ts";
 import type { CacheableRead } from "../http/reads/item-read.ts";
+import { type DialectReply, type DialectTranslator, jsonType } from "../http/request/http-context.ts";
+import type { Reason } from "../http/request/problem.ts";
 import type { Fields } from "../http/schemas/reader.ts";
 import { allDigits } from "../http/schemas/url.ts";
 

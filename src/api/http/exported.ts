@@ -1,11 +1,11 @@
 /** Lets a route that lists a table page by page also export all of it, with `format=csv` or `format=jsonl`. */
 
 import type { RulesNotice } from "../../protocol/service.ts";
-import type { Allow } from "./exchange/caller.ts";
-import { operators } from "./exchange/caller.ts";
-import { reject, respondProblem } from "./exchange/http-exchange.ts";
-import type { Problem } from "./exchange/problem.ts";
 import { type ExportTable, exportTypes } from "./exports/export-table.ts";
+import type { Allow } from "./request/caller.ts";
+import { operators } from "./request/caller.ts";
+import { reject, respondProblem } from "./request/http-context.ts";
+import type { Problem } from "./request/problem.ts";
 import { mediaTypes, type Route } from "./route.ts";
 import { time, word } from "./schemas/fields.ts";
 import type { Entries, ValuesOf } from "./schemas/reader.ts";
@@ -37,17 +37,15 @@ export function withExport<Part, const Query extends Entries>(
     query: { ...query, ...list.query, format },
     errors: [...(list.errors ?? []), "out-of-range"],
     reply: { ...mediaTypes(list.reply), ...Object.fromEntries(files) },
-    serve(exchange, segment, text, context, part) {
-      if (!/(?:^|&)format=/.test(text)) return list.serve(exchange, segment, text, context, part);
+    serve(http, segment, text, context, part) {
+      if (!/(?:^|&)format=/.test(text)) return list.serve(http, segment, text, context, part);
       const options = readQuery(text);
-      if ("status" in options) return reject(exchange, options);
+      if ("status" in options) return reject(http, options);
       const values = options.value as Parameters<typeof table>[2];
-      const lacking = exchange.caller.lacks(typeof allow === "function" ? allow(values) : allow);
-      if (lacking !== undefined) return respondProblem(exchange, lacking);
+      const lacking = http.caller.lacks(typeof allow === "function" ? allow(values) : allow);
+      if (lacking !== undefined) return respondProblem(http, lacking);
       const refused = refusal?.(values, context.replicas.rules);
-      return refused === undefined
-        ? context.exports.send(exchange, table, values)
-        : reject(exchange, refused);
+      return refused === undefined ? context.exports.send(http, table, values) : reject(http, refused);
     },
   };
 }

@@ -4,12 +4,12 @@
  */
 
 import type { FrontendConfig, ProcessHost } from "../../protocol/process.ts";
-import type { HttpExchange } from "./exchange/http-exchange.ts";
 import type { ExportOptions, ExportTable } from "./exports/export-table.ts";
 import type { ListPage } from "./pages/render-page.ts";
 import type { ItemRead } from "./reads/item-read.ts";
 import type { ReadServices } from "./reads/read-services.ts";
 import type { RowLookups } from "./reads/row-lookups.ts";
+import type { NodeHttpContext } from "./request/http-context.ts";
 import type { HeldLease } from "./services/read-positions.ts";
 import type { ChangeContext } from "./writes/change-context.ts";
 
@@ -32,7 +32,7 @@ export interface RouteContext extends ChangeContext, ReadServices, Pick<ProcessH
 export interface ItemReader {
   /**
    * Reads items from the cache, a catalog or a replica, and calls `read.show`. After a timeout or under overload, it
-   * answers the exchange with an error instead.
+   * answers the request with an error instead.
    */
   read(read: ItemRead): void;
 }
@@ -45,8 +45,8 @@ export interface ListRenderer {
 
 export interface Exporter {
   /**
-   * Answers the exchange with a whole table, or with an error if too many exports are running or no replica answers. A
+   * Answers the request with a whole table, or with an error if too many exports are running or no replica answers. A
    * failure after the first byte closes the connection, so that the client cannot take a part for the whole file.
    */
-  send<Options>(exchange: HttpExchange, table: ExportTable<Options>, options: Options & ExportOptions): void;
+  send<Options>(http: NodeHttpContext, table: ExportTable<Options>, options: Options & ExportOptions): void;
 }

@@ -9,12 +9,12 @@ import { type IdentifiedCommand, requiredRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import type { Actor } from "../../market/changes/actor.ts";
 import { accessSince } from "../../market/versions.ts";
-import type { Allow } from "./exchange/caller.ts";
-import { type Exchange, type HttpExchange, reject } from "./exchange/http-exchange.ts";
-import { readJson } from "./exchange/json-body.ts";
-import { type ChangeCounter, type ChangeCounts, countsOf } from "./exchange/metrics.ts";
-import { type ErrorKind, type Problem, type Reason, unsupported } from "./exchange/problem.ts";
 import { type Consistency, consistencyOf } from "./reads/consistency.ts";
+import type { Allow } from "./request/caller.ts";
+import { type HttpContext, type NodeHttpContext, reject } from "./request/http-context.ts";
+import { readJson } from "./request/json-body.ts";
+import { type ChangeCounter, type ChangeCounts, countsOf } from "./request/metrics.ts";
+import { type ErrorKind, type Problem, type Reason, unsupported } from "./request/problem.ts";
 import type { RouteContext } from "./route-context.ts";
 import { text } from "./schemas/fields.ts";
 import {
@@ -33,8 +33,8 @@ import { type Answering, readChangeBody, submitChange } from "./writes/submit-ch
 type Method = "GET" | "POST" | "PATCH" | "DELETE";
 
 /** A request that has passed the checks of its route. */
-export interface Call<Parameter = unknown, Query = unknown, Body = unknown, Via = HttpExchange> {
-  readonly exchange: Via;
+export interface Call<Parameter = unknown, Query = unknown, Body = unknown, Via = NodeHttpContext> {
+  readonly http: Via;
   readonly context: RouteContext;
   readonly route: Route<never>;
   readonly parameter: Parameter;
@@ -83,7 +83,7 @@ export interface Route<Part = unknown> extends Description, Request<unknown, Ent
   readonly isBodyOptional: boolean;
   /** `segment`: the path's parameter as sent. `query`: the text after the question mark. */
   readonly serve: (
-    exchange: HttpExchange,
+    http: NodeHttpContext,
     segment: string,
     query: string,
     context: RouteContext,
@@ -116,7 +116,7 @@ export function route<
   description: Description &
     Request<Parameter, Query, Body, Direct> & {
       handle(
-        call: Call<Parameter, ValuesOf<Query>, Body, Direct extends true ? Exchange : HttpExchange>,
+        call: Call<Parameter, ValuesOf<Query>, Body, Direct extends true ? HttpContext : NodeHttpContext>,
         part: Part,
       ): void;
     },
@@ -127,19 +127,19 @@ export function route<
   const readQuery = queryReader<Entries>(description.query ?? {});
   const empty = schema !== undefined && v.is(schema, {}) ? {} : undefined;
 
-  const serve: Route<Part>["serve"] = (exchange, segment, queryText, context, part) => {
+  const serve: Route<Part>["serve"] = (http, segment, queryText, context, part) => {
     const parameter = readParameter(description.parameter, segment);
-    if ("status" in parameter) return reject(exchange, parameter);
+    if ("status" in parameter) return reject(http, parameter);
     const query = readQuery(queryText);
-    if ("status" in query) return reject(exchange, query);
+    if ("status" in query) return reject(http, query);
     const consistency = consistencyOf(query.value, context.restorations);
-    if ("status" in consistency) return reject(exchange, consistency);
+    if ("status" in consistency) return reject(http, consistency);
     const proceed = (body: unknown): void => {
       const early = unsupported(context.replicas.rules, since);
-      if (early !== undefined) return reject(exchange, early);
-      if (changes !== undefined) exchange.peer?.spare?.();
+      if (early !== undefined) return reject(http, early);
+      if (changes !== undefined) http.peer?.spare?.();
       const call = {
-        exchange,
+        http,
         context,
         route: made,
         parameter: parameter.value,
@@ -152,11 +152,11 @@ export function route<
     if (schema === undefined) return proceed(undefined);
     const check = (given: unknown): void => {
       const body = readValue(schema, given);
-      return "status" in body ? reject(exchange, body) : proceed(body.value);
+      return "status" in body ? reject(http, body) : proceed(body.value);
     };
     return changes === undefined
-      ? readJson(exchange, check, { empty })
-      : readChangeBody(context, exchange, check, empty);
+      ? readJson(http, check, { empty })
+      : readChangeBody(context, http, check, empty);
   };
   const made: Route<Part> = { ...description, method, path, isBodyOptional: empty !== undefined, serve };
   return made;
@@ -167,7 +167,7 @@ type WithoutId<Command> = Command extends unknown ? Omit<Command, "id"> : never;
 /** A command whose id will follow from the request's idempotency key. */
 export type NewCommand = WithoutId<IdentifiedCommand>;
 
-export type AnyCall = Call<unknown, unknown, unknown, Exchange>;
+export type AnyCall = Call<unknown, unknown, unknown, HttpContext>;
 
 /** The outcomes of the call's route so far. */
 export function outcomesOf({ context, route: { changes, path } }: AnyCall): ChangeCounts {
@@ -181,14 +181,14 @@ interface Submitting extends Answering {
 
 /** Submits the command, and answers the request with the market's reply. */
 export function submit(call: AnyCall, command: NewCommand, options: Submitting = {}): void {
-  const { context, exchange } = call;
-  const by = actorOf(context, exchange, options.note);
+  const { context, http } = call;
+  const by = actorOf(context, http, options.note);
   if (by !== undefined) Object.assign(command, { by });
   const early = unsupported(context.replicas.rules, requiredRules(command));
-  if (early !== undefined) return reject(exchange, early);
+  if (early !== undefined) return reject(http, early);
   return submitChange(
     context,
-    exchange,
+    http,
     outcomesOf(call),
     ({ id }) => Object.assign(command, { id: id(0) }),
     options,
@@ -198,7 +198,7 @@ export function submit(call: AnyCall, command: NewCommand, options: Submitting =
 /** Who makes the request's commands. Older rules know no actors, and refuse a command that has a note. */
 export function actorOf(
   { replicas }: ChangeContext,
-  { caller: { actor } }: Exchange,
+  { caller: { actor } }: HttpContext,
   note?: string,
 ): Actor | undefined {
   if (note !== undefined) return { ...actor, note };

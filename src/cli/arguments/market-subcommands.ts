@@ -1,5 +1,5 @@
 /** The subcommands that start, observe and stop a market. */
-import { httpLimits } from "../../api/http/exchange/limits.ts";
+import { httpLimits } from "../../api/http/request/limits.ts";
 import { featureSettings } from "../../app/operation.ts";
 import { choice, integer, number, text, texts, toggle } from "../../lib/command-line/flags.ts";
 import { data, json } from "../../lib/command-line/subcommand.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { describe, test } from "node:test";
-import { changeLimits } from "../../api/http/exchange/limits.ts";
+import { changeLimits } from "../../api/http/request/limits.ts";
 import { liveLimits } from "../../api/routes/live/limits.ts";
 import { openPage } from "../../api/routes/live/page.test-support.ts";
 import { until, worldFor } from "./testing/fake-world.test-support.ts";

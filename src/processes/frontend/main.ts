@@ -5,10 +5,10 @@
  */
 
 import { randomInt } from "node:crypto";
-import { clockTimes } from "../../api/http/exchange/limits.ts";
-import { createMetrics } from "../../api/http/exchange/metrics.ts";
 import { errorKinds } from "../../api/http/feature-api.ts";
 import { RowLookups } from "../../api/http/reads/row-lookups.ts";
+import { clockTimes } from "../../api/http/request/limits.ts";
+import { createMetrics } from "../../api/http/request/metrics.ts";
 import type { RouteContext } from "../../api/http/route-context.ts";
 import type { ChangeContext } from "../../api/http/writes/change-context.ts";
 import { IdempotencyKeys } from "../../api/http/writes/idempotency-keys.ts";

@@ -111,7 +111,7 @@ export class SimulatedMarket {
       this.#t.mock.timers.tick(stepMs);
       this.#commit(this.isIdle ? { kind: "tick" } : this.#nextOrder());
       for (const archiver of this.archivers) {
-        await archiver.exchangeNotes();
+        await archiver.syncNotes();
         await this.#unlessBusy(archiver.shipper, () => archiver.shipper.poll());
         await this.#unlessBusy(archiver, () => archiver.maintain());
       }

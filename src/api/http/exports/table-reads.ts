@@ -13,9 +13,9 @@ import type { ItemRow, OrderRow, OrderState } from "../../../market/tables/rows.
 import { stockSince } from "../../../market/versions.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
-import { exportLimits } from "../exchange/limits.ts";
 import { readItemRows, readOrders, readRows } from "../reads/decoding.ts";
 import { freshnessAt, type ReadServices } from "../reads/read-services.ts";
+import { exportLimits } from "../request/limits.ts";
 import type { ListQuery, ReadResult } from "../services/replica-client.ts";
 
 /** Times in Unix milliseconds: from `since` on, and before `until`. */

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { test } from "node:test";
 import { ChangeMonitor, pacingLimits } from "../../../lib/pacing.ts";
-import { HttpExchange, respondProblem } from "../exchange/http-exchange.ts";
-import { listLimits } from "../exchange/limits.ts";
-import { createMetrics } from "../exchange/metrics.ts";
-import { tooManyLists } from "../exchange/problem.ts";
+import { NodeHttpContext, respondProblem } from "../request/http-context.ts";
+import { listLimits } from "../request/limits.ts";
+import { createMetrics } from "../request/metrics.ts";
+import { tooManyLists } from "../request/problem.ts";
 import { ConcurrencyLimiter } from "./concurrency-limiter.ts";
 
-class Exchange extends HttpExchange {
+class FakeRequest extends NodeHttpContext {
   /** The status of each reply. The rest of the reply is discarded. */
   readonly statuses: number[] = [];
 
@@ -33,8 +33,11 @@ function within(calls: number, act: () => void): void {
 
 test("all waiting requests are answered even if none of them can be served", () => {
   const turns = new ConcurrencyLimiter(listLimits, new ChangeMonitor());
-  const exchanges = Array.from({ length: listLimits.concurrent + listLimits.waiting }, () => new Exchange(0));
-  const [first, ...others] = exchanges;
+  const requests = Array.from(
+    { length: listLimits.concurrent + listLimits.waiting },
+    () => new FakeRequest(0),
+  );
+  const [first, ...others] = requests;
   assert.ok(first !== undefined);
   turns.run(first, () => {});
   const running = others.slice(0, listLimits.concurrent - 1);
@@ -48,12 +51,12 @@ test("all waiting requests are answered even if none of them can be served", () 
 test("requests that have waited too long are refused, whatever came before them", () => {
   const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: 3 }, new ChangeMonitor());
   const [running, late, early, last] = [
-    new Exchange(0),
-    new Exchange(2_000),
-    new Exchange(1_000),
-    new Exchange(3_000),
+    new FakeRequest(0),
+    new FakeRequest(2_000),
+    new FakeRequest(1_000),
+    new FakeRequest(3_000),
   ];
-  const ran: HttpExchange[] = [];
+  const ran: NodeHttpContext[] = [];
   for (const each of [running, late, early, last]) turns.run(each, () => ran.push(each));
   turns.tick(4_500);
   assert.deepEqual(
@@ -68,16 +71,16 @@ test("many requests that have waited too long are refused in several ticks, and 
   const count = 100;
   const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: count }, new ChangeMonitor());
   const clock = { nowMs: 0 };
-  const running = new Exchange(0, () => clock.nowMs);
+  const running = new FakeRequest(0, () => clock.nowMs);
   turns.run(running, () => {});
-  const late = Array.from({ length: count }, () => new Exchange(0, () => clock.nowMs));
+  const late = Array.from({ length: count }, () => new FakeRequest(0, () => clock.nowMs));
   for (const each of late) turns.run(each, () => assert.fail("it is too late"));
   let ran = false;
   const refused = (): number => late.filter(({ statuses }) => statuses[0] === 503).length;
   clock.nowMs = 10_000;
   turns.tick(clock.nowMs);
   assert.ok(refused() > 0 && refused() < count / 2);
-  turns.run(new Exchange(clock.nowMs), () => {
+  turns.run(new FakeRequest(clock.nowMs), () => {
     ran = true;
   });
   respondProblem(running, tooManyLists);
@@ -96,19 +99,19 @@ function slowChanges(): ChangeMonitor {
 
 test("a request that is about to expire is refused, and one with more time runs", () => {
   const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: 2 }, new ChangeMonitor());
-  const exchanges = [0, 0, 1_000].map((startedMs) => new Exchange(startedMs));
+  const requests = [0, 0, 1_000].map((startedMs) => new FakeRequest(startedMs));
   const ran: number[] = [];
-  for (const [number, each] of exchanges.entries()) turns.run(each, () => ran.push(number));
+  for (const [number, each] of requests.entries()) turns.run(each, () => ran.push(number));
   turns.tick(2_990);
-  respondProblem(exchanges[0] as Exchange, tooManyLists);
-  assert.deepEqual([ran, exchanges[1]?.statuses], [[0, 2], [503]]);
+  respondProblem(requests[0] as FakeRequest, tooManyLists);
+  assert.deepEqual([ran, requests[1]?.statuses], [[0, 2], [503]]);
 });
 
 test("while single changes are slow, searches start at intervals, in the order in which they came", () => {
   const clock = { nowMs: 0 };
   const turns = new ConcurrencyLimiter({ ...listLimits, assumedStepMs: 1 }, slowChanges());
   const ran: string[] = [];
-  const search = (name: string) => turns.run(new Exchange(0, () => clock.nowMs), () => ran.push(name));
+  const search = (name: string) => turns.run(new FakeRequest(0, () => clock.nowMs), () => ran.push(name));
   search("a");
   search("b");
   assert.deepEqual(ran, ["a"]);
@@ -121,12 +124,12 @@ test("while single changes are slow, searches start at intervals, in the order i
 test("while single changes are slow, lists of orders run one at a time, with a pause after each", () => {
   const clock = { nowMs: 0 };
   const turns = new ConcurrencyLimiter(listLimits, slowChanges());
-  const exchanges = Array.from({ length: 5 }, () => new Exchange(0, () => clock.nowMs));
+  const requests = Array.from({ length: 5 }, () => new FakeRequest(0, () => clock.nowMs));
   const ran: number[] = [];
-  for (const [number, each] of exchanges.entries()) turns.run(each, () => ran.push(number));
+  for (const [number, each] of requests.entries()) turns.run(each, () => ran.push(number));
   assert.deepEqual(ran, [0]);
   clock.nowMs = 10;
-  respondProblem(exchanges[0] as Exchange, tooManyLists);
+  respondProblem(requests[0] as FakeRequest, tooManyLists);
   assert.deepEqual(ran, [0]);
   const resumedMs = 10 + pacingLimits.pauseFactor * 10;
   turns.tick(resumedMs - 1);

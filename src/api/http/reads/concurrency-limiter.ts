@@ -4,8 +4,8 @@
  */
 
 import { type ChangeMonitor, type PacedWork, Pacer } from "../../../lib/pacing.ts";
-import { type HttpExchange, readDeadlineMs, respondProblem } from "../exchange/http-exchange.ts";
-import { tooManyLists } from "../exchange/problem.ts";
+import { type NodeHttpContext, readDeadlineMs, respondProblem } from "../request/http-context.ts";
+import { tooManyLists } from "../request/problem.ts";
 
 interface Limits extends PacedWork {
   readonly waiting: number;
@@ -21,7 +21,7 @@ const refusalsPerTick = 10;
 const timeLeftMinMs = 250;
 
 interface Waiter {
-  readonly exchange: HttpExchange;
+  readonly http: NodeHttpContext;
   readonly handle: () => void;
   readonly deadlineMs: number;
 }
@@ -39,14 +39,14 @@ export class ConcurrencyLimiter {
   }
 
   /**
-   * Calls `handle` now or later, which must answer the exchange. If too many requests wait, answers with a
+   * Calls `handle` now or later, which must answer the request. If too many requests wait, answers with a
    * refusal instead.
    */
-  run(exchange: HttpExchange, handle: () => void): void {
-    const waiter = { exchange, handle, deadlineMs: readDeadlineMs(exchange) };
-    if (this.#waiting.length === 0 && this.#pacer.mayStart(exchange.now())) this.#start(waiter);
+  run(http: NodeHttpContext, handle: () => void): void {
+    const waiter = { http, handle, deadlineMs: readDeadlineMs(http) };
+    if (this.#waiting.length === 0 && this.#pacer.mayStart(http.now())) this.#start(waiter);
     else if (this.#waiting.length < this.#limits.waiting) this.#enqueue(waiter);
-    else respondProblem(exchange, tooManyLists);
+    else respondProblem(http, tooManyLists);
   }
 
   #enqueue(waiter: Waiter): void {
@@ -60,10 +60,10 @@ export class ConcurrencyLimiter {
     return firstInTime === -1 ? this.#waiting.length : firstInTime;
   }
 
-  #start({ exchange, handle }: Waiter): void {
-    this.#pacer.started(exchange.now());
-    exchange.onAnswered = () => {
-      const nowMs = exchange.now();
+  #start({ http, handle }: Waiter): void {
+    this.#pacer.started(http.now());
+    http.onAnswered = () => {
+      const nowMs = http.now();
       this.#pacer.ended(nowMs);
       this.#next(nowMs);
     };
@@ -78,7 +78,7 @@ export class ConcurrencyLimiter {
     while (this.#pacer.mayStart(nowMs)) {
       const [waiter] = this.#waiting.splice(this.#late(nowMs), 1);
       if (waiter === undefined) break;
-      if (!waiter.exchange.response.destroyed) this.#start(waiter);
+      if (!waiter.http.response.destroyed) this.#start(waiter);
     }
     this.#starting = false;
   }
@@ -87,7 +87,7 @@ export class ConcurrencyLimiter {
   tick(nowMs: number): void {
     if (this.#waiting.length === 0) return;
     const late = this.#waiting.splice(0, Math.min(refusalsPerTick, this.#late(nowMs)));
-    for (const { exchange } of late) respondProblem(exchange, tooManyLists);
+    for (const { http } of late) respondProblem(http, tooManyLists);
     this.#next(nowMs);
   }
 }

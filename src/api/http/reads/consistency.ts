@@ -8,7 +8,7 @@ import {
   positionLost,
   positionNotReached,
   readTimedOut,
-} from "../exchange/problem.ts";
+} from "../request/problem.ts";
 
 export interface Consistency {
   readonly stale: boolean;

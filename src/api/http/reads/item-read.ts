@@ -3,7 +3,7 @@
 import type { Position } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
-import type { HttpExchange } from "../exchange/http-exchange.ts";
+import type { NodeHttpContext } from "../request/http-context.ts";
 import type { Consistency } from "./consistency.ts";
 
 /**
@@ -37,7 +37,7 @@ export interface Content {
 }
 
 export interface ItemRead {
-  readonly exchange: HttpExchange;
+  readonly http: NodeHttpContext;
   readonly query: Query;
   /** The rows of a page; 1 for an item. One more is requested, which shows whether there is a next page. */
   readonly limit: number;

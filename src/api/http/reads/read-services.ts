@@ -9,14 +9,14 @@ import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import type { Restoration } from "../../../protocol/restoration.ts";
 import {
-  type HttpExchange,
+  type NodeHttpContext,
   orderTierTiming,
   readDeadlineMs,
   respondData,
   respondProblem,
   withPosition,
-} from "../exchange/http-exchange.ts";
-import type { Problem } from "../exchange/problem.ts";
+} from "../request/http-context.ts";
+import type { Problem } from "../request/problem.ts";
 import type { HeldLease, LeaderBarriers } from "../services/read-positions.ts";
 import type { ReplicaClient } from "../services/replica-client.ts";
 import type { Consistency } from "./consistency.ts";
@@ -63,33 +63,31 @@ export function ageHeader({ replicas }: ReadServices): readonly string[] {
 }
 
 /** The headers of a read that the cache has no part in. `aged`: the answer may be older than what others were told. */
-export function uncachedHeaders(services: ReadServices, exchange: HttpExchange, aged: boolean): string[] {
-  const { reads, cache } = exchange.metrics;
+export function uncachedHeaders(services: ReadServices, http: NodeHttpContext, aged: boolean): string[] {
+  const { reads, cache } = http.metrics;
   reads.answered++;
   cache.bypasses++;
-  return ["x-cache", "bypass", ...orderTierTiming(exchange), ...(aged ? ageHeader(services) : [])];
+  return ["x-cache", "bypass", ...orderTierTiming(http), ...(aged ? ageHeader(services) : [])];
 }
 
 /** Reads rows of a feature's query from a state that includes everything that was acknowledged before, and answers with what `show` makes of them. */
 export function readCurrent<Row>(
   services: ReadServices,
-  exchange: HttpExchange,
+  http: NodeHttpContext,
   query: FeatureQuery,
   codec: Codec<Row>,
   show: (rows: readonly Row[], more: boolean) => string | Problem,
-  send: (exchange: HttpExchange, text: string, headers: string[]) => void = respondData,
+  send: (http: NodeHttpContext, text: string, headers: string[]) => void = respondData,
 ): void {
-  const deadlineMs = readDeadlineMs(exchange);
+  const deadlineMs = readDeadlineMs(http);
   services.barriers.getPosition(deadlineMs, (at) => {
-    if (at === undefined) return failRead(exchange, linearizable);
+    if (at === undefined) return failRead(http, linearizable);
     return services.replicas.ask(query, freshnessAt(at), "replica", deadlineMs, (found) => {
       const rows = found.kind === "rows" ? tryReadRows(found.rows, codec) : undefined;
-      if (found.kind === "failed" || rows === undefined) return failRead(exchange, linearizable);
-      const headers = withPosition(uncachedHeaders(services, exchange, false), found.position);
+      if (found.kind === "failed" || rows === undefined) return failRead(http, linearizable);
+      const headers = withPosition(uncachedHeaders(services, http, false), found.position);
       const shown = show(rows, found.more);
-      return typeof shown === "string"
-        ? send(exchange, shown, headers)
-        : respondProblem(exchange, shown, headers);
+      return typeof shown === "string" ? send(http, shown, headers) : respondProblem(http, shown, headers);
     });
   });
 }
@@ -108,14 +106,14 @@ export function listBody<Row>(
 }
 
 /** Nobody could answer in time. */
-export function failRead(exchange: HttpExchange, consistency: Consistency): void {
-  failWith(exchange, readProblem(consistency));
+export function failRead(http: NodeHttpContext, consistency: Consistency): void {
+  failWith(http, readProblem(consistency));
 }
 
 /** The same for a read that cannot be repeated with another consistency, and so gives other advice. */
-export function failWith(exchange: HttpExchange, unavailable: Problem): void {
-  exchange.metrics.reads.unavailable++;
-  respondProblem(exchange, unavailable, orderTierTiming(exchange));
+export function failWith(http: NodeHttpContext, unavailable: Problem): void {
+  http.metrics.reads.unavailable++;
+  respondProblem(http, unavailable, orderTierTiming(http));
 }
 
 /**
@@ -126,7 +124,7 @@ export function failWith(exchange: HttpExchange, unavailable: Problem): void {
 export function whenReached(
   { replicas, now }: ReadServices,
   lease: HeldLease,
-  exchange: HttpExchange,
+  http: NodeHttpContext,
   consistency: Consistency,
   then: () => void,
 ): void {
@@ -136,9 +134,9 @@ export function whenReached(
     return;
   }
   const recipient = stale ? "replica" : "leader";
-  const deadlineMs = readDeadlineMs(exchange);
+  const deadlineMs = readDeadlineMs(http);
   replicas.ask({ kind: "position" }, freshnessAt(atLeast), recipient, deadlineMs, ({ kind }) => {
     if (kind === "rows") then();
-    else failRead(exchange, consistency);
+    else failRead(http, consistency);
   });
 }

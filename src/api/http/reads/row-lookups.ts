@@ -16,15 +16,15 @@ import { DecodeError } from "../../../lib/bytes.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
-import { type HttpExchange, readDeadlineMs } from "../exchange/http-exchange.ts";
-import { queryLimits } from "../exchange/limits.ts";
+import { type NodeHttpContext, readDeadlineMs } from "../request/http-context.ts";
+import { queryLimits } from "../request/limits.ts";
 import type { HeldLease } from "../services/read-positions.ts";
 import type { ReadResult } from "../services/replica-client.ts";
 import type { Consistency } from "./consistency.ts";
 import { failRead, freshnessAt, freshnessAtBoth, type ReadServices } from "./read-services.ts";
 
 export interface RowLookup<Row> {
-  readonly exchange: HttpExchange;
+  readonly http: NodeHttpContext;
   readonly query: Query;
   readonly consistency: Consistency;
   /** The row in a replica's answer, if there is one. Throws `DecodeError`. */
@@ -50,13 +50,13 @@ type Decoded<Row> = Omit<FoundRow<Row>, "aged">;
 
 /** Undefined if there is no answer. Rows that cannot be decoded count as none. */
 function decodeAnswer<Row>(
-  { decode, exchange, query }: RowLookup<Row>,
+  { decode, http, query }: RowLookup<Row>,
   found: ReadResult,
 ): Decoded<Row> | undefined {
   if (found.kind === "failed") return undefined;
   try {
     const row = decode(found.rows);
-    exchange.logged?.trace?.step({
+    http.logged?.trace?.step({
       kind: "row-read",
       what: query.kind === "order" ? `order ${query.number}` : `the ${query.kind}`,
       from: found.from ?? "a replica",
@@ -85,14 +85,14 @@ export class RowLookups {
   }
 
   #readNow<Row>(lookup: RowLookup<Row>): void {
-    const { exchange } = lookup;
+    const { http } = lookup;
     const otherwise = (): void => this.#readBehindBarrier(lookup);
-    const untilMs = exchange.startedMs + queryLimits.leasedOrderMs;
+    const untilMs = http.startedMs + queryLimits.leasedOrderMs;
     const ask = (at: Position): void => {
       const answered = this.#lease.whileHeld(this.#answerHandler(lookup, otherwise), otherwise);
       this.#ask(lookup, at, untilMs, answered);
     };
-    this.#lease.whenCurrent(exchange.startedMs, ask, otherwise);
+    this.#lease.whenCurrent(http.startedMs, ask, otherwise);
   }
 
   #readBehindBarrier<Row>(lookup: RowLookup<Row>): void {
@@ -100,7 +100,7 @@ export class RowLookups {
     const otherwise = (): void => this.#readLastKnown(lookup);
     // As far as this front-end can tell, there is no leader to wait for.
     if (replicas.leaderlessMs >= orderTimes.leaderlessMs) return otherwise();
-    const untilMs = lookup.exchange.startedMs + queryLimits.currentOrderMs;
+    const untilMs = lookup.http.startedMs + queryLimits.currentOrderMs;
     return barriers.getPosition(untilMs, (at) => {
       if (at === undefined) otherwise();
       else this.#ask(lookup, at, untilMs, this.#answerHandler(lookup, otherwise));
@@ -128,14 +128,14 @@ export class RowLookups {
 
   /** Shows what some replica last knew. */
   #readLastKnown<Row>(lookup: RowLookup<Row>): void {
-    const { exchange, query, consistency } = lookup;
+    const { http, query, consistency } = lookup;
     const { stale } = consistency;
     const freshness = freshnessAt(consistency.atLeast);
-    this.#services.replicas.ask(query, freshness, "replica", readDeadlineMs(exchange), (result) => {
+    this.#services.replicas.ask(query, freshness, "replica", readDeadlineMs(http), (result) => {
       const found = decodeAnswer(lookup, result);
       // That nothing was found does not mean that nothing is there.
       const worth = found?.row === undefined ? "unusable" : lookup.inOldState(found.row);
-      if (found === undefined || (worth === "unusable" && !stale)) failRead(exchange, consistency);
+      if (found === undefined || (worth === "unusable" && !stale)) failRead(http, consistency);
       else lookup.answer({ ...found, aged: stale || worth !== "final" });
     });
   }

@@ -12,7 +12,7 @@ import {
   textProblem,
 } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { describeValue } from "../exchange/problem.ts";
+import { describeValue } from "../request/problem.ts";
 import { type Fields, field, Invalid, invalid, mustBe, type Reader } from "./reader.ts";
 
 const longest = requestLimits.nameCodePoints;

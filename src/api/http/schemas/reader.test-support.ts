@@ -1,4 +1,4 @@
-import type { Problem } from "../exchange/problem.ts";
+import type { Problem } from "../request/problem.ts";
 import { time } from "./fields.ts";
 import { type Reader, readValue } from "./reader.ts";
 

@@ -3,7 +3,7 @@
  * normal form, and the message for a wrong value. Nothing is coerced.
  */
 import * as v from "valibot";
-import { describeValue, malformed, type Problem } from "../exchange/problem.ts";
+import { describeValue, malformed, type Problem } from "../request/problem.ts";
 
 /** Reads any value as a `T`. */
 export type Reader<T = unknown> = v.GenericSchema<unknown, T>;

@@ -4,7 +4,7 @@
  */
 import * as v from "valibot";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { describeValue, malformed, type Problem } from "../exchange/problem.ts";
+import { describeValue, malformed, type Problem } from "../request/problem.ts";
 import {
   describe,
   type Entries,

@@ -9,8 +9,9 @@ import { changesAsOf } from "../../../market/changes/order-changes.ts";
 import type { Outcome } from "../../../market/state/reply.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
-import { type Exchange, respondProblem } from "../exchange/http-exchange.ts";
-import type { ChangeCounts } from "../exchange/metrics.ts";
+import { tryReadOrder, tryReadReply } from "../reads/decoding.ts";
+import { type HttpContext, respondProblem } from "../request/http-context.ts";
+import type { ChangeCounts } from "../request/metrics.ts";
 import {
   notSubmitted,
   outcomeUnknown,
@@ -18,8 +19,7 @@ import {
   problem,
   rulesChanged,
   sessionLost,
-} from "../exchange/problem.ts";
-import { tryReadOrder, tryReadReply } from "../reads/decoding.ts";
+} from "../request/problem.ts";
 import type { SubmissionResult } from "../services/replica-client.ts";
 import type { ChangeContext, RefusalView, ReplyView, ViewContext } from "./change-context.ts";
 import { keyReused, type RequestIdentity } from "./request-identity.ts";
@@ -279,12 +279,12 @@ export function countResult(counts: ChangeCounts, { replayed, isEarlier, problem
  */
 export function rejectChange(
   context: ChangeContext,
-  exchange: Exchange,
+  http: HttpContext,
   problem: Problem,
   counts: ChangeCounts,
   changes: number,
 ): void {
   if (problem.status === 503) counts.unavailable += changes;
   else context.metrics.rejected++;
-  respondProblem(exchange, problem);
+  respondProblem(http, problem);
 }

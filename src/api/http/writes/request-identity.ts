@@ -5,15 +5,8 @@
 
 import type { Hash128 } from "../../../lib/hash128.ts";
 import type { RequestId } from "../../../market/values/request-id.ts";
-import { type Exchange, header } from "../exchange/http-exchange.ts";
-import {
-  malformed,
-  noLeader,
-  type Problem,
-  problem,
-  starting,
-  tooManyRequests,
-} from "../exchange/problem.ts";
+import { type HttpContext, header } from "../request/http-context.ts";
+import { malformed, noLeader, type Problem, problem, starting, tooManyRequests } from "../request/problem.ts";
 import type { OpenSession } from "../services/sessions.ts";
 import type { ChangeContext } from "./change-context.ts";
 import { buyerKeyId, chosenKeyIds, sessionRequestId } from "./idempotency-keys.ts";
@@ -61,7 +54,11 @@ function hasSecondRules({ replicas }: ChangeContext): boolean {
  * How a client's key is interpreted depends on the market's rules, so a request with a key waits until they
  * are known.
  */
-export function whenKeysReadable({ replicas }: ChangeContext, { request }: Exchange, then: () => void): void {
+export function whenKeysReadable(
+  { replicas }: ChangeContext,
+  { request }: HttpContext,
+  then: () => void,
+): void {
   if (header(request, "idempotency-key") === undefined) then();
   else replicas.whenRulesKnown(then);
 }
@@ -72,7 +69,7 @@ export function whenKeysReadable({ replicas }: ChangeContext, { request }: Excha
  */
 export function firstRulesIdentity(
   { idempotencyKeys, replicas }: ChangeContext,
-  { request }: Exchange,
+  { request }: HttpContext,
 ): RequestIdentity | undefined {
   const text = header(request, "idempotency-key");
   if (text === undefined || replicas.rules?.earlierKeys !== true) return undefined;
@@ -82,25 +79,25 @@ export function firstRulesIdentity(
   return { key: text, keySent: true, keyChosen: true, id };
 }
 
-/** The request's identity, or why the request is refused. The exchange remembers the key, for a 500. */
+/** The request's identity, or why the request is refused. The context remembers the key, for a 500. */
 export function identifyRequest(
   context: ChangeContext,
-  exchange: Exchange,
+  http: HttpContext,
   nowMs: number,
   shape: RequestShape,
 ): RequestIdentity | Problem {
   const admission = context.replicas.admission(nowMs, count(shape));
   const isFull = admission === "full" || (shape !== "single" && context.batchWindow.full);
   const refused = isFull ? tooManyRequests : admission === "leaderless" ? noLeader : undefined;
-  const text = header(exchange.request, "idempotency-key");
+  const text = header(http.request, "idempotency-key");
   // The key is read even if the request is refused, so that a key that a front-end issued stays valid.
   const identity =
     text === undefined
       ? (refused?.withoutKey ?? newIdentity(context, shape))
-      : identityFromKey(context, text, shape, exchange.caller.actor?.buyer);
+      : identityFromKey(context, text, shape, http.caller.actor?.buyer);
   if ("status" in identity) return identity;
   if (refused !== undefined) return refused.withKey;
-  exchange.key = identity.key;
+  http.key = identity.key;
   return identity;
 }
 

@@ -3,16 +3,16 @@
 import { type IdentifiedCommand, schema } from "../../../app/schema.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import {
-  type Exchange,
-  type HttpExchange,
+  type BufferedHttpContext,
+  type HttpContext,
+  type NodeHttpContext,
   respond,
   respondProblem,
   runStep,
   serverTiming,
-  type WholeExchange,
-} from "../exchange/http-exchange.ts";
-import { readJson } from "../exchange/json-body.ts";
-import type { ChangeCounts } from "../exchange/metrics.ts";
+} from "../request/http-context.ts";
+import { readJson } from "../request/json-body.ts";
+import type { ChangeCounts } from "../request/metrics.ts";
 import type { OnSettled } from "../services/replica-client.ts";
 import type { ChangeContext, ViewContext } from "./change-context.ts";
 import {
@@ -33,13 +33,13 @@ export type CreateCommand = (identity: RequestIdentity) => IdentifiedCommand;
 /** Reads a change's body, and waits until the request's idempotency key can be interpreted. */
 export function readChangeBody(
   context: ChangeContext,
-  exchange: HttpExchange | WholeExchange,
+  http: NodeHttpContext | BufferedHttpContext,
   read: (body: unknown) => void,
   empty?: unknown,
 ): void {
   const handle = (body: unknown): void =>
-    whenKeysReadable(context, exchange, () => runStep(exchange, () => read(body)));
-  readJson(exchange, handle, { empty });
+    whenKeysReadable(context, http, () => runStep(http, () => read(body)));
+  readJson(http, handle, { empty });
 }
 
 export interface Answering {
@@ -55,37 +55,37 @@ export interface Answering {
 
 export function submitChange(
   context: ChangeContext,
-  exchange: Exchange,
+  http: HttpContext,
   counts: ChangeCounts,
   createCommand: CreateCommand,
   answering: Answering = {},
 ): void {
   const { delayMs = 0, showsCurrentOrder } = answering;
   const nowMs = context.now();
-  const identity = identifyRequest(context, exchange, nowMs, "single");
-  if ("status" in identity) return rejectChange(context, exchange, identity, counts, 1);
+  const identity = identifyRequest(context, http, nowMs, "single");
+  if ("status" in identity) return rejectChange(context, http, identity, counts, 1);
   context.changeMonitor.submitted(nowMs);
   const settled: OnSettled = (settlement, settledMs) => {
     context.changeMonitor.answered(settledMs, settledMs - nowMs);
     const answer = (result: ChangeResult): void => {
       countResult(counts, result);
-      answerChange(context, exchange, identity, result, settledMs - nowMs, answering);
+      answerChange(context, http, identity, result, settledMs - nowMs, answering);
     };
     const conclude = (): void =>
-      runStep(exchange, () => determineResult(context, settlement, identity, answer, showsCurrentOrder));
+      runStep(http, () => determineResult(context, settlement, identity, answer, showsCurrentOrder));
     if (delayMs === 0) conclude();
     else setTimeout(conclude, delayMs);
   };
   const command = createCommand(identity);
   const toClaim = schema.kindOf(command).claims?.(command);
-  context.replicas.submit(nowMs, encode(command), settled, toClaim, exchange.logged?.trace);
+  context.replicas.submit(nowMs, encode(command), settled, toClaim, http.logged?.trace);
 }
 
 const withFields = (body: string, fields: object | undefined): string =>
   fields === undefined ? body : JSON.stringify({ data: { ...fields, ...JSON.parse(body).data } });
 
 /** A buyer's lines do not name the hidden items that they use. */
-function viewFor(context: ViewContext, { caller }: Exchange, chosen: Renderer | undefined): ViewContext {
+function viewFor(context: ViewContext, { caller }: HttpContext, chosen: Renderer | undefined): ViewContext {
   if (chosen === undefined && caller.actor?.buyer === undefined) return context;
   const { views, renderer, hasToken, idempotencyKeys } = context;
   return { views, renderer: chosen ?? renderer.for("public"), hasToken, idempotencyKeys };
@@ -93,7 +93,7 @@ function viewFor(context: ViewContext, { caller }: Exchange, chosen: Renderer | 
 
 export function answerChange(
   context: ChangeContext,
-  exchange: Exchange,
+  http: HttpContext,
   identity: RequestIdentity,
   result: ChangeResult,
   orderMs: number,
@@ -101,15 +101,15 @@ export function answerChange(
 ): void {
   const status = result.kind === "problem" ? result.problem.status : 200;
   const headers = changeHeaders(identity, status, result.position, result.replayed);
-  headers.push("server-timing", serverTiming(context.now(), exchange.startedMs, { orderMs: orderMs }));
-  if (exchange.logged !== undefined) exchange.logged.order ??= orderNumberOf(result);
-  if (result.kind === "problem") respondProblem(exchange, result.problem, headers);
+  headers.push("server-timing", serverTiming(context.now(), http.startedMs, { orderMs: orderMs }));
+  if (http.logged !== undefined) http.logged.order ??= orderNumberOf(result);
+  if (result.kind === "problem") respondProblem(http, result.problem, headers);
   else
-    runStep(exchange, () =>
+    runStep(http, () =>
       respond(
-        exchange,
+        http,
         200,
-        withFields(renderResult(viewFor(context, exchange, renderer), result), replyFields),
+        withFields(renderResult(viewFor(context, http, renderer), result), replyFields),
         headers,
       ),
     );

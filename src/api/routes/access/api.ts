@@ -7,11 +7,11 @@ import { accessKinds, keysMax, limitMax, scopes } from "../../../features/access
 import type { Position } from "../../../lib/units.ts";
 import { position } from "../../../lib/units.ts";
 import { accessSince } from "../../../market/versions.ts";
-import type { Allow } from "../../http/exchange/caller.ts";
-import type { ChangeCounter } from "../../http/exchange/metrics.ts";
-import { commonKinds, describeValue, malformed } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
+import type { Allow } from "../../http/request/caller.ts";
+import type { ChangeCounter } from "../../http/request/metrics.ts";
+import { commonKinds, describeValue, malformed } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import { noBody, route, submit } from "../../http/route.ts";
 import { flag, integerIn, newText, word } from "../../http/schemas/fields.ts";
@@ -114,8 +114,8 @@ export const api = featureApi({
       ...reading,
       summary: "The kind of access, and the limits of buyers and strangers.",
       reply: data(shownAccess),
-      handle: ({ context, exchange }) =>
-        readCurrent(context, exchange, { kind: "access" }, accessState, (rows) =>
+      handle: ({ context, http }) =>
+        readCurrent(context, http, { kind: "access" }, accessState, (rows) =>
           rows.map(({ access }) => renderAccess(access)).join(),
         ),
     }),
@@ -132,10 +132,10 @@ export const api = featureApi({
       ...reading,
       summary: "All keys, without their secrets.",
       reply: data(array(shownKey)),
-      handle: ({ context, exchange }) =>
+      handle: ({ context, http }) =>
         readCurrent(
           context,
-          exchange,
+          http,
           { kind: "access" },
           accessState,
           ([state]) => `[${state?.keys.map((key) => renderKey(key)).join() ?? ""}]`,

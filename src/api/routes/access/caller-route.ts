@@ -4,7 +4,7 @@ import { scopes } from "../../../features/access/tables.ts";
 import { marketDecimals } from "../../../market/definition/currency.ts";
 import type { MarketDefinition } from "../../../market/definition/definition.ts";
 import { accessSince } from "../../../market/versions.ts";
-import { respondData } from "../../http/exchange/http-exchange.ts";
+import { respondData } from "../../http/request/http-context.ts";
 import { route } from "../../http/route.ts";
 import { array, data, integer, named, reply, string, words } from "../../http/schemas/replies.ts";
 import type { Gatekeeper } from "./gatekeeper.ts";
@@ -28,8 +28,8 @@ export const callerRoute = route("GET /caller", {
       ),
     ),
   ),
-  handle({ exchange, context }, { copy }: Gatekeeper) {
-    const { id = 0, name = "" } = exchange.caller.actor?.key ?? {};
+  handle({ http, context }, { copy }: Gatekeeper) {
+    const { id = 0, name = "" } = http.caller.actor?.key ?? {};
     const market = context.config.market as MarketDefinition;
     // The id 0 stands for the operator's own token.
     const key = id === 0 ? { scopes: ["admin"] } : { keyId: id, scopes: copy.key(id)?.scopes ?? [] };
@@ -38,6 +38,6 @@ export const callerRoute = route("GET /caller", {
       currency: market.currency ?? "USD",
       decimals: marketDecimals(market),
     };
-    respondData(exchange, JSON.stringify({ key: name, ...key, ...facts }));
+    respondData(http, JSON.stringify({ key: name, ...key, ...facts }));
   },
 });

@@ -1,7 +1,7 @@
 /** Where a request comes from. Anybody can write `X-Forwarded-For`, so it is read from the right, as far as trusted proxies reach. */
 import ipaddr from "ipaddr.js";
-import type { Arrival, Peer } from "../../http/exchange/caller.ts";
-import { header } from "../../http/exchange/http-exchange.ts";
+import type { Arrival, Peer } from "../../http/request/caller.ts";
+import { header } from "../../http/request/http-context.ts";
 import { RecentMap } from "./recent-map.ts";
 
 type Address = ipaddr.IPv4 | ipaddr.IPv6;

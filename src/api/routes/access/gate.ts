@@ -2,9 +2,9 @@
 
 import { accessSettings } from "../../../features/access/operation.ts";
 import { settingsOf } from "../../../lib/command-line/setting.ts";
-import type { Allow, Arrival, Caller, Gate, Peer } from "../../http/exchange/caller.ts";
-import { header } from "../../http/exchange/http-exchange.ts";
-import { type Problem, problem } from "../../http/exchange/problem.ts";
+import type { Allow, Arrival, Caller, Gate, Peer } from "../../http/request/caller.ts";
+import { header } from "../../http/request/http-context.ts";
+import { type Problem, problem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import type { AccessCopy } from "./access-copy.ts";
 import { type ClientAddresses, clientAddresses } from "./client-address.ts";

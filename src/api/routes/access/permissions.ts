@@ -2,8 +2,8 @@
 
 import type { AccessKind, KeyRow } from "../../../features/access/tables.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
-import type { Allow } from "../../http/exchange/caller.ts";
-import { type Problem, problem } from "../../http/exchange/problem.ts";
+import type { Allow } from "../../http/request/caller.ts";
+import { type Problem, problem } from "../../http/request/problem.ts";
 
 const tokenMissing = problem(
   "unauthorized",

@@ -1,5 +1,5 @@
 /** Limits the requests a second of each client, which may send a whole second's requests at once (GCRA, ITU-T I.371). */
-import { type Problem, problem } from "../../http/exchange/problem.ts";
+import { type Problem, problem } from "../../http/request/problem.ts";
 import { RecentMap } from "./recent-map.ts";
 
 const windowMs = 1_000;

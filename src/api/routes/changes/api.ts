@@ -1,8 +1,8 @@
 /** The feed of changes over HTTP. */
 
-import { operators } from "../../http/exchange/caller.ts";
 import { period, withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { operators } from "../../http/request/caller.ts";
 import { route } from "../../http/route.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import { anyChange, array, data, integer, reply, string } from "../../http/schemas/replies.ts";

@@ -11,17 +11,6 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
-import { lacksByNow, operators } from "../../http/exchange/caller.ts";
-import {
-  type HttpExchange,
-  reject,
-  respond,
-  respondProblem,
-  withPosition,
-} from "../../http/exchange/http-exchange.ts";
-import { changeLimits } from "../../http/exchange/limits.ts";
-import { changesLost, itemNotFound, tooManyLists } from "../../http/exchange/problem.ts";
-import { isDisconnected } from "../../http/exchange/unread-replies.ts";
 import { linearizable } from "../../http/reads/consistency.ts";
 import {
   failRead,
@@ -30,6 +19,17 @@ import {
   uncachedHeaders,
   whenCurrent,
 } from "../../http/reads/read-services.ts";
+import { lacksByNow, operators } from "../../http/request/caller.ts";
+import {
+  type NodeHttpContext,
+  reject,
+  respond,
+  respondProblem,
+  withPosition,
+} from "../../http/request/http-context.ts";
+import { changeLimits } from "../../http/request/limits.ts";
+import { changesLost, itemNotFound, tooManyLists } from "../../http/request/problem.ts";
+import { isDisconnected } from "../../http/request/unread-replies.ts";
 import type { Call } from "../../http/route.ts";
 import type { ListRenderer } from "../../http/route-context.ts";
 import { text } from "../../http/schemas/fields.ts";
@@ -60,7 +60,7 @@ export const changeFilters = {
 type ChangesQuery = Extract<ListQuery, { kind: "changes" }>;
 
 interface ChangesRead {
-  readonly exchange: HttpExchange;
+  readonly http: NodeHttpContext;
   readonly query: ChangesQuery;
   /** An empty reply is not sent before this time. */
   readonly waitUntilMs: number;
@@ -89,25 +89,25 @@ export class ChangeReads {
     this.#isDraining = isDraining;
   }
 
-  list({ exchange, query }: Call<undefined, ValuesOf<typeof changeFilters>>): void {
+  list({ http, query }: Call<undefined, ValuesOf<typeof changeFilters>>): void {
     const { after = 0, limit = requestLimits.pageDefault, name: item, wait = 0 } = query;
     const { restorations } = this.#services;
     if (isLostPosition(restorations, after))
-      return reject(exchange, changesLost(after, lastKept(restorations, after)));
-    if (this.#reading >= changeLimits.concurrent) return respondProblem(exchange, tooManyLists);
+      return reject(http, changesLost(after, lastKept(restorations, after)));
+    if (this.#reading >= changeLimits.concurrent) return respondProblem(http, tooManyLists);
     this.#reading++;
-    exchange.onAnswered = () => this.#reading--;
+    http.onAnswered = () => this.#reading--;
     return this.#readFirst({
-      exchange,
+      http,
       query: { kind: "changes", after, limit, withinMs: 0, ...(item !== undefined && { item }) },
-      waitUntilMs: exchange.startedMs + wait * 1_000,
+      waitUntilMs: http.startedMs + wait * 1_000,
     });
   }
 
   /** The first page includes every change that was acknowledged before the request. */
   #readFirst(read: ChangesRead): void {
     whenCurrent(this.#services, this.#lease, (freshness) => {
-      if (freshness === undefined) failRead(read.exchange, linearizable);
+      if (freshness === undefined) failRead(read.http, linearizable);
       else this.#ask(read, freshness);
     });
   }
@@ -120,34 +120,31 @@ export class ChangeReads {
   }
 
   #answer(read: ChangesRead, freshness: Freshness, found: ReadResult): void {
-    const { exchange, query } = read;
+    const { http, query } = read;
     const waitUntilMs = this.#waitUntilMs(read);
-    if (found.kind === "failed") return failRead(exchange, linearizable);
+    if (found.kind === "failed") return failRead(http, linearizable);
     if (found.next === undefined) {
-      if (query.item === undefined) return failRead(exchange, linearizable);
+      if (query.item === undefined) return failRead(http, linearizable);
       // It may have been renamed. Its reader must not believe that nothing has happened.
-      return respondProblem(exchange, itemNotFound(query.item), withPosition([], found.position));
+      return respondProblem(http, itemNotFound(query.item), withPosition([], found.position));
     }
     const next = position(found.next);
     const isEmpty = found.rows[0] === 0;
     const nowMs = this.#services.now();
-    const mayWait = !this.#stopping && !isDisconnected(exchange);
+    const mayWait = !this.#stopping && !isDisconnected(http);
     if (isEmpty && mayWait) {
       const rest = { ...read, query: { ...query, after: next } };
       // The replica stopped searching before it came to the end.
-      if (
-        next < found.position &&
-        nowMs < Math.max(waitUntilMs, exchange.startedMs + changeLimits.continueMs)
-      )
+      if (next < found.position && nowMs < Math.max(waitUntilMs, http.startedMs + changeLimits.continueMs))
         return this.#ask(rest, freshness);
       if (nowMs < waitUntilMs) return this.#awaitNext(rest, next);
     }
-    return this.#show(exchange, found.rows, next);
+    return this.#show(http, found.rows, next);
   }
 
-  #waitUntilMs({ exchange, waitUntilMs }: ChangesRead): number {
+  #waitUntilMs({ http, waitUntilMs }: ChangesRead): number {
     return this.#isDraining
-      ? Math.min(waitUntilMs, exchange.startedMs + changeLimits.drainingWaitMs)
+      ? Math.min(waitUntilMs, http.startedMs + changeLimits.drainingWaitMs)
       : waitUntilMs;
   }
 
@@ -159,21 +156,16 @@ export class ChangeReads {
     replicas.ask({ kind: "position" }, freshness, "replica", deadlineMs, ({ kind }) => {
       if (kind === "rows") this.#ask(read, freshness);
       else if (now() < this.#waitUntilMs(read) && !this.#stopping) this.#awaitNext(read, seen);
-      else this.#show(read.exchange, nothing, seen);
+      else this.#show(read.http, nothing, seen);
     });
   }
 
-  #show(exchange: HttpExchange, rows: Uint8Array, next: Position): void {
+  #show(http: NodeHttpContext, rows: Uint8Array, next: Position): void {
     void this.#pages.render({ rows, next }).then(async (page) => {
-      if (page === undefined) return failRead(exchange, linearizable);
-      const lacking = await lacksByNow(exchange.caller, operators("read"));
-      if (lacking !== undefined) return respondProblem(exchange, lacking);
-      return respond(
-        exchange,
-        200,
-        page,
-        withPosition(uncachedHeaders(this.#services, exchange, false), next),
-      );
+      if (page === undefined) return failRead(http, linearizable);
+      const lacking = await lacksByNow(http.caller, operators("read"));
+      if (lacking !== undefined) return respondProblem(http, lacking);
+      return respond(http, 200, page, withPosition(uncachedHeaders(this.#services, http, false), next));
     });
   }
 }

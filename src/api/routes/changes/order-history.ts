@@ -9,10 +9,10 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { protocolSince } from "../../../protocol/service.ts";
-import { reject, respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
-import { olderReplicas, orderNotFound, problem } from "../../http/exchange/problem.ts";
 import { renderChanges } from "../../http/pages/render-change-page.ts";
 import { failWith, uncachedHeaders, whenCurrent } from "../../http/reads/read-services.ts";
+import { reject, respondData, respondProblem, withPosition } from "../../http/request/http-context.ts";
+import { olderReplicas, orderNotFound, problem } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 
 /** The same commands may also end a hold, or offer units to a waiting list. */
@@ -26,27 +26,27 @@ const shownKinds: ReadonlySet<string> = new Set([
 
 const noHistory = problem("unavailable", "No replica could answer in time. Try again shortly.");
 
-export function readOrderHistory({ context, exchange, parameter: order }: Call<OrderNumber>): void {
-  if (!context.replicas.understand(protocolSince.reports)) return reject(exchange, olderReplicas);
+export function readOrderHistory({ context, http, parameter: order }: Call<OrderNumber>): void {
+  if (!context.replicas.understand(protocolSince.reports)) return reject(http, olderReplicas);
   const shown: string[] = [];
   const readPage = (freshness: Freshness, after: number, deadlineMs: number): void => {
     const withinMs = orderTimes.readDeadlineMs;
     const query = { kind: "changes", order, after, limit: requestLimits.pageMax, withinMs } as const;
     context.replicas.askList(query, freshness, deadlineMs, (found) => {
       const page = found.kind === "rows" ? renderPage(context.renderer, order, found.rows) : undefined;
-      if (found.kind === "failed" || page === undefined) return failWith(exchange, noHistory);
+      if (found.kind === "failed" || page === undefined) return failWith(http, noHistory);
       shown.push(...page);
       const { next, position } = found;
       if (next !== undefined && next < position) return readPage(freshness, next, deadlineMs);
-      const headers = withPosition(uncachedHeaders(context, exchange, false), position);
+      const headers = withPosition(uncachedHeaders(context, http, false), position);
       return next === undefined
-        ? respondProblem(exchange, orderNotFound(order), headers)
-        : respondData(exchange, `[${shown.join()}]`, headers);
+        ? respondProblem(http, orderNotFound(order), headers)
+        : respondData(http, `[${shown.join()}]`, headers);
     });
   };
   return whenCurrent(context, context.lease, (freshness) =>
     freshness === undefined
-      ? failWith(exchange, noHistory)
+      ? failWith(http, noHistory)
       : readPage(freshness, 0, context.now() + orderTimes.readDeadlineMs),
   );
 }

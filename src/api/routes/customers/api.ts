@@ -10,18 +10,18 @@ import type { OrderNumber, Position } from "../../../lib/units.ts";
 import type { PersonalRow } from "../../../market/changes/change.ts";
 import { personalRow } from "../../../market/changes/erased-rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { operators } from "../../http/exchange/caller.ts";
-import {
-  type HttpExchange,
-  respondData,
-  respondProblem,
-  withPosition,
-} from "../../http/exchange/http-exchange.ts";
-import { changeLimits, listLimits } from "../../http/exchange/limits.ts";
-import { outcomeUnknown, problem, readTimedOut } from "../../http/exchange/problem.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import type { ReadServices } from "../../http/reads/read-services.ts";
+import { operators } from "../../http/request/caller.ts";
+import {
+  type NodeHttpContext,
+  respondData,
+  respondProblem,
+  withPosition,
+} from "../../http/request/http-context.ts";
+import { changeLimits, listLimits } from "../../http/request/limits.ts";
+import { outcomeUnknown, problem, readTimedOut } from "../../http/request/problem.ts";
 import { actorOf, route } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { text } from "../../http/schemas/fields.ts";
@@ -82,8 +82,8 @@ export const api = featureApi({
       ),
       hasPosition: true,
       errors: ["outcome-unknown"],
-      handle: ({ context, exchange, body: { customer, after = 0 } }) =>
-        void forget(context, exchange, { customer, after }),
+      handle: ({ context, http, body: { customer, after = 0 } }) =>
+        void forget(context, http, { customer, after }),
     }),
   ],
   changes: {
@@ -96,7 +96,7 @@ export const api = featureApi({
 
 async function forget(
   context: RouteContext,
-  exchange: HttpExchange,
+  http: NodeHttpContext,
   { customer, after }: Request,
 ): Promise<void> {
   const version = context.replicas.rules?.version ?? 1;
@@ -109,21 +109,21 @@ async function forget(
     if (error instanceof TableUnavailable) return undefined;
     throw error;
   });
-  if (found === undefined) return respondProblem(exchange, readTimedOut);
+  if (found === undefined) return respondProblem(http, readTimedOut);
   const { orders, unshipped, changes, next } = found;
   let { position } = found;
   // A table may name the customer although no change does, so the first request always erases.
   if (orders.size + changes.size > 0 || after === 0) {
-    const by = actorOf(context, exchange);
+    const by = actorOf(context, http);
     const command = { customer, orders: [...orders], changes: [...changes], ...(by && { by }) };
     const done = await submitCommand(context, { kind: "forget-customer", ...command });
-    if (done?.kind === "refused") return respondProblem(exchange, notAdmitted);
-    if (done?.kind !== "done") return respondProblem(exchange, outcomeUnknown);
+    if (done?.kind === "refused") return respondProblem(http, notAdmitted);
+    if (done?.kind !== "done") return respondProblem(http, outcomeUnknown);
     position = done.position;
     if (context.replicas.hasWork) await sleep(changeLimits.freshMs);
   }
   const erased = { orders: orders.size, ...(unshipped.length > 0 && { unshipped }), next: next?.toString() };
-  return respondData(exchange, JSON.stringify(erased), withPosition([], position));
+  return respondData(http, JSON.stringify(erased), withPosition([], position));
 }
 
 /** `numbers` ascend, and include all of the customer's orders between them that ship. */

@@ -5,19 +5,19 @@ import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { salesSince, stockSince } from "../../../market/versions.ts";
-import { audienceOf, openly, operators } from "../../http/exchange/caller.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { readRows } from "../../http/reads/decoding.ts";
+import { failRead, listBody, readCurrent, uncachedHeaders } from "../../http/reads/read-services.ts";
+import { audienceOf, openly, operators } from "../../http/request/caller.ts";
 import {
   reject,
   respond,
   respondData,
   respondProblem,
   withPosition,
-} from "../../http/exchange/http-exchange.ts";
-import type { ChangeCounter } from "../../http/exchange/metrics.ts";
-import { isOwn, otherCustomer } from "../../http/exchange/own-customer.ts";
-import { featureApi } from "../../http/feature-api.ts";
-import { readRows } from "../../http/reads/decoding.ts";
-import { failRead, listBody, readCurrent, uncachedHeaders } from "../../http/reads/read-services.ts";
+} from "../../http/request/http-context.ts";
+import type { ChangeCounter } from "../../http/request/metrics.ts";
+import { isOwn, otherCustomer } from "../../http/request/own-customer.ts";
 import type { Call, Route } from "../../http/route.ts";
 import { route, submit } from "../../http/route.ts";
 import { object, optional, type ValuesOf } from "../../http/schemas/reader.ts";
@@ -46,9 +46,9 @@ import { settleHold } from "./settle-hold.ts";
 
 const secondsByDefault = 600;
 
-function lookUpHold({ context, exchange, parameter: hold, consistency }: Call<Hash128>): void {
+function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash128>): void {
   context.lookups.run({
-    exchange,
+    http,
     query: { kind: "hold", hold },
     consistency,
     decode: (rows) => readRows(rows, holdRow)[0],
@@ -56,40 +56,35 @@ function lookUpHold({ context, exchange, parameter: hold, consistency }: Call<Ha
     inOldState: ({ end }) => (end === undefined ? "unusable" : "final"),
     answer({ row, position, aged }) {
       const show = (found: HoldRow | undefined): void => {
-        const headers = withPosition(uncachedHeaders(context, exchange, aged), position);
-        if (found === undefined || !isOwn(exchange, found))
-          respondProblem(exchange, explainRefusal(context, { reason: "hold-not-found" }), headers);
-        else
-          respondData(
-            exchange,
-            renderHold(found, context.renderer.for(audienceOf(exchange.caller))),
-            headers,
-          );
+        const headers = withPosition(uncachedHeaders(context, http, aged), position);
+        if (found === undefined || !isOwn(http, found))
+          respondProblem(http, explainRefusal(context, { reason: "hold-not-found" }), headers);
+        else respondData(http, renderHold(found, context.renderer.for(audienceOf(http.caller))), headers);
       };
       // Only the shop may have the disk searched.
       const isSearched =
         row === undefined &&
         (context.replicas.rules?.version ?? 1) >= salesSince &&
-        exchange.caller.lacks(operators("read", "checkout")) === undefined;
+        http.caller.lacks(operators("read", "checkout")) === undefined;
       if (!isSearched) return show(row);
-      return findRecordedHold(context, exchange, hold, position, (found) =>
-        found ? show(found.hold) : failRead(exchange, consistency),
+      return findRecordedHold(context, http, hold, position, (found) =>
+        found ? show(found.hold) : failRead(http, consistency),
       );
     },
   });
 }
 
-function listHolds({ context, exchange, query }: Call<undefined, ValuesOf<typeof holdFilters>>): void {
-  const foreign = otherCustomer(exchange, query.customer);
-  if (foreign !== undefined) return reject(exchange, foreign);
+function listHolds({ context, http, query }: Call<undefined, ValuesOf<typeof holdFilters>>): void {
+  const foreign = otherCustomer(http, query.customer);
+  if (foreign !== undefined) return reject(http, foreign);
   const { limit = requestLimits.pageDefault, after = 0, ...filter } = query;
-  const { buyer } = exchange.caller.actor ?? {};
+  const { buyer } = http.caller.actor ?? {};
   const show = (rows: readonly HoldRow[], more: boolean): string =>
     listBody(
       rows,
       more,
       limit,
-      (hold) => renderHold(hold, context.renderer.for(audienceOf(exchange.caller))),
+      (hold) => renderHold(hold, context.renderer.for(audienceOf(http.caller))),
       ({ position }) => position,
     );
   const holds = {
@@ -99,7 +94,7 @@ function listHolds({ context, exchange, query }: Call<undefined, ValuesOf<typeof
     after,
     limit: limit + 1,
   } as const;
-  return readCurrent(context, exchange, holds, holdRow, show, (to, body, headers) =>
+  return readCurrent(context, http, holds, holdRow, show, (to, body, headers) =>
     respond(to, 200, body, headers),
   );
 }
@@ -120,11 +115,11 @@ const routes: readonly Route<Limits>[] = [
     changes: { commands: ["hold"], counter },
     handle(call, limits: Limits) {
       const ticksMax = longestHold(call, limits, call.body.seconds);
-      if (typeof ticksMax !== "number") return reject(call.exchange, ticksMax);
-      const foreign = otherCustomer(call.exchange, call.body.order.customer);
-      if (foreign !== undefined) return reject(call.exchange, foreign);
+      if (typeof ticksMax !== "number") return reject(call.http, ticksMax);
+      const foreign = otherCustomer(call.http, call.body.order.customer);
+      if (foreign !== undefined) return reject(call.http, foreign);
       const order = withAdmission(call.context, call.body.order);
-      if ("status" in order) return reject(call.exchange, order);
+      if ("status" in order) return reject(call.http, order);
       const { seconds: ticks = Math.min(secondsByDefault, ticksMax) } = call.body;
       return submit(call, {
         kind: "hold",
@@ -182,7 +177,7 @@ const routes: readonly Route<Limits>[] = [
         return submit(call, { kind: "annotate-hold", hold, metadata: body.metadata });
       if ("lines" in body) {
         const change = withAdmission(call.context, body);
-        if ("status" in change) return reject(call.exchange, change);
+        if ("status" in change) return reject(call.http, change);
         return submit(call, {
           kind: "change-hold",
           hold,
@@ -192,7 +187,7 @@ const routes: readonly Route<Limits>[] = [
         });
       }
       const ticksMax = longestHold(call, limits, body.seconds);
-      if (typeof ticksMax !== "number") return reject(call.exchange, ticksMax);
+      if (typeof ticksMax !== "number") return reject(call.http, ticksMax);
       return submit(call, {
         kind: "extend-hold",
         hold,
@@ -210,9 +205,9 @@ const routes: readonly Route<Limits>[] = [
     reply: data(shownHold),
     changes: { commands: ["release-hold"], counter },
     handle(call) {
-      const { exchange, body, parameter: hold } = call;
-      const refused = body.restock === false ? exchange.caller.lacks(operators("checkout")) : undefined;
-      if (refused !== undefined) return reject(exchange, refused);
+      const { http, body, parameter: hold } = call;
+      const refused = body.restock === false ? http.caller.lacks(operators("checkout")) : undefined;
+      if (refused !== undefined) return reject(http, refused);
       return submit(call, { kind: "release-hold", hold, ...writeOffUnless(body.restock) });
     },
   }),
@@ -227,8 +222,8 @@ const routes: readonly Route<Limits>[] = [
     changes: { commands: ["confirm-hold", "settle-hold"], counter: orderCounter },
     handle(call) {
       const { ifExpired, version, adjustments = [], metadata, ...others } = call.body;
-      const refused = adjustments.length > 0 ? call.exchange.caller.lacks(operators("checkout")) : undefined;
-      if (refused !== undefined) return reject(call.exchange, refused);
+      const refused = adjustments.length > 0 ? call.http.caller.lacks(operators("checkout")) : undefined;
+      if (refused !== undefined) return reject(call.http, refused);
       // No version means the first, and is understood under older rules too.
       const request = {
         hold: call.parameter,

@@ -3,8 +3,8 @@ import { holdRequestLimits } from "../../../features/holds/requests.ts";
 import { holdSettings } from "../../../features/holds/settings.ts";
 import { settingsOf } from "../../../lib/command-line/setting.ts";
 import { integritySince, salesSince } from "../../../market/versions.ts";
-import { operators } from "../../http/exchange/caller.ts";
-import { malformed, type Problem } from "../../http/exchange/problem.ts";
+import { operators } from "../../http/request/caller.ts";
+import { malformed, type Problem } from "../../http/request/problem.ts";
 import type { AnyCall } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 
@@ -29,19 +29,19 @@ const beyondADay = malformed(
 );
 
 /** The longest hold that this client may have, in seconds. A wrong token is not taken for none. */
-export function longestHold({ context, exchange }: AnyCall, limits: Limits, requested = 0): number | Problem {
+export function longestHold({ context, http }: AnyCall, limits: Limits, requested = 0): number | Problem {
   if (requested > ticksByDefault && limits.ticksMax <= ticksByDefault) return beyondADay;
   const knowsLong = requested > ticksByDefault || (context.replicas.rules?.version ?? 1) >= salesSince;
   const ticksMax = knowsLong ? limits.ticksMax : Math.min(limits.ticksMax, ticksByDefault);
-  const refused = exchange.caller.lacks(operators("checkout"));
+  const refused = http.caller.lacks(operators("checkout"));
   if (refused === undefined) return ticksMax;
   return refused.reason === "invalid-token" ? refused : Math.min(ticksMax, secondsWithoutToken);
 }
 
 /** How long this client may hold units that it adds to a hold. The shop has no such limit. */
-export function addedUnitsLimit({ context, exchange }: AnyCall): { readonly ticksMax?: number } {
+export function addedUnitsLimit({ context, http }: AnyCall): { readonly ticksMax?: number } {
   const isLimited =
     (context.replicas.rules?.version ?? 1) >= integritySince &&
-    exchange.caller.lacks(operators("checkout")) !== undefined;
+    http.caller.lacks(operators("checkout")) !== undefined;
   return isLimited ? { ticksMax: secondsWithoutToken } : {};
 }

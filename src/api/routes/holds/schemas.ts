@@ -4,7 +4,7 @@ import { holdRequestLimits } from "../../../features/holds/requests.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { parseHash } from "../../../lib/hash128.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { describeValue, malformed } from "../../http/exchange/problem.ts";
+import { describeValue, malformed } from "../../http/request/problem.ts";
 import { noteField } from "../../http/route.ts";
 import { integerIn, text, word } from "../../http/schemas/fields.ts";
 import {

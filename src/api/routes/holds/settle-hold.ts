@@ -4,9 +4,9 @@ import type { Settlement } from "../../../features/holds/payments.ts";
 import { holdRow } from "../../../features/holds/tables.ts";
 import { position } from "../../../lib/units.ts";
 import { salesSince } from "../../../market/versions.ts";
-import { readDeadlineMs, reject, respondProblem, runStep } from "../../http/exchange/http-exchange.ts";
-import { problem, unsupported } from "../../http/exchange/problem.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
+import { readDeadlineMs, reject, respondProblem, runStep } from "../../http/request/http-context.ts";
+import { problem, unsupported } from "../../http/request/problem.ts";
 import { type AnyCall, submit } from "../../http/route.ts";
 import { findRecordedHold } from "./recorded-hold.ts";
 
@@ -16,13 +16,13 @@ const notSearched = problem(
 );
 
 export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" | "recorded">): void {
-  const { context, exchange } = call;
+  const { context, http } = call;
   const { replicas } = context;
   const early = unsupported(replicas.rules, salesSince, "ifExpired");
-  if (early !== undefined) return reject(exchange, early);
-  const deadlineMs = readDeadlineMs(exchange);
+  if (early !== undefined) return reject(http, early);
+  const deadlineMs = readDeadlineMs(http);
   const send = (searched: number, recorded: number): void =>
-    runStep(exchange, () =>
+    runStep(http, () =>
       submit(
         call,
         {
@@ -41,10 +41,10 @@ export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" |
     deadlineMs,
     (found) => {
       const rows = found.kind === "rows" ? tryReadRows(found.rows, holdRow) : undefined;
-      if (found.kind !== "rows" || rows === undefined) return respondProblem(exchange, notSearched);
+      if (found.kind !== "rows" || rows === undefined) return respondProblem(http, notSearched);
       if (rows.length > 0) return send(0, 0);
-      return findRecordedHold(context, exchange, request.hold, found.position, (search) =>
-        search === undefined ? respondProblem(exchange, notSearched) : send(search.searched, search.recorded),
+      return findRecordedHold(context, http, request.hold, found.position, (search) =>
+        search === undefined ? respondProblem(http, notSearched) : send(search.searched, search.recorded),
       );
     },
   );

@@ -1,7 +1,7 @@
 /** Imports over HTTP. */
 
-import { operators } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { operators } from "../../http/request/caller.ts";
 import { route } from "../../http/route.ts";
 import { annotate, describe } from "../../http/schemas/reader.ts";
 import {

@@ -1,13 +1,13 @@
 /** Receives a file as a request's body. Any content type will do: what a file is, its bytes tell. */
 
 import {
-  type HttpExchange,
   header,
   isLastReplySent,
+  type NodeHttpContext,
   respondProblem,
-} from "../../http/exchange/http-exchange.ts";
-import { appendBytes, isCrossOrigin } from "../../http/exchange/json-body.ts";
-import { malformed, type Problem, problem } from "../../http/exchange/problem.ts";
+} from "../../http/request/http-context.ts";
+import { appendBytes, isCrossOrigin } from "../../http/request/json-body.ts";
+import { malformed, type Problem, problem } from "../../http/request/problem.ts";
 import { importLimits } from "./limits.ts";
 
 const tooLarge = problem(
@@ -18,12 +18,12 @@ const tooLarge = problem(
 /** What browsers send as forms, which need no preflight. */
 const formTypes = /^(?:text\/plain|multipart\/form-data|application\/x-www-form-urlencoded)\b/i;
 
-function headProblem(exchange: HttpExchange): Problem | undefined {
-  const { request } = exchange;
+function headProblem(http: NodeHttpContext): Problem | undefined {
+  const { request } = http;
   const type = header(request, "content-type");
   if (type !== undefined && /^multipart\//i.test(type))
     return problem("unsupported-media-type", "Send the file itself as the body, not as a form.");
-  if ((type === undefined || formTypes.test(type)) && isCrossOrigin(exchange))
+  if ((type === undefined || formTypes.test(type)) && isCrossOrigin(http))
     return problem("unsupported-media-type", "Send Content-Type: text/csv.");
   const encoding = header(request, "content-encoding");
   if (encoding !== undefined && encoding.toLowerCase() !== "identity")
@@ -32,10 +32,10 @@ function headProblem(exchange: HttpExchange): Problem | undefined {
 }
 
 /** Resolves with the file. Answers the request itself, and resolves with `undefined`, if it cannot be used. */
-export function receiveFile(exchange: HttpExchange): Promise<Uint8Array | undefined> {
-  const { request } = exchange;
+export function receiveFile(http: NodeHttpContext): Promise<Uint8Array | undefined> {
+  const { request } = http;
   const { promise, resolve } = Promise.withResolvers<Uint8Array | undefined>();
-  let wrong = headProblem(exchange);
+  let wrong = headProblem(http);
   let bytes: Buffer = Buffer.alloc(0);
   let length = 0;
   request.on("data", (chunk: Buffer) => {
@@ -49,13 +49,13 @@ export function receiveFile(exchange: HttpExchange): Promise<Uint8Array | undefi
     bytes = Buffer.alloc(0);
     // Clients read a refusal only after they have sent the body.
     if (length <= importLimits.drainBytes) return;
-    respondProblem(exchange, wrong, ["connection", "close"]);
+    respondProblem(http, wrong, ["connection", "close"]);
     request.destroy();
   });
   request.on("end", () => {
-    if (isLastReplySent(exchange)) return;
+    if (isLastReplySent(http)) return;
     if (length === 0) wrong ??= malformed("The body is empty; send the file as the body.");
-    if (wrong !== undefined) respondProblem(exchange, wrong);
+    if (wrong !== undefined) respondProblem(http, wrong);
     resolve(wrong === undefined ? bytes.subarray(0, length) : undefined);
   });
   // The last event in any case. After the file has arrived, it changes nothing.

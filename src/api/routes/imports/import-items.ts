@@ -15,17 +15,17 @@ import { itemsTable } from "../../../market/tables/rows.ts";
 import { accessSince, correctionsSince, integritySince, stockSince } from "../../../market/versions.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
-import {
-  type HttpExchange,
-  respondData,
-  respondProblem,
-  withPosition,
-} from "../../http/exchange/http-exchange.ts";
-import type { ErrorKind } from "../../http/exchange/problem.ts";
-import { type Problem, problem, readTimedOut, unsupported } from "../../http/exchange/problem.ts";
 import { answerFailure } from "../../http/handler-failure.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { freshnessAt } from "../../http/reads/read-services.ts";
+import {
+  type NodeHttpContext,
+  respondData,
+  respondProblem,
+  withPosition,
+} from "../../http/request/http-context.ts";
+import type { ErrorKind } from "../../http/request/problem.ts";
+import { type Problem, problem, readTimedOut, unsupported } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import { actorOf } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
@@ -100,27 +100,27 @@ export class ItemImports {
   }
 
   import(call: Call<undefined, ImportOptions>): void {
-    const { exchange, query: options } = call;
+    const { http, query: options } = call;
     const early =
       options.note === undefined
         ? undefined
         : unsupported(this.#context.replicas.rules, accessSince, "notes");
-    if (early !== undefined) return respondProblem(exchange, early);
-    return this.#slot.run(exchange, () => {
-      exchange.request.socket.setTimeout(importLimits.replyMs);
-      return this.#import(exchange, options).catch((error: unknown) =>
+    if (early !== undefined) return respondProblem(http, early);
+    return this.#slot.run(http, () => {
+      http.request.socket.setTimeout(importLimits.replyMs);
+      return this.#import(http, options).catch((error: unknown) =>
         answerFailure(call, error, "import", afterFailure),
       );
     });
   }
 
-  async #import(exchange: HttpExchange, options: ImportOptions): Promise<void> {
-    const bytes = await receiveFile(exchange);
-    if (bytes !== undefined) await this.#importFile(exchange, bytes, options);
+  async #import(http: NodeHttpContext, options: ImportOptions): Promise<void> {
+    const bytes = await receiveFile(http);
+    if (bytes !== undefined) await this.#importFile(http, bytes, options);
   }
 
   async #importFile(
-    exchange: HttpExchange,
+    http: NodeHttpContext,
     bytes: Uint8Array,
     options: ImportOptions,
     earlier: readonly Corrections[] = [],
@@ -138,9 +138,9 @@ export class ItemImports {
     const mark = decimal && ({ decimalMark: decimal === "comma" ? "," : "." } as const);
     const at = await this.#currentPosition();
     const locations = at === undefined ? undefined : await this.#locations(at);
-    if (at === undefined || locations === undefined) return respondProblem(exchange, readTimedOut);
+    if (at === undefined || locations === undefined) return respondProblem(http, readTimedOut);
     if (options.location !== undefined && locations.find(options.location) === undefined)
-      return respondProblem(exchange, refusedFile([{ problem: locations.missing(options.location) }], 1));
+      return respondProblem(http, refusedFile([{ problem: locations.missing(options.location) }], 1));
     const rules = this.#context.replicas.rules?.version ?? 1;
     const hasIntegrityRules = rules >= integritySince;
     const reading = {
@@ -154,9 +154,9 @@ export class ItemImports {
       ...others,
     };
     const file = await openItemFile(bytes, reading, () => setImmediate());
-    if ("problem" in file) return respondProblem(exchange, refusedFile([file], 1));
+    if ("problem" in file) return respondProblem(http, refusedFile([file], 1));
     const wrong = setStock ? setStockProblem(file) : undefined;
-    if (wrong !== undefined) return respondProblem(exchange, refusedFile([wrong], 1));
+    if (wrong !== undefined) return respondProblem(http, refusedFile([wrong], 1));
     const comparison = {
       setStock,
       similar,
@@ -174,29 +174,29 @@ export class ItemImports {
       hasIntegrityRules ? findSources : undefined,
       rules >= correctionsSince ? findRelatives : undefined,
     );
-    if (!isCompared) return respondProblem(exchange, readTimedOut);
+    if (!isCompared) return respondProblem(http, readTimedOut);
     // Without `await`, the memory of this plan is free during the next comparison.
     if (plan.corrections && earlier.length < importLimits.repeatedComparisons)
-      return this.#importFile(exchange, bytes, options, [...earlier, plan.corrections]);
+      return this.#importFile(http, bytes, options, [...earlier, plan.corrections]);
     const early = plan.hasLinks
       ? unsupported(this.#context.replicas.rules, stockSince, "products, uses and locations")
       : undefined;
-    if (early !== undefined) return respondProblem(exchange, early);
+    if (early !== undefined) return respondProblem(http, early);
     let position: Position | undefined;
     let isInterrupted = false;
     if (!dryRun && plan.problemCount > 0)
-      return respondProblem(exchange, refusedFile(plan.problems, plan.problemCount));
+      return respondProblem(http, refusedFile(plan.problems, plan.problemCount));
     if (plan.problemCount === 0 && plan.parts.length > 0 && (hasIntegrityRules || !dryRun)) {
       const result = await submitImport(
         this.#context,
         plan.parts,
-        actorOf(this.#context, exchange, note),
+        actorOf(this.#context, http, note),
         dryRun,
       );
       if (typeof result !== "object") position = result;
       else if (dryRun && result.reason.startsWith("import-")) isInterrupted = true;
       else if (dryRun && isAboutFile(result)) plan.refuse(result.message);
-      else return respondProblem(exchange, result);
+      else return respondProblem(http, result);
     }
     const summary = {
       dryRun,
@@ -204,7 +204,7 @@ export class ItemImports {
       addedLocations: locations.added,
     };
     return respondData(
-      exchange,
+      http,
       JSON.stringify(summary),
       position === undefined ? [] : withPosition([], position),
     );

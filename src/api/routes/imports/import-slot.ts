@@ -1,6 +1,6 @@
 /** Runs one import at a time, because each keeps its whole file in memory. */
-import { type HttpExchange, respondProblem } from "../../http/exchange/http-exchange.ts";
-import { problem } from "../../http/exchange/problem.ts";
+import { type NodeHttpContext, respondProblem } from "../../http/request/http-context.ts";
+import { problem } from "../../http/request/problem.ts";
 
 const busy = problem(
   { reason: "import-in-progress", status: 409 },
@@ -11,8 +11,8 @@ export class ImportSlot {
   #isTaken = false;
 
   /** Refuses the request if an import is running. Otherwise `work` answers it, and must not reject. */
-  run(exchange: HttpExchange, work: () => Promise<void>): void {
-    if (this.#isTaken) return respondProblem(exchange, busy);
+  run(http: NodeHttpContext, work: () => Promise<void>): void {
+    if (this.#isTaken) return respondProblem(http, busy);
     this.#isTaken = true;
     return void work().finally(() => {
       this.#isTaken = false;

@@ -10,7 +10,7 @@ import type { Hash128 } from "../../../lib/hash128.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
 import type { RequestId } from "../../../market/values/request-id.ts";
-import { noLeader, type Problem, problem, starting } from "../../http/exchange/problem.ts";
+import { noLeader, type Problem, problem, starting } from "../../http/request/problem.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
 import { sessionRequestId } from "../../http/writes/idempotency-keys.ts";

@@ -4,11 +4,11 @@ import { itemId } from "../../../lib/units.ts";
 import type { ItemReference } from "../../../market/items/item-reference.ts";
 import { referenceText } from "../../../market/items/item-reference.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { audienceOf, operators, visitors } from "../../http/exchange/caller.ts";
-import { respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
-import { itemNotFound } from "../../http/exchange/problem.ts";
 import { withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { audienceOf, operators, visitors } from "../../http/request/caller.ts";
+import { respondData, respondProblem, withPosition } from "../../http/request/http-context.ts";
+import { itemNotFound } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import { mediaTypes, route } from "../../http/route.ts";
 import { text, word } from "../../http/schemas/fields.ts";
@@ -40,23 +40,23 @@ const itemInPath: PathParameter<Exclude<ItemReference, { kind: "sku" }>> = {
 
 function lookUpItem({
   context,
-  exchange,
+  http,
   parameter: item,
   consistency,
 }: Call<Exclude<ItemReference, { kind: "sku" }>>): void {
   context.items.read({
-    exchange,
+    http,
     query: { kind: "item", item: item.kind === "id" ? item.id : item.name },
     limit: 1,
     cacheable: item,
     consistency,
     show({ position, rows: [row] }, headers) {
       if (row === undefined)
-        respondProblem(exchange, itemNotFound(referenceText(item)), withPosition(headers, position));
+        respondProblem(http, itemNotFound(referenceText(item)), withPosition(headers, position));
       else
         respondData(
-          exchange,
-          context.renderer.for(audienceOf(exchange.caller)).item(row),
+          http,
+          context.renderer.for(audienceOf(http.caller)).item(row),
           withPosition(headers, row.changed),
         );
     },

@@ -3,9 +3,9 @@
 import { defaultsRow } from "../../../features/items/item-defaults.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { integritySince } from "../../../market/versions.ts";
-import { operators } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
+import { operators } from "../../http/request/caller.ts";
 import { route, submit } from "../../http/route.ts";
 import { flag, integerIn } from "../../http/schemas/fields.ts";
 import { annotate, describe, object, optional } from "../../http/schemas/reader.ts";
@@ -38,10 +38,8 @@ export const api = featureApi({
       since: integritySince,
       query: {},
       reply: shown,
-      handle: ({ context, exchange }) =>
-        readCurrent(context, exchange, { kind: "item-defaults" }, defaultsRow, ([row]) =>
-          JSON.stringify(row),
-        ),
+      handle: ({ context, http }) =>
+        readCurrent(context, http, { kind: "item-defaults" }, defaultsRow, ([row]) => JSON.stringify(row)),
     }),
     route("PATCH /item-defaults", {
       summary:

@@ -1,9 +1,9 @@
 /** `POST` and `PATCH` of items. */
 
 import type { ItemReference } from "../../../market/items/item-reference.ts";
-import { reject } from "../../http/exchange/http-exchange.ts";
-import { unsupported } from "../../http/exchange/problem.ts";
 import { tryReadReply } from "../../http/reads/decoding.ts";
+import { reject } from "../../http/request/http-context.ts";
+import { unsupported } from "../../http/request/problem.ts";
 import type { Call, NewCommand } from "../../http/route.ts";
 import { actorOf, outcomesOf, submit } from "../../http/route.ts";
 import type { Reader } from "../../http/schemas/reader.ts";
@@ -28,16 +28,16 @@ function submitItem<Body extends { readonly note?: string }>(
   original: Reader<Body>,
   commandFor: (body: Omit<Body, "note">) => NewCommand,
 ): void {
-  const { context, exchange } = call;
-  readChangeBody(context, exchange, (given) => {
+  const { context, http } = call;
+  readChangeBody(context, http, (given) => {
     const submitCleaned = (): void => {
       const body = readValue(schema, given);
-      if ("status" in body) return reject(exchange, body);
+      if ("status" in body) return reject(http, body);
       const early = "sku" in body.value ? unsupported(context.replicas.rules, 2, "skus") : undefined;
       const { note, ...fields } = body.value;
-      return early === undefined ? submit(call, commandFor(fields), { note }) : reject(exchange, early);
+      return early === undefined ? submit(call, commandFor(fields), { note }) : reject(http, early);
     };
-    const identity = firstRulesIdentity(context, exchange);
+    const identity = firstRulesIdentity(context, http);
     const uncleaned = identity && readValue(original, given);
     if (identity === undefined || uncleaned === undefined || "status" in uncleaned) return submitCleaned();
     return answerFromFirstRules(call, identity, commandFor(uncleaned.value), submitCleaned);
@@ -55,8 +55,8 @@ function answerFromFirstRules(
   command: NewCommand,
   otherwise: () => void,
 ): void {
-  const { context, exchange } = call;
-  const by = actorOf(context, exchange);
+  const { context, http } = call;
+  const by = actorOf(context, http);
   const nowMs = context.now();
   if (context.replicas.admission(nowMs, 1) !== "open") return otherwise();
   return context.replicas.submit(
@@ -68,7 +68,7 @@ function answerFromFirstRules(
       if (reply?.kind !== "replayed") return otherwise();
       return determineResult(context, settlement, identity, (result) => {
         countResult(outcomesOf(call), result);
-        answerChange(context, exchange, identity, result, settledMs - nowMs);
+        answerChange(context, http, identity, result, settledMs - nowMs);
       });
     },
   );

@@ -6,12 +6,12 @@ import { rankOf } from "../../../market/items/item-ranking.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { integritySince, stockSince } from "../../../market/versions.ts";
-import { audienceOf } from "../../http/exchange/caller.ts";
-import { reject, respond, withPosition } from "../../http/exchange/http-exchange.ts";
-import type { Problem } from "../../http/exchange/problem.ts";
-import { describeValue, malformed, problem, unsupported } from "../../http/exchange/problem.ts";
 import { renderItemPage, writeCursor } from "../../http/pages/render-item-page.ts";
 import type { ItemRead } from "../../http/reads/item-read.ts";
+import { audienceOf } from "../../http/request/caller.ts";
+import { reject, respond, withPosition } from "../../http/request/http-context.ts";
+import type { Problem } from "../../http/request/problem.ts";
+import { describeValue, malformed, problem, unsupported } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { anyText, sku, text, word } from "../../http/schemas/fields.ts";
@@ -44,28 +44,22 @@ const figuresHidden = problem(
   "This market hides its sales figures, so sort=sales needs a key. Choose another order.",
 );
 
-export function listItems({
-  context,
-  exchange,
-  query: filters,
-  consistency,
-}: Call<undefined, Filters>): void {
-  const audience = audienceOf(exchange.caller);
-  if (filters.sort === "sales" && audience === "public-without-figures")
-    return reject(exchange, figuresHidden);
+export function listItems({ context, http, query: filters, consistency }: Call<undefined, Filters>): void {
+  const audience = audienceOf(http.caller);
+  if (filters.sort === "sales" && audience === "public-without-figures") return reject(http, figuresHidden);
   const isPublic = audience !== "staff" && (context.replicas.rules?.version ?? 0) >= integritySince;
   const list = readList(isPublic ? { ...filters, isPublic } : filters, context);
-  if ("status" in list) return reject(exchange, list);
+  if ("status" in list) return reject(http, list);
   const nextOf = list.query.kind === "ranked-items" ? rankCursor(list.query.sort) : undefined;
   return context.items.read({
-    exchange,
+    http,
     ...list,
     consistency,
     show: (content, headers) =>
       respond(
-        exchange,
+        http,
         200,
-        renderItemPage(context.renderer.for(audienceOf(exchange.caller)), content, nextOf),
+        renderItemPage(context.renderer.for(audienceOf(http.caller)), content, nextOf),
         withPosition(headers, content.position),
       ),
   });

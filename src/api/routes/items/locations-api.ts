@@ -6,9 +6,9 @@ import { hasRepeatedName } from "../../../market/items/item-links.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { stockSince } from "../../../market/versions.ts";
-import { operators, visitors } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
+import { operators, visitors } from "../../http/request/caller.ts";
 import { noteField, route, submit } from "../../http/route.ts";
 import { flag, integerIn, newText, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, list, object, optional } from "../../http/schemas/reader.ts";
@@ -59,10 +59,10 @@ export const api = featureApi({
       since: stockSince,
       query: {},
       reply: data(array(shownLocation)),
-      handle: ({ context, exchange }) =>
+      handle: ({ context, http }) =>
         readCurrent(
           context,
-          exchange,
+          http,
           { kind: "locations" },
           locationRow,
           (rows) => `[${rows.map(renderLocation).join()}]`,

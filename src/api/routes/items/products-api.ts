@@ -2,9 +2,9 @@
 
 import { productRow, renderProduct } from "../../../features/items/products.ts";
 import { integritySince, stockSince } from "../../../market/versions.ts";
-import { isPublic, operators, visitors } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
+import { isPublic, operators, visitors } from "../../http/request/caller.ts";
 import { route, submit } from "../../http/route.ts";
 import { newName, text } from "../../http/schemas/fields.ts";
 import {
@@ -64,10 +64,10 @@ export const api = featureApi({
       query: {},
       reply: data(shown),
       errors: ["product-not-found"],
-      handle({ context, exchange, parameter: product }) {
+      handle({ context, http, parameter: product }) {
         const mayHide = (context.replicas.rules?.version ?? integritySince) >= integritySince;
-        const kind = mayHide && isPublic(exchange.caller) ? "public-product" : "product";
-        readCurrent(context, exchange, { kind, product }, productRow, ([row]) =>
+        const kind = mayHide && isPublic(http.caller) ? "public-product" : "product";
+        readCurrent(context, http, { kind, product }, productRow, ([row]) =>
           row === undefined
             ? explainRefusal(context, { reason: "product-not-found", product })
             : renderProduct(row),

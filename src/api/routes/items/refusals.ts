@@ -1,7 +1,7 @@
 /** What clients are told of the refusals that concern an item's name or stock. */
 
 import type { Refusal } from "../../../app/schema.ts";
-import { commonKinds, itemNotFound } from "../../http/exchange/problem.ts";
+import { commonKinds, itemNotFound } from "../../http/request/problem.ts";
 import { describe, optional } from "../../http/schemas/reader.ts";
 import { integer, string } from "../../http/schemas/replies.ts";
 import type { Views } from "../../http/writes/change-context.ts";

@@ -1,10 +1,10 @@
 /** Live stock over HTTP, as server-sent events. */
 
 import { stockSince } from "../../../market/versions.ts";
-import { isPublic, visitors } from "../../http/exchange/caller.ts";
-import { reject } from "../../http/exchange/http-exchange.ts";
-import { malformed } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { isPublic, visitors } from "../../http/request/caller.ts";
+import { reject } from "../../http/request/http-context.ts";
+import { malformed } from "../../http/request/problem.ts";
 import { route } from "../../http/route.ts";
 import { text } from "../../http/schemas/fields.ts";
 import { describe } from "../../http/schemas/reader.ts";
@@ -34,13 +34,13 @@ export const api = featureApi<LiveStreams>({
       },
       reply: { [eventStreamType]: events },
       errors: ["item-not-found", "product-not-found"],
-      handle({ exchange, query: { name, product } }, streams: LiveStreams) {
-        const viewer = { isPublic: isPublic(exchange.caller) };
+      handle({ http, query: { name, product } }, streams: LiveStreams) {
+        const viewer = { isPublic: isPublic(http.caller) };
         if (name !== undefined && product === undefined)
-          streams.watch(exchange, { kind: "item", name, ...viewer });
+          streams.watch(http, { kind: "item", name, ...viewer });
         else if (product !== undefined && name === undefined)
-          streams.watch(exchange, { kind: "product", name: product, ...viewer });
-        else reject(exchange, oneSubject);
+          streams.watch(http, { kind: "product", name: product, ...viewer });
+        else reject(http, oneSubject);
       },
     }),
   ],

@@ -8,10 +8,10 @@
 
 import { type Position, position } from "../../../lib/units.ts";
 import { foldName } from "../../../market/values/names.ts";
-import { type HttpExchange, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
-import { itemNotFound, type Problem, problem } from "../../http/exchange/problem.ts";
 import type { Background, FeatureSample } from "../../http/feature-api.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
+import { type NodeHttpContext, respondProblem, withPosition } from "../../http/request/http-context.ts";
+import { itemNotFound, type Problem, problem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { liveLimits } from "./limits.ts";
 import { eventOf, lastEvent, OpenPages, type Page } from "./open-pages.ts";
@@ -67,14 +67,14 @@ export class LiveStreams implements Background {
   }
 
   /** Answers the request with the subject's events, or with an error. */
-  watch(exchange: HttpExchange, subject: Subject): void {
+  watch(http: NodeHttpContext, subject: Subject): void {
     // The connection is closed after a refusal too: the page would otherwise keep the connection that it was denied.
-    exchange.response.setHeader("Connection", "close");
+    http.response.setHeader("Connection", "close");
     const key = `${subject.isPublic} ${subject.kind} ${foldName(subject.name)}`;
     const refusal = this.#refusal(key);
-    if (refusal !== undefined) return respondProblem(exchange, refusal);
+    if (refusal !== undefined) return respondProblem(http, refusal);
     const stream = this.#streams.get(key) ?? this.#open(key, subject);
-    const page = this.#pages.add(exchange, stream, (closed) => this.#leave(stream, closed));
+    const page = this.#pages.add(http, stream, (closed) => this.#leave(stream, closed));
     stream.pages.add(page);
     stream.joining.set(page, this.#rounds);
     this.#hasNewPages = true;
@@ -208,8 +208,8 @@ export class LiveStreams implements Background {
       this.#pages.begin(page, this.#headers(page, stock.oldest, isStale));
   }
 
-  #headers({ exchange }: Page, at: Position, isStale: boolean): string[] {
-    return withPosition(uncachedHeaders(this.#context, exchange, isStale), at);
+  #headers({ http }: Page, at: Position, isStale: boolean): string[] {
+    return withPosition(uncachedHeaders(this.#context, http, isStale), at);
   }
 
   /** The subject does not exist, or not any more. */

@@ -5,10 +5,10 @@ import { describe, type TestContext, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { until } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { listenerFor } from "../../../processes/frontend/testing/listener.test-support.ts";
-import type { Caller } from "../../http/exchange/caller.ts";
-import { HttpExchange } from "../../http/exchange/http-exchange.ts";
-import { httpLimits } from "../../http/exchange/limits.ts";
-import { createMetrics } from "../../http/exchange/metrics.ts";
+import type { Caller } from "../../http/request/caller.ts";
+import { NodeHttpContext } from "../../http/request/http-context.ts";
+import { httpLimits } from "../../http/request/limits.ts";
+import { createMetrics } from "../../http/request/metrics.ts";
 import { liveLimits } from "./limits.ts";
 import { eventOf, OpenPages, type Page } from "./open-pages.ts";
 
@@ -29,9 +29,9 @@ async function onePage(t: TestContext) {
   const { port } = await listenerFor(t, {
     answer(incoming, response) {
       response.setHeader("Connection", "close");
-      const exchange = new HttpExchange(incoming, response, { metrics: createMetrics([], []), now });
-      exchange.caller = caller;
-      added.resolve(pages.add(exchange, source, () => undefined));
+      const http = new NodeHttpContext(incoming, response, { metrics: createMetrics([], []), now });
+      http.caller = caller;
+      added.resolve(pages.add(http, source, () => undefined));
     },
   });
   const socket = connect(port, "127.0.0.1").on("error", () => undefined);
@@ -54,7 +54,7 @@ async function onePage(t: TestContext) {
   };
   return {
     ...{ pages, socket, caller, received, publish },
-    response: page.exchange.response,
+    response: page.http.response,
     pass(ms: number): void {
       nowMs += ms;
       pages.tick(nowMs);

@@ -4,12 +4,12 @@
  */
 
 import { randomInt } from "node:crypto";
-import { clientEnded } from "../../http/exchange/abandoned-request.ts";
-import { type Allow, isPublic, staff, visitors } from "../../http/exchange/caller.ts";
-import { cacheControl, type HttpExchange, respondProblem } from "../../http/exchange/http-exchange.ts";
-import { httpLimits } from "../../http/exchange/limits.ts";
-import { countDuration } from "../../http/exchange/metrics.ts";
-import type { Problem } from "../../http/exchange/problem.ts";
+import { clientEnded } from "../../http/request/abandoned-request.ts";
+import { type Allow, isPublic, staff, visitors } from "../../http/request/caller.ts";
+import { cacheControl, type NodeHttpContext, respondProblem } from "../../http/request/http-context.ts";
+import { httpLimits } from "../../http/request/limits.ts";
+import { countDuration } from "../../http/request/metrics.ts";
+import type { Problem } from "../../http/request/problem.ts";
 import { liveLimits } from "./limits.ts";
 
 export const eventStreamType = "text/event-stream";
@@ -20,7 +20,7 @@ export interface Source {
 }
 
 export interface Page {
-  readonly exchange: HttpExchange;
+  readonly http: NodeHttpContext;
   readonly source: Source;
   /** Who may see its events. A stream that may have hidden items ends for a stranger when the market closes. */
   readonly allow: Allow;
@@ -59,10 +59,10 @@ export class OpenPages {
   }
 
   /** Nothing is sent until `begin` or `refuse`. `onClosed` is called once, whoever closes the page. */
-  add(exchange: HttpExchange, source: Source, onClosed: Page["onClosed"]): Page {
-    const allow = isPublic(exchange.caller) ? visitors : staff;
+  add(http: NodeHttpContext, source: Source, onClosed: Page["onClosed"]): Page {
+    const allow = isPublic(http.caller) ? visitors : staff;
     const page: Page = {
-      exchange,
+      http,
       source,
       allow,
       onClosed,
@@ -71,7 +71,7 @@ export class OpenPages {
       writtenMs: 0,
     };
     this.#pages.add(page);
-    const { socket } = exchange.request;
+    const { socket } = http.request;
     const drop = (): void => this.#drop(page);
     // Further requests would pile up behind a reply that never ends.
     socket.on("close", drop).on(clientEnded, drop).on("data", drop);
@@ -85,7 +85,7 @@ export class OpenPages {
 
   /** Answers a page with an error. Nothing may have been sent to it yet. */
   refuse(page: Page, why: Problem, headers?: string[]): void {
-    if (this.#remove(page)) respondProblem(page.exchange, why, headers);
+    if (this.#remove(page)) respondProblem(page.http, why, headers);
   }
 
   /** The page's source has a new event. */
@@ -137,8 +137,8 @@ export class OpenPages {
   };
 
   #write(page: Page): void {
-    const { exchange, source, headers } = page;
-    const { request, response, caller } = exchange;
+    const { http, source, headers } = page;
+    const { request, response, caller } = http;
     if (headers === undefined) {
       if (this.#mustEnd(page)) return this.#end(page);
       if (isBlocked(page)) return undefined;
@@ -149,7 +149,7 @@ export class OpenPages {
     // Without this, Node would put off the system call until the slice has ended. `response.cork` would make
     // several for one chunk.
     request.socket.cork();
-    if (headers !== undefined) writeHead(exchange, headers);
+    if (headers !== undefined) writeHead(http, headers);
     const isNew = page.sent !== source.event;
     response.write(isNew ? source.event : heartbeat);
     request.socket.uncork();
@@ -168,11 +168,11 @@ export class OpenPages {
 
   #end(page: Page): void {
     if (isBlocked(page)) this.#drop(page);
-    else if (this.#remove(page)) page.exchange.response.end();
+    else if (this.#remove(page)) page.http.response.end();
   }
 
   #drop(page: Page): void {
-    if (this.#remove(page)) page.exchange.request.socket.destroy();
+    if (this.#remove(page)) page.http.request.socket.destroy();
   }
 
   #remove(page: Page): boolean {
@@ -185,15 +185,15 @@ export class OpenPages {
 }
 
 /** Whether the operating system has not taken all of the last write. */
-const isBlocked = ({ exchange }: Page): boolean => exchange.response.writableLength > 0;
+const isBlocked = ({ http }: Page): boolean => http.response.writableLength > 0;
 
-function mayWatch({ exchange: { caller }, allow }: Page): boolean {
+function mayWatch({ http: { caller }, allow }: Page): boolean {
   const { expiresMs } = caller;
   return caller.lacks(allow) === undefined && (expiresMs === undefined || Date.now() < expiresMs);
 }
 
 /** The body is chunked although it ends with the connection: Python's `iter_lines` would wait for a full buffer otherwise. */
-function writeHead({ response, metrics, route, startedMs, now }: HttpExchange, headers: string[]): void {
+function writeHead({ response, metrics, route, startedMs, now }: NodeHttpContext, headers: string[]): void {
   countDuration(metrics, route, now() - startedMs);
   // nginx would collect events until its buffer is full.
   headers.push("cache-control", cacheControl, "content-type", eventStreamType, "x-accel-buffering", "no");

@@ -3,10 +3,10 @@
 import { readFile } from "node:fs/promises";
 import { programFolder } from "../../../lib/module-url.ts";
 import { accessSince } from "../../../market/versions.ts";
-import { everybody } from "../../http/exchange/caller.ts";
-import { respond, respondProblem } from "../../http/exchange/http-exchange.ts";
-import { problem } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { everybody } from "../../http/request/caller.ts";
+import { respond, respondProblem } from "../../http/request/http-context.ts";
+import { problem } from "../../http/request/problem.ts";
 import { route } from "../../http/route.ts";
 import { string } from "../../http/schemas/replies.ts";
 
@@ -25,13 +25,13 @@ export const api = featureApi({
       since: accessSince,
       reply: { "text/html": string },
       errors: ["not-found"],
-      handle({ exchange }) {
+      handle({ http }) {
         page ??= readFile(pageFile);
         page.then(
-          (html) => respond(exchange, 200, html, [...pageHeaders], "text/html; charset=utf-8"),
+          (html) => respond(http, 200, html, [...pageHeaders], "text/html; charset=utf-8"),
           () => {
             page = undefined;
-            respondProblem(exchange, notBuilt);
+            respondProblem(http, notBuilt);
           },
         );
       },

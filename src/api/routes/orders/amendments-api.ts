@@ -3,8 +3,8 @@
 import { eventsOfKindMax } from "../../../features/orders/amendments.ts";
 import { refundedParts } from "../../../market/tables/order-events.ts";
 import { metadataLimits } from "../../../market/values/metadata.ts";
-import { operators } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { operators } from "../../http/request/caller.ts";
 import { noteField, route, submit } from "../../http/route.ts";
 import { integerIn, text, word } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, object, optional } from "../../http/schemas/reader.ts";

@@ -3,12 +3,12 @@
 import type { Position } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import type { OrderHistory } from "../../../market/tables/rows.ts";
-import { openly, operators } from "../../http/exchange/caller.ts";
-import { reject } from "../../http/exchange/http-exchange.ts";
-import type { ChangeCounter } from "../../http/exchange/metrics.ts";
-import { countsOf } from "../../http/exchange/metrics.ts";
 import { withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { openly, operators } from "../../http/request/caller.ts";
+import { reject } from "../../http/request/http-context.ts";
+import type { ChangeCounter } from "../../http/request/metrics.ts";
+import { countsOf } from "../../http/request/metrics.ts";
 import { mediaTypes, noteField, route, submit } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { object } from "../../http/schemas/reader.ts";
@@ -55,8 +55,8 @@ const list = route("GET /orders", {
   query: orderFilters,
   reply: page(orderReply),
   handle(call, { lists }: ReturnType<typeof start>) {
-    const lacking = call.exchange.caller.lacks(listReaders);
-    return lacking === undefined ? lists.list(call) : reject(call.exchange, lacking);
+    const lacking = call.http.caller.lacks(listReaders);
+    return lacking === undefined ? lists.list(call) : reject(call.http, lacking);
   },
 });
 
@@ -84,9 +84,9 @@ export const api = featureApi({
       errors: [invalidTicket],
       changes: { commands: ["place"], counter: orderCounter },
       handle(call) {
-        const refused = ordersProblem(call.context, call.exchange, orderTraits(call.body));
+        const refused = ordersProblem(call.context, call.http, orderTraits(call.body));
         const order = refused ?? withAdmission(call.context, call.body);
-        return "status" in order ? reject(call.exchange, order) : submit(call, { kind: "place", ...order });
+        return "status" in order ? reject(call.http, order) : submit(call, { kind: "place", ...order });
       },
     }),
     route("POST /orders/batch", {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { batchLimits } from "../../http/exchange/limits.ts";
+import { batchLimits } from "../../http/request/limits.ts";
 import { BatchReply } from "./batch-reply.ts";
 
 test("a reply has each result at its place and parts of bounded size, in whatever order the results come", () => {

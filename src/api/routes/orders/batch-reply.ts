@@ -2,7 +2,7 @@
  * Builds the body of a batch's reply while its results arrive. The largest body has tens of megabytes. It is kept in
  * buffers, because the garbage collector would stop the thread to copy strings.
  */
-import { batchLimits } from "../../http/exchange/limits.ts";
+import { batchLimits } from "../../http/request/limits.ts";
 
 export class BatchReply {
   /** Complete when every order has its text. Usually few. */

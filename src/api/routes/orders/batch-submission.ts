@@ -10,7 +10,7 @@ import type { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import type { TracedRequest } from "../../../protocol/request-events.ts";
-import { notSubmitted, renderProblem } from "../../http/exchange/problem.ts";
+import { notSubmitted, renderProblem } from "../../http/request/problem.ts";
 import type { AdmittedBatch } from "../../http/services/batch-scheduler.ts";
 import type { OnSettled } from "../../http/services/replica-client.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";

@@ -7,10 +7,10 @@
 import type { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
 import { varint } from "../../../lib/codec.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
-import { type Exchange, header } from "../../http/exchange/http-exchange.ts";
-import { batchLimits } from "../../http/exchange/limits.ts";
-import { notSubmitted, type Problem, problem } from "../../http/exchange/problem.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
+import { type HttpContext, header } from "../../http/request/http-context.ts";
+import { batchLimits } from "../../http/request/limits.ts";
+import { notSubmitted, type Problem, problem } from "../../http/request/problem.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
 import { identifyRequest } from "../../http/writes/request-identity.ts";
 
@@ -19,14 +19,14 @@ const integer = varint();
 /** Adds the work for used items and locations to `orders`. Resolves to the reason why the batch must not begin, if any. */
 export async function addStockWork(
   context: ChangeContext,
-  exchange: Exchange,
+  http: HttpContext,
   orders: EncodedOrders,
   deadlineMs: number,
 ): Promise<Problem | undefined> {
   const { replicas, batchWindow } = context;
   // `identifyRequest` refuses a batch at once if there is no leader.
   if (!replicas.hasParts || replicas.admission(context.now(), 0) === "leaderless") return undefined;
-  const hasKey = header(exchange.request, "idempotency-key") !== undefined;
+  const hasKey = header(http.request, "idempotency-key") !== undefined;
   let work = 0;
   let isRepeated = false;
   for (let place = 0; place < orders.count; ) {
@@ -42,7 +42,7 @@ export async function addStockWork(
       orders.addWork(place, more);
       work += orders.workOf(place);
       if (work > batchLimits.work && !isRepeated) {
-        const begun = hasKey && (await hasBegun(context, exchange, orders, deadlineMs));
+        const begun = hasKey && (await hasBegun(context, http, orders, deadlineMs));
         if (begun !== true) return begun === false ? tooMuchWork(place) : begun;
         isRepeated = true;
       }
@@ -65,11 +65,11 @@ function tooMuchWork(fitting: number): Problem {
  */
 async function hasBegun(
   context: ChangeContext,
-  exchange: Exchange,
+  http: HttpContext,
   orders: EncodedOrders,
   deadlineMs: number,
 ): Promise<boolean | Problem> {
-  const identity = identifyRequest(context, exchange, context.now(), {
+  const identity = identifyRequest(context, http, context.now(), {
     count: orders.count,
     content: orders.contentHash(),
   });

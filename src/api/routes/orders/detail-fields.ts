@@ -7,7 +7,7 @@ import {
   metadataProblem,
 } from "../../../market/values/metadata.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { describeValue } from "../../http/exchange/problem.ts";
+import { describeValue } from "../../http/request/problem.ts";
 import { flag, integerIn, text, word } from "../../http/schemas/fields.ts";
 import {
   convert,

@@ -1,9 +1,9 @@
 /** Exchanges over HTTP. */
 
 import { parseHash } from "../../../lib/hash128.ts";
-import { operators } from "../../http/exchange/caller.ts";
-import { reject } from "../../http/exchange/http-exchange.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { operators } from "../../http/request/caller.ts";
+import { reject } from "../../http/request/http-context.ts";
 import { noteField, route, submit } from "../../http/route.ts";
 import { integerIn } from "../../http/schemas/fields.ts";
 import {
@@ -86,7 +86,7 @@ export const api = featureApi({
       changes: { commands: ["exchange"], counter: orderCounter },
       handle(call) {
         const request = withAdmission(call.context, call.body.request);
-        if ("status" in request) return reject(call.exchange, request);
+        if ("status" in request) return reject(call.http, request);
         return submit(
           call,
           { kind: "exchange", order: call.parameter, ...request },

@@ -2,8 +2,8 @@
 
 import { integritySince } from "../../../market/versions.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
-import { malformed, type Problem, unsupported } from "../../http/exchange/problem.ts";
 import type { ExportOptions, ExportTable } from "../../http/exports/export-table.ts";
+import { malformed, type Problem, unsupported } from "../../http/request/problem.ts";
 import { word } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter, toggle } from "../../http/schemas/url.ts";

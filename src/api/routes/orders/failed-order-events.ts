@@ -4,7 +4,7 @@
  */
 
 import type { ProcessEvent } from "../../../protocol/process.ts";
-import type { ChangeCounts } from "../../http/exchange/metrics.ts";
+import type { ChangeCounts } from "../../http/request/metrics.ts";
 
 const everyMs = 1_000;
 

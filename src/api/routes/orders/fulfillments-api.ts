@@ -1,8 +1,8 @@
 /** Shipping over HTTP. */
 
 import type { OrderHistory } from "../../../market/tables/rows.ts";
-import { describeValue } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { describeValue } from "../../http/request/problem.ts";
 import { type AnyCall, noteField, route, submit } from "../../http/route.ts";
 import { integerIn, text } from "../../http/schemas/fields.ts";
 import { annotate, describe, object, optional } from "../../http/schemas/reader.ts";

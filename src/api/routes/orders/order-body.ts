@@ -5,7 +5,7 @@ import { itemId } from "../../../lib/units.ts";
 import type { Side } from "../../../market/definition/definition.ts";
 import type { Mutable } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import type { Problem } from "../../http/exchange/problem.ts";
+import type { Problem } from "../../http/request/problem.ts";
 import { flag, price, quantity, sku, text, word } from "../../http/schemas/fields.ts";
 import type { Entries, Reader, ValuesOf } from "../../http/schemas/reader.ts";
 import {

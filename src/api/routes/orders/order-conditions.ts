@@ -2,9 +2,9 @@
 import { fulfillmentStates } from "../../../market/changes/order-units.ts";
 import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
-import { malformed, type Problem, unsupported } from "../../http/exchange/problem.ts";
 import { period } from "../../http/exported.ts";
 import type { OrderSelection } from "../../http/exports/table-reads.ts";
+import { malformed, type Problem, unsupported } from "../../http/request/problem.ts";
 import { text, word } from "../../http/schemas/fields.ts";
 import { field, mustBe, type ValuesOf } from "../../http/schemas/reader.ts";
 import { digits, parameter, toggle } from "../../http/schemas/url.ts";

@@ -9,7 +9,7 @@ import {
   until,
   worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { listLimits } from "../../http/exchange/limits.ts";
+import { listLimits } from "../../http/request/limits.ts";
 
 const fish = { name: "FishCo", quantity: 1 };
 

@@ -13,17 +13,6 @@ import { type OrderNumber, orderNumber, type Position, position } from "../../..
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { mayBeReused } from "../../../protocol/restoration.ts";
-import { operators } from "../../http/exchange/caller.ts";
-import {
-  type HttpExchange,
-  readDeadlineMs,
-  reject,
-  respond,
-  withPosition,
-} from "../../http/exchange/http-exchange.ts";
-import { listLimits } from "../../http/exchange/limits.ts";
-import { otherCustomer } from "../../http/exchange/own-customer.ts";
-import { orderLost } from "../../http/exchange/problem.ts";
 import { ConcurrencyLimiter } from "../../http/reads/concurrency-limiter.ts";
 import type { Consistency } from "../../http/reads/consistency.ts";
 import { tryReadOrder } from "../../http/reads/decoding.ts";
@@ -35,6 +24,17 @@ import {
   uncachedHeaders,
   whenReached,
 } from "../../http/reads/read-services.ts";
+import { operators } from "../../http/request/caller.ts";
+import {
+  type NodeHttpContext,
+  readDeadlineMs,
+  reject,
+  respond,
+  withPosition,
+} from "../../http/request/http-context.ts";
+import { listLimits } from "../../http/request/limits.ts";
+import { otherCustomer } from "../../http/request/own-customer.ts";
+import { orderLost } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import type { ListRenderer } from "../../http/route-context.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
@@ -48,7 +48,7 @@ export const orderFilters = { ...orderConditions, limit, ...freshness };
 interface OrdersRead {
   readonly filter: Extract<ListQuery, { kind: "orders" }>;
   readonly consistency: Consistency;
-  readonly exchange: HttpExchange;
+  readonly http: NodeHttpContext;
   /** The oldest state in which a part of the list was found to be empty. */
   readonly emptyAt?: Position;
 }
@@ -73,25 +73,24 @@ export class OrderLists {
     this.#limiter.tick(nowMs);
   }
 
-  list({ exchange, query, consistency }: Call<undefined, ValuesOf<typeof orderFilters>>): void {
+  list({ http, query, consistency }: Call<undefined, ValuesOf<typeof orderFilters>>): void {
     const { limit = requestLimits.pageDefault, consistency: _, atLeast, ...conditions } = query;
-    const buyer = exchange.caller.actor?.buyer;
+    const buyer = http.caller.actor?.buyer;
     // A checkout looks orders up. To go through all of them takes `read`, as does `uses`, which reveals hidden parts.
     const isLookUp = (buyer ?? query.customer ?? query.reference) !== undefined && query.uses === undefined;
     const refused =
-      otherCustomer(exchange, query.customer) ??
-      (isLookUp ? undefined : exchange.caller.lacks(operators("read")));
-    if (refused !== undefined) return reject(exchange, refused);
+      otherCustomer(http, query.customer) ?? (isLookUp ? undefined : http.caller.lacks(operators("read")));
+    if (refused !== undefined) return reject(http, refused);
     const early = unsupportedConditions(conditions, this.#services.replicas.rules);
-    if (early !== undefined) return reject(exchange, early);
+    if (early !== undefined) return reject(http, early);
     const filter = {
       kind: "orders",
       ...orderSelection(conditions),
       ...(buyer !== undefined && { customer: buyer }),
       limit,
     } as const;
-    return whenReached(this.#services, this.#lease, exchange, consistency, () =>
-      this.#limiter.run(exchange, () => this.#read({ exchange, filter, consistency })),
+    return whenReached(this.#services, this.#lease, http, consistency, () =>
+      this.#limiter.run(http, () => this.#read({ http, filter, consistency })),
     );
   }
 
@@ -108,8 +107,8 @@ export class OrderLists {
   }
 
   #readBehindBarrier(list: OrdersRead): void {
-    this.#services.barriers.getPosition(readDeadlineMs(list.exchange), (at) => {
-      if (at === undefined) failRead(list.exchange, list.consistency);
+    this.#services.barriers.getPosition(readDeadlineMs(list.http), (at) => {
+      if (at === undefined) failRead(list.http, list.consistency);
       else this.#ask(list, freshnessAtBoth(at, list.consistency.atLeast));
     });
   }
@@ -121,32 +120,32 @@ export class OrderLists {
   ): void {
     const { replicas, now } = this.#services;
     const { filter } = list;
-    const deadlineMs = readDeadlineMs(list.exchange);
+    const deadlineMs = readDeadlineMs(list.http);
     const withinMs = Math.max(0, Math.ceil(deadlineMs - now()));
     // One more than is shown, which tells whether there is a next page.
     replicas.askList({ ...filter, limit: filter.limit + 1, withinMs }, freshness, deadlineMs, onAnswer);
   }
 
   #answer(list: OrdersRead, freshness: Freshness, found: ReadResult): void {
-    const { exchange, consistency, filter, emptyAt } = list;
-    if (found.kind === "failed") return failRead(exchange, consistency);
+    const { http, consistency, filter, emptyAt } = list;
+    if (found.kind === "failed") return failRead(http, consistency);
     const { next, rows } = found;
     const isEmpty = rows[0] === 0;
     const at = position(Math.min(found.position, emptyAt ?? found.position));
-    if (isEmpty && next !== undefined && this.#services.now() < exchange.startedMs + listLimits.continueMs)
+    if (isEmpty && next !== undefined && this.#services.now() < http.startedMs + listLimits.continueMs)
       return this.#ask({ ...list, filter: { ...filter, before: next }, emptyAt: at }, freshness);
     const seen = { ...found, position: at };
     const after = isEmpty ? this.#possiblyLostOrder(list) : undefined;
     return after === undefined ? this.#show(list, seen) : this.#showUnlessLost(list, after, freshness, seen);
   }
 
-  #show({ exchange, consistency, filter }: OrdersRead, found: Rows): void {
+  #show({ http, consistency, filter }: OrdersRead, found: Rows): void {
     void this.#pages
-      .render({ ...found, limit: filter.limit, owner: exchange.caller.actor?.buyer })
+      .render({ ...found, limit: filter.limit, owner: http.caller.actor?.buyer })
       .then((page) => {
-        if (page === undefined) return failRead(exchange, consistency);
-        const headers = uncachedHeaders(this.#services, exchange, consistency.stale);
-        return respond(exchange, 200, page, withPosition(headers, found.position));
+        if (page === undefined) return failRead(http, consistency);
+        const headers = uncachedHeaders(this.#services, http, consistency.stale);
+        return respond(http, 200, page, withPosition(headers, found.position));
       });
   }
 
@@ -165,11 +164,11 @@ export class OrderLists {
    * no order with that number.
    */
   #showUnlessLost(list: OrdersRead, after: OrderNumber, freshness: Freshness, found: Rows): void {
-    const { exchange, consistency } = list;
+    const { http, consistency } = list;
     const query = { kind: "order", number: after } as const;
-    this.#services.replicas.ask(query, freshness, "replica", readDeadlineMs(exchange), (known) => {
-      if (known.kind === "failed") failRead(exchange, consistency);
-      else if (tryReadOrder(known.rows) === undefined) reject(exchange, orderLost(after));
+    this.#services.replicas.ask(query, freshness, "replica", readDeadlineMs(http), (known) => {
+      if (known.kind === "failed") failRead(http, consistency);
+      else if (tryReadOrder(known.rows) === undefined) reject(http, orderLost(after));
       else this.#show(list, found);
     });
   }

@@ -12,9 +12,9 @@ import { timingSafeEqual } from "node:crypto";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { withErasedEvents, withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
-import { operators } from "../../http/exchange/caller.ts";
-import { type HttpExchange, header } from "../../http/exchange/http-exchange.ts";
-import { malformed, type Problem, problem } from "../../http/exchange/problem.ts";
+import { operators } from "../../http/request/caller.ts";
+import { header, type NodeHttpContext } from "../../http/request/http-context.ts";
+import { malformed, type Problem, problem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 
 const wrongSecret = problem(
@@ -38,7 +38,7 @@ export function forStrangers(state: OrderState): OrderState {
 /** Whether the client may see all of the order. A problem if it sent a wrong secret. */
 export function maySeeCustomer(
   { idempotencyKeys }: RouteContext,
-  { request, caller }: HttpExchange,
+  { request, caller }: NodeHttpContext,
   number: OrderNumber,
   query: string | undefined,
 ): boolean | Problem {

@@ -4,17 +4,17 @@
  * blocked, its lease is not renewed, and every order in the market waits for that.
  */
 
-import { onAbandoned } from "../../http/exchange/abandoned-request.ts";
+import { onAbandoned } from "../../http/request/abandoned-request.ts";
 import {
   reject,
   respondInParts,
   respondInternalError,
   respondProblem,
   serverTiming,
-} from "../../http/exchange/http-exchange.ts";
-import { readJsonBytes } from "../../http/exchange/json-body.ts";
-import { countError } from "../../http/exchange/metrics.ts";
-import type { Problem } from "../../http/exchange/problem.ts";
+} from "../../http/request/http-context.ts";
+import { readJsonBytes } from "../../http/request/json-body.ts";
+import { countError } from "../../http/request/metrics.ts";
+import type { Problem } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import { actorOf, outcomesOf } from "../../http/route.ts";
 import {
@@ -36,52 +36,47 @@ import { addStockWork } from "./batch-work.ts";
 import { ordersProblem } from "./place-order.ts";
 
 export function placeBatch(call: Call): void {
-  const { context, exchange } = call;
+  const { context, http } = call;
   let isAbandoned = false;
-  onAbandoned(exchange, () => {
+  onAbandoned(http, () => {
     isAbandoned = true;
     context.batchWindow.hurry();
   });
   /** The rejection ends the process. */
   const fail = (error: unknown): never => {
-    respondInternalError(exchange);
+    respondInternalError(http);
     throw error;
   };
   const place = async (bytes: Buffer): Promise<void> => {
     // An abandoned batch gets no extra time for having waited: its repetition may be waiting behind it.
-    const turnMs = isAbandoned ? exchange.startedMs : context.now();
-    await new Promise<void>((resolve) => whenKeysReadable(context, exchange, resolve));
+    const turnMs = isAbandoned ? http.startedMs : context.now();
+    await new Promise<void>((resolve) => whenKeysReadable(context, http, resolve));
     const batch = await readBatchBody(bytes, context.batchWindow.pause, (order) =>
       withAdmission(context, order),
     );
-    if ("status" in batch) return reject(exchange, batch);
-    const refused = ordersProblem(context, exchange, batch);
-    if (refused !== undefined) return reject(exchange, refused);
+    if ("status" in batch) return reject(http, batch);
+    const refused = ordersProblem(context, http, batch);
+    if (refused !== undefined) return reject(http, refused);
     const { orders } = batch;
-    const { startedMs } = exchange;
-    const unfit = await addStockWork(
-      context,
-      exchange,
-      orders,
-      context.batchWindow.deadline(startedMs, turnMs),
-    );
-    if (unfit !== undefined) return rejectChange(context, exchange, unfit, outcomesOf(call), orders.count);
+    const { startedMs } = http;
+    const unfit = await addStockWork(context, http, orders, context.batchWindow.deadline(startedMs, turnMs));
+    if (unfit !== undefined) return rejectChange(context, http, unfit, outcomesOf(call), orders.count);
     const { count, work } = orders;
-    const identity = identifyRequest(context, exchange, context.now(), {
+    const identity = identifyRequest(context, http, context.now(), {
       count,
       content: orders.contentHash(),
     });
-    if ("status" in identity) return rejectChange(context, exchange, identity, outcomesOf(call), count);
+    if ("status" in identity) return rejectChange(context, http, identity, outcomesOf(call), count);
     const admitted = context.batchWindow.begin(work, startedMs, turnMs);
-    const submission = new BatchSubmission(context, identity, orders, admitted, actorOf(context, exchange));
-    submission.numbers = exchange.logged?.batch();
-    submission.trace = exchange.logged?.trace;
+    const submission = new BatchSubmission(context, identity, orders, admitted, actorOf(context, http));
+    submission.numbers = http.logged?.batch();
+    submission.trace = http.logged?.trace;
     await submission.run();
     // The next large body need not wait until this client has read its reply.
     void answerBatch(call, identity, submission).then(() => context.batchWindow.end(admitted), fail);
     return undefined;
   };
-  readJsonBytes(exchange, (bytes) => place(bytes).catch(fail));
+  readJsonBytes(http, (bytes) => place(bytes).catch(fail));
 }
 
 /**
@@ -113,7 +108,7 @@ async function answerBatch(
   identity: RequestIdentity,
   { statuses, reply, orderMs }: BatchSubmission,
 ): Promise<void> {
-  const { context, exchange } = call;
+  const { context, http } = call;
   const counts = outcomesOf(call);
   const failure = commonFailure(statuses);
   const status = failure?.status ?? 200;
@@ -128,7 +123,7 @@ async function answerBatch(
   }
   const headers = changeHeaders(identity, status, undefined, replayed);
   if (position > 0) headers.push("bazaar-position", String(position));
-  headers.push("server-timing", serverTiming(context.now(), exchange.startedMs, { orderMs: orderMs }));
-  if (failure !== undefined) respondProblem(exchange, failure, headers);
-  else await respondInParts(exchange, 200, reply.parts, headers, context.batchWindow.pause);
+  headers.push("server-timing", serverTiming(context.now(), http.startedMs, { orderMs: orderMs }));
+  if (failure !== undefined) respondProblem(http, failure, headers);
+  else await respondInParts(http, 200, reply.parts, headers, context.batchWindow.pause);
 }

@@ -2,9 +2,9 @@
 
 import type { OrderRequest } from "../../../features/orders/order-request.ts";
 import { correctionsSince, integritySince, stockSince } from "../../../market/versions.ts";
-import { operators } from "../../http/exchange/caller.ts";
-import type { Exchange } from "../../http/exchange/http-exchange.ts";
-import { type Problem, problem, unsupported } from "../../http/exchange/problem.ts";
+import { operators } from "../../http/request/caller.ts";
+import type { HttpContext } from "../../http/request/http-context.ts";
+import { type Problem, problem, unsupported } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 
 const sellsGuarded = problem(
@@ -39,7 +39,7 @@ export function orderTraits({ lines, side, sourcing, adjustments, metadata }: Or
  */
 export function ordersProblem(
   context: RouteContext,
-  { caller }: Exchange,
+  { caller }: HttpContext,
   { namesSku, namesLocations, sells, hasAdjustments, adjustsShipping, hasMetadata }: OrderTraits,
 ): Problem | undefined {
   const refused =

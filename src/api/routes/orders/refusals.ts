@@ -1,7 +1,7 @@
 /** What clients are told of the refusals of orders and cancellations. */
 
 import { decimal } from "../../../market/values/money.ts";
-import { commonKinds, orderNotFound } from "../../http/exchange/problem.ts";
+import { commonKinds, orderNotFound } from "../../http/request/problem.ts";
 import { optional } from "../../http/schemas/reader.ts";
 import { integer, string, timestamp } from "../../http/schemas/replies.ts";
 import type { Views } from "../../http/writes/change-context.ts";

@@ -1,7 +1,7 @@
 /** Returns over HTTP. */
 
-import { operators } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { operators } from "../../http/request/caller.ts";
 import { noteField, route, submit } from "../../http/route.ts";
 import { annotate, convert, Invalid, object } from "../../http/schemas/reader.ts";
 import { data, integer, reply } from "../../http/schemas/replies.ts";

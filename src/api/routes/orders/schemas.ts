@@ -5,7 +5,7 @@ import { orderNumber } from "../../../lib/units.ts";
 import { fulfillmentStates } from "../../../market/changes/order-units.ts";
 import { adjustmentKinds } from "../../../market/tables/order-details.ts";
 import { refundedParts } from "../../../market/tables/order-events.ts";
-import { describeValue, malformed, problem } from "../../http/exchange/problem.ts";
+import { describeValue, malformed, problem } from "../../http/request/problem.ts";
 import { anyText } from "../../http/schemas/fields.ts";
 import { annotate, describe } from "../../http/schemas/reader.ts";
 import {

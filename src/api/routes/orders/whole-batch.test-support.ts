@@ -1,7 +1,7 @@
 /** A batch's body, read in one go, where it does not matter how long that takes. */
 
 import type { OrderRequest } from "../../../features/orders/order-request.ts";
-import type { Problem } from "../../http/exchange/problem.ts";
+import type { Problem } from "../../http/request/problem.ts";
 import { readValue } from "../../http/schemas/reader.ts";
 import { batchBody, readOrderInBatch } from "./order-body.ts";
 

@@ -5,21 +5,21 @@ import { packingOrder } from "../../../market/changes/packing-order.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { correctionsSince, integritySince } from "../../../market/versions.ts";
-import { operators } from "../../http/exchange/caller.ts";
+import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { answerFailure } from "../../http/handler-failure.ts";
+import { ConcurrencyLimiter } from "../../http/reads/concurrency-limiter.ts";
+import { uncachedHeaders } from "../../http/reads/read-services.ts";
+import { operators } from "../../http/request/caller.ts";
 import {
   isLastReplySent,
   respond,
   respondData,
   respondProblem,
   withPosition,
-} from "../../http/exchange/http-exchange.ts";
-import { listLimits } from "../../http/exchange/limits.ts";
-import { type Problem, problem, readTimedOut } from "../../http/exchange/problem.ts";
-import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
-import { featureApi } from "../../http/feature-api.ts";
-import { answerFailure } from "../../http/handler-failure.ts";
-import { ConcurrencyLimiter } from "../../http/reads/concurrency-limiter.ts";
-import { uncachedHeaders } from "../../http/reads/read-services.ts";
+} from "../../http/request/http-context.ts";
+import { listLimits } from "../../http/request/limits.ts";
+import { type Problem, problem, readTimedOut } from "../../http/request/problem.ts";
 import { type Call, route } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { annotate, describe } from "../../http/schemas/reader.ts";
@@ -92,12 +92,12 @@ const onFailure =
   (error: unknown): void => {
     if (!(error instanceof TableUnavailable))
       answerFailure(call, error, "request", "It can be repeated safely.");
-    else if (!isLastReplySent(call.exchange)) respondProblem(call.exchange, timedOut);
+    else if (!isLastReplySent(call.http)) respondProblem(call.http, timedOut);
   };
 
 async function listOrders({
   context,
-  exchange,
+  http,
   query,
 }: Call<undefined, { readonly limit?: number; readonly after?: number }>): Promise<void> {
   const { limit: wanted = requestLimits.pageDefault, ...conditions } = query;
@@ -107,25 +107,25 @@ async function listOrders({
   const { orders } = await new Picker(reads).pick(states.slice(0, wanted));
   const next = states.length > wanted ? `${orders.at(-1)?.number}` : undefined;
   respond(
-    exchange,
+    http,
     200,
     JSON.stringify({ data: orders, next }),
-    withPosition(uncachedHeaders(context, exchange, false), reads.position),
+    withPosition(uncachedHeaders(context, http, false), reads.position),
   );
 }
 
-async function showOrder({ context, exchange, parameter: number }: Call<OrderNumber>): Promise<void> {
+async function showOrder({ context, http, parameter: number }: Call<OrderNumber>): Promise<void> {
   const reads = await TableReads.open(context);
   const state = await reads.order(number);
-  const headers = withPosition(uncachedHeaders(context, exchange, false), reads.position);
+  const headers = withPosition(uncachedHeaders(context, http, false), reads.position);
   if (state?.order.details?.shipping === undefined)
     return respondProblem(
-      exchange,
+      http,
       problem("order-not-found", `There is no order ${number} with items that require shipping.`),
       headers,
     );
   const { orders } = await new Picker(reads).pick([state]);
-  return respondData(exchange, JSON.stringify(orders[0]), headers);
+  return respondData(http, JSON.stringify(orders[0]), headers);
 }
 
 function start({ changeMonitor }: RouteContext) {
@@ -144,7 +144,7 @@ export const api = featureApi({
       query: { after: parameter("Only higher numbers; the `next` of the previous page.", digits(0)), limit },
       reply: page(packingReply),
       handle: (call, { lists }: Packing) =>
-        lists.run(call.exchange, () => void listOrders(call).catch(onFailure(call, readTimedOut))),
+        lists.run(call.http, () => void listOrders(call).catch(onFailure(call, readTimedOut))),
     }),
     route("GET /to-ship/:number", {
       summary: "Look up an order that requires shipping, also after it was shipped.",
@@ -167,7 +167,7 @@ export const api = featureApi({
       reply: data(importReply),
       errors: [fileRefused, "import-in-progress", "outcome-unknown", "internal"],
       handle: (call, { imports }: Packing) =>
-        imports.run(call.exchange, () => importParcels(call).catch(onFailure(call, interrupted))),
+        imports.run(call.http, () => importParcels(call).catch(onFailure(call, interrupted))),
     }),
     ...fulfillmentRoutes("/to-ship", {
       allow: operators("checkout", "fulfill"),

@@ -13,8 +13,8 @@ import type { LineQuantities } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
 import { stockSince } from "../../../market/versions.ts";
-import { respondData, respondProblem } from "../../http/exchange/http-exchange.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
+import { respondData, respondProblem } from "../../http/request/http-context.ts";
 import { actorOf, type Call } from "../../http/route.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
 import { receiveFile } from "../imports/file-body.ts";
@@ -66,7 +66,7 @@ function withShipped(state: OrderState, lines: LineQuantities): OrderState {
 
 /** Returns the order's new state, or why the parcel is not shipped. */
 async function shipParcel(
-  { context, exchange, query }: ImportCall,
+  { context, http, query }: ImportCall,
   state: OrderState,
   rows: readonly ParcelRow[],
 ): Promise<OrderState | Refusal | string> {
@@ -78,7 +78,7 @@ async function shipParcel(
   if (isFullyRefunded(state))
     return "The order is fully refunded. If its parcel leaves all the same, mark it as fulfilled by itself.";
   if (query.dryRun) return withShipped(state, lines);
-  const by = actorOf(context, exchange);
+  const by = actorOf(context, http);
   const reply = await submitIdentified(context, (id) => ({ ...shipment, id, ...(by && { by }) }));
   if (reply === undefined || reply.kind === "too-old") throw new TableUnavailable();
   return reply.kind === "refused" ? reply.refusal : withShipped(state, lines);
@@ -110,9 +110,9 @@ async function shipOrder(
 
 /** Rejects with `TableUnavailable` if the market stops answering. */
 export async function importParcels(call: ImportCall): Promise<void> {
-  const { context, exchange, query } = call;
-  exchange.request.socket.setTimeout(importLimits.replyMs);
-  const bytes = await receiveFile(exchange);
+  const { context, http, query } = call;
+  http.request.socket.setTimeout(importLimits.replyMs);
+  const bytes = await receiveFile(http);
   if (bytes === undefined) return;
   const all = await readParcelFile(bytes);
   const reads = await TableReads.open(context);
@@ -126,7 +126,7 @@ export async function importParcels(call: ImportCall): Promise<void> {
     return { line, problem: explainRefusal(context, { reason: "location-not-found", location }).message };
   });
   if (wrong.length > 0)
-    return respondProblem(exchange, refusedFile(wrong.slice(0, importLimits.listed), wrong.length));
+    return respondProblem(http, refusedFile(wrong.slice(0, importLimits.listed), wrong.length));
   const rows = all.filter((row): row is ParcelRow => "tracking" in row);
   const orders = [...Map.groupBy(rows, ({ order }) => order)];
   const results: Awaited<ReturnType<typeof shipOrder>>[] = [];
@@ -143,5 +143,5 @@ export async function importParcels(call: ImportCall): Promise<void> {
     partial: results.filter(({ isPartial }) => isPartial).map(({ order }) => order),
     problems: outcomes.filter((each) => typeof each === "object"),
   };
-  return respondData(exchange, JSON.stringify(summary), []);
+  return respondData(http, JSON.stringify(summary), []);
 }

@@ -1,7 +1,7 @@
 /** Reads a table of order numbers and tracking texts, as a label program or a spreadsheet saves it. */
 import { setImmediate } from "node:timers/promises";
 import { type OrderNumber, orderNumber } from "../../../lib/units.ts";
-import { describeValue } from "../../http/exchange/problem.ts";
+import { describeValue } from "../../http/request/problem.ts";
 import { text } from "../../http/schemas/fields.ts";
 import { object, optional, readValue } from "../../http/schemas/reader.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";

@@ -3,7 +3,7 @@
 import { present } from "../../../lib/assert.ts";
 import { dayMs, parseIsoTime } from "../../../lib/iso-time.ts";
 import type { PeriodBounds } from "../../../market/revenue/revenue-report.ts";
-import { malformed, type Problem } from "../../http/exchange/problem.ts";
+import { malformed, type Problem } from "../../http/request/problem.ts";
 import { word } from "../../http/schemas/fields.ts";
 import { field, mustBe, type ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter } from "../../http/schemas/url.ts";

@@ -13,10 +13,10 @@ import { noTax, plusTax, type ReportedTax, type TaxTotals } from "../../../marke
 import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { protocolSince } from "../../../protocol/service.ts";
-import { reject, respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
-import { olderReplicas, problem, tooManyLists } from "../../http/exchange/problem.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { failWith, uncachedHeaders, whenCurrent } from "../../http/reads/read-services.ts";
+import { reject, respondData, respondProblem, withPosition } from "../../http/request/http-context.ts";
+import { olderReplicas, problem, tooManyLists } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { type reportQuery, requestedPeriods } from "./report-query.ts";
@@ -32,17 +32,17 @@ const noReport = problem(
 export class RevenueReports {
   #reading = 0;
 
-  read({ context, exchange, query }: Call<undefined, ValuesOf<typeof reportQuery>>): void {
-    if (this.#reading >= concurrentMax) return respondProblem(exchange, tooManyLists);
+  read({ context, http, query }: Call<undefined, ValuesOf<typeof reportQuery>>): void {
+    if (this.#reading >= concurrentMax) return respondProblem(http, tooManyLists);
     const bounds = requestedPeriods(query, marketNow());
-    if ("status" in bounds) return reject(exchange, bounds);
-    if (!context.replicas.understand(protocolSince.reports)) return reject(exchange, olderReplicas);
+    if ("status" in bounds) return reject(http, bounds);
+    if (!context.replicas.understand(protocolSince.reports)) return reject(http, olderReplicas);
     this.#reading++;
     const answer = (report?: RevenueReport): void => {
       this.#reading--;
-      if (report === undefined) return failWith(exchange, noReport);
-      const headers = withPosition(uncachedHeaders(context, exchange, false), report.position);
-      return respondData(exchange, render(context.renderer.currency, bounds, report), headers);
+      if (report === undefined) return failWith(http, noReport);
+      const headers = withPosition(uncachedHeaders(context, http, false), report.position);
+      return respondData(http, render(context.renderer.currency, bounds, report), headers);
     };
     return whenCurrent(context, context.lease, (freshness) => {
       if (freshness === undefined) return answer();

@@ -11,12 +11,12 @@ import { formatHash } from "../../../lib/hash128.ts";
 import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { salesSince } from "../../../market/versions.ts";
-import { audienceOf, openly, operators } from "../../http/exchange/caller.ts";
-import { reject, respond } from "../../http/exchange/http-exchange.ts";
-import { isOwn, otherCustomer } from "../../http/exchange/own-customer.ts";
-import { malformed, problem } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { listBody, readCurrent } from "../../http/reads/read-services.ts";
+import { audienceOf, openly, operators } from "../../http/request/caller.ts";
+import { reject, respond } from "../../http/request/http-context.ts";
+import { isOwn, otherCustomer } from "../../http/request/own-customer.ts";
+import { malformed, problem } from "../../http/request/problem.ts";
 import { noBody, type Route, route, submit } from "../../http/route.ts";
 import { integerIn, sku, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, object, optional } from "../../http/schemas/reader.ts";
@@ -92,24 +92,24 @@ const routes: readonly Route<Limits>[] = [
     errors: ["forbidden", "hold-too-long"],
     changes: { commands: ["join-waiting-list"], counter },
     handle(call, limits: Limits) {
-      const { context, exchange, body } = call;
-      const { customer = exchange.caller.actor?.buyer, expiresIn: seconds, quantity = 1, ...wanted } = body;
+      const { context, http, body } = call;
+      const { customer = http.caller.actor?.buyer, expiresIn: seconds, quantity = 1, ...wanted } = body;
       if (customer === undefined)
-        return reject(exchange, malformed("say who waits: give customer, or call with a buyer's token"));
-      const foreign = otherCustomer(exchange, customer);
-      if (foreign !== undefined) return reject(exchange, foreign);
-      if (seconds !== undefined && exchange.caller.lacks(operators("checkout")) !== undefined)
+        return reject(http, malformed("say who waits: give customer, or call with a buyer's token"));
+      const foreign = otherCustomer(http, customer);
+      if (foreign !== undefined) return reject(http, foreign);
+      if (seconds !== undefined && http.caller.lacks(operators("checkout")) !== undefined)
         return reject(
-          exchange,
+          http,
           problem("forbidden", "Only the shop says how long an offer lasts. Leave expiresIn out."),
         );
       const ticksMax = longestHold(call, limits, seconds);
-      if (typeof ticksMax !== "number") return reject(exchange, ticksMax);
+      if (typeof ticksMax !== "number") return reject(http, ticksMax);
       if (seconds !== undefined && seconds > ticksMax)
-        return reject(exchange, explainRefusal(context, { reason: "hold-too-long", ticks: ticksMax }));
+        return reject(http, explainRefusal(context, { reason: "hold-too-long", ticks: ticksMax }));
       if (quantity > limits.unitsMax)
         return reject(
-          exchange,
+          http,
           explainRefusal(context, {
             reason: "hold-too-large",
             requested: quantity,
@@ -141,11 +141,11 @@ const routes: readonly Route<Limits>[] = [
       after: parameter("The `next` of the previous page.", digits(0)),
     },
     reply: page(shownEntry),
-    handle({ context, exchange, query }) {
-      const foreign = otherCustomer(exchange, query.customer);
-      if (foreign !== undefined) return reject(exchange, foreign);
+    handle({ context, http, query }) {
+      const foreign = otherCustomer(http, query.customer);
+      if (foreign !== undefined) return reject(http, foreign);
       const { limit: size = requestLimits.pageDefault, after = 0, ...filter } = query;
-      const { buyer } = exchange.caller.actor ?? {};
+      const { buyer } = http.caller.actor ?? {};
       const entries = {
         kind: "waiting-list",
         ...filter,
@@ -155,7 +155,7 @@ const routes: readonly Route<Limits>[] = [
       } as const;
       return readCurrent(
         context,
-        exchange,
+        http,
         entries,
         entryView,
         (views, more) =>
@@ -179,18 +179,18 @@ const routes: readonly Route<Limits>[] = [
     query: {},
     reply: data(described({ oneOf: [shownEntry, shownOffer] })),
     errors: ["entry-not-found"],
-    handle: ({ context, exchange, parameter: hold }) =>
+    handle: ({ context, http, parameter: hold }) =>
       readCurrent(
         context,
-        exchange,
+        http,
         { kind: "waiting-list-entry", hold },
         entryView,
         ([{ waiting, offer } = {}]) => {
-          if (waiting !== undefined && isOwn(exchange, waiting.entry))
+          if (waiting !== undefined && isOwn(http, waiting.entry))
             return renderEntry(waiting.entry, "waiting", waiting.place);
-          if (offer === undefined || !isOwn(exchange, offer))
+          if (offer === undefined || !isOwn(http, offer))
             return explainRefusal(context, { reason: "entry-not-found" });
-          return `{"id":"${formatHash(hold)}","status":"offered","hold":${renderHold(offer, context.renderer.for(audienceOf(exchange.caller)))}}`;
+          return `{"id":"${formatHash(hold)}","status":"offered","hold":${renderHold(offer, context.renderer.for(audienceOf(http.caller)))}}`;
         },
       ),
   }),

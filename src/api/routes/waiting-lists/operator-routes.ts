@@ -1,9 +1,9 @@
 /** What operators do to whole waiting lists: pause their offers, and remove many entries. */
 import { pauseTable, renderOffers } from "../../../features/waiting-lists/pause.ts";
 import { integritySince } from "../../../market/versions.ts";
-import { operators } from "../../http/exchange/caller.ts";
-import type { ChangeCounter } from "../../http/exchange/metrics.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
+import { operators } from "../../http/request/caller.ts";
+import type { ChangeCounter } from "../../http/request/metrics.ts";
 import { route, submit } from "../../http/route.ts";
 import { flag, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, invalid, object, optional } from "../../http/schemas/reader.ts";
@@ -40,8 +40,8 @@ export const operatorRoutes = [
     since: integritySince,
     query: {},
     reply: data(shownOffers),
-    handle: ({ context, exchange }) =>
-      readCurrent(context, exchange, { kind: "offer-pause" }, pauseTable.row, (rows) =>
+    handle: ({ context, http }) =>
+      readCurrent(context, http, { kind: "offer-pause" }, pauseTable.row, (rows) =>
         renderOffers({ isPaused: rows.length > 0 }),
       ),
   }),

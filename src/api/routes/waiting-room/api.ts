@@ -8,22 +8,22 @@ import { type SaleFacts, saleLimits, thresholdOf } from "../../../features/waiti
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { integritySince, salesSince } from "../../../market/versions.ts";
-import { audienceOf, openly, operators, visitors } from "../../http/exchange/caller.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { linearizable } from "../../http/reads/consistency.ts";
+import { failRead, listBody, uncachedHeaders } from "../../http/reads/read-services.ts";
+import { audienceOf, openly, operators, visitors } from "../../http/request/caller.ts";
 import {
-  type Exchange,
+  type HttpContext,
   reject,
   respond,
   respondData,
   respondProblem,
   runStep,
   withPosition,
-} from "../../http/exchange/http-exchange.ts";
-import type { ChangeCounter } from "../../http/exchange/metrics.ts";
-import { otherCustomer } from "../../http/exchange/own-customer.ts";
-import { malformed, type Problem, problem } from "../../http/exchange/problem.ts";
-import { featureApi } from "../../http/feature-api.ts";
-import { linearizable } from "../../http/reads/consistency.ts";
-import { failRead, listBody, uncachedHeaders } from "../../http/reads/read-services.ts";
+} from "../../http/request/http-context.ts";
+import type { ChangeCounter } from "../../http/request/metrics.ts";
+import { otherCustomer } from "../../http/request/own-customer.ts";
+import { malformed, type Problem, problem } from "../../http/request/problem.ts";
 import { type Call, noBody, type Route, route, submit } from "../../http/route.ts";
 import { data, integer, page, string, words } from "../../http/schemas/replies.ts";
 import { digits, limit, parameter } from "../../http/schemas/url.ts";
@@ -71,10 +71,10 @@ function show(
 const withoutFigures = { admitted: undefined, buyers: undefined, issued: undefined };
 
 function showView(
-  { context, exchange }: Call,
+  { context, http }: Call,
   { sale, visible, time, ticks, available, held, waiting }: SaleView,
 ): string {
-  const audience = audienceOf(exchange.caller);
+  const audience = audienceOf(http.caller);
   const barredTicks = barredUntil(sale, thresholdOf(sale)) - ticks;
   const admitsIn = barredTicks > 0 && time >= sale.opensAt ? barredTicks : undefined;
   const more = {
@@ -89,47 +89,44 @@ function showView(
 
 /** `body` gives the whole reply. */
 function answerWith(
-  { context, exchange }: Call,
+  { context, http }: Call,
   body: (found: FoundSales) => string | Problem,
 ): (found: FoundSales | undefined) => void {
   return (found) => {
-    if (found === undefined) return failRead(exchange, linearizable);
-    const headers = withPosition(uncachedHeaders(context, exchange, false), found.position);
+    if (found === undefined) return failRead(http, linearizable);
+    const headers = withPosition(uncachedHeaders(context, http, false), found.position);
     const shown = body(found);
     return typeof shown === "string"
-      ? respond(exchange, 200, shown, headers)
-      : respondProblem(exchange, shown, headers);
+      ? respond(http, 200, shown, headers)
+      : respondProblem(http, shown, headers);
   };
 }
 
-type Visit = Call<string, unknown, { readonly ticket?: string; readonly customer?: string }, Exchange>;
+type Visit = Call<string, unknown, { readonly ticket?: string; readonly customer?: string }, HttpContext>;
 
-function visitQueue({ context, exchange, parameter: name, body }: Visit, rooms: Rooms): void {
-  const foreign = otherCustomer(exchange, body.customer);
-  if (foreign !== undefined) return reject(exchange, foreign);
+function visitQueue({ context, http, parameter: name, body }: Visit, rooms: Rooms): void {
+  const foreign = otherCustomer(http, body.customer);
+  if (foreign !== undefined) return reject(http, foreign);
   const ticket = body.ticket === undefined ? undefined : readTicket(context.idempotencyKeys, body.ticket);
-  if (body.ticket !== undefined && ticket === undefined) return reject(exchange, forged);
-  const given = exchange.caller.actor?.buyer ?? body.customer ?? ticket?.customer;
+  if (body.ticket !== undefined && ticket === undefined) return reject(http, forged);
+  const given = http.caller.actor?.buyer ?? body.customer ?? ticket?.customer;
   if (given === undefined)
-    return reject(
-      exchange,
-      malformed("say who joins the queue: give customer, or call with a buyer's token"),
-    );
+    return reject(http, malformed("say who joins the queue: give customer, or call with a buyer's token"));
   const customer = customerKey(given);
-  if (ticket !== undefined && ticket.customer !== customer) return reject(exchange, notTheirs);
+  if (ticket !== undefined && ticket.customer !== customer) return reject(http, notTheirs);
   return rooms.find(name, (room) =>
-    runStep(exchange, () => {
+    runStep(http, () => {
       if (room === "unknown")
-        return respondProblem(exchange, explainRefusal(context, { reason: "sale-not-found", sale: name }));
-      if (room === "unavailable") return respondProblem(exchange, noNews);
+        return respondProblem(http, explainRefusal(context, { reason: "sale-not-found", sale: name }));
+      if (room === "unavailable") return respondProblem(http, noNews);
       const nowMs = context.now();
       // Even without an answer, the buyer is still there.
       const place = room.visit(customer, ticket, nowMs);
-      if (nowMs > room.heardMs + unheardMsMax) return respondProblem(exchange, noNews);
+      if (nowMs > room.heardMs + unheardMsMax) return respondProblem(http, noNews);
       rooms.answers[place.status]++;
-      if (place.expiresIn !== undefined) exchange.peer?.spare?.();
-      else if (place.retryIn >= longPauseSeconds) exchange.peer?.release?.();
-      return respondData(exchange, JSON.stringify(place));
+      if (place.expiresIn !== undefined) http.peer?.spare?.();
+      else if (place.retryIn >= longPauseSeconds) http.peer?.release?.();
+      return respondData(http, JSON.stringify(place));
     }),
   );
 }
@@ -139,11 +136,11 @@ function admitCustomer(
   call: Call<string, unknown, { readonly customer: string }>,
   found: FoundSales | undefined,
 ): void {
-  const { context, exchange, parameter: name, body } = call;
-  if (found === undefined) return failRead(exchange, linearizable);
+  const { context, http, parameter: name, body } = call;
+  if (found === undefined) return failRead(http, linearizable);
   const nonce = found.views[0]?.sale.nonce;
   if (nonce === undefined)
-    return respondProblem(exchange, explainRefusal(context, { reason: "sale-not-found", sale: name }));
+    return respondProblem(http, explainRefusal(context, { reason: "sale-not-found", sale: name }));
   const [keys, customer] = [context.idempotencyKeys, customerKey(body.customer)];
   const ticket = issueTicket(keys, { sale: nonce, arrival: arrivalMax, customer });
   return submit(
@@ -264,7 +261,7 @@ const routes: readonly Route<Rooms>[] = [
       },
     },
     handle: (call, { reads }: Rooms) =>
-      reads.one(call.parameter, (found) => runStep(call.exchange, () => admitCustomer(call, found))),
+      reads.one(call.parameter, (found) => runStep(call.http, () => admitCustomer(call, found))),
   }),
   changeRoute(
     "pause",

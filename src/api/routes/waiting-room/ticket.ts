@@ -8,7 +8,7 @@ import { lotDigits } from "../../../features/waiting-room/admission.ts";
 import { formatHash, type Hash128, parseHash } from "../../../lib/hash128.ts";
 import { hmacWith, isSameSignature } from "../../../lib/hmac.ts";
 import { salesSince } from "../../../market/versions.ts";
-import { type ErrorKind, type Problem, problem, unsupported } from "../../http/exchange/problem.ts";
+import { type ErrorKind, type Problem, problem, unsupported } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { describe, field, mustBe, optional } from "../../http/schemas/reader.ts";
 

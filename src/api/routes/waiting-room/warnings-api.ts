@@ -2,9 +2,9 @@
 import { bundleWarningsMax, type Warning, warningRow } from "../../../features/waiting-room/warnings.ts";
 import { shellWord } from "../../../lib/shell-word.ts";
 import { correctionsSince } from "../../../market/versions.ts";
-import { operators } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
+import { operators } from "../../http/request/caller.ts";
 import { route } from "../../http/route.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import { array, data, named, reply, string, words } from "../../http/schemas/replies.ts";
@@ -77,8 +77,8 @@ export const api = featureApi({
         ),
       },
       reply: data(array(shownWarning)),
-      handle: ({ context, exchange, query: { item } }) =>
-        readCurrent(context, exchange, { kind: "sale-warnings", ...(item && { item }) }, warningRow, (rows) =>
+      handle: ({ context, http, query: { item } }) =>
+        readCurrent(context, http, { kind: "sale-warnings", ...(item && { item }) }, warningRow, (rows) =>
           JSON.stringify(rows.map((row) => ({ kind: row.kind, name: row.name, ...texts[row.kind](row) }))),
         ),
     }),

@@ -9,12 +9,12 @@ import { settingsOf } from "../../../lib/command-line/setting.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import type { Position } from "../../../lib/units.ts";
 import { position } from "../../../lib/units.ts";
-import { operators } from "../../http/exchange/caller.ts";
-import { reject } from "../../http/exchange/http-exchange.ts";
-import type { ChangeCounter } from "../../http/exchange/metrics.ts";
-import { describeValue, malformed } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
+import { operators } from "../../http/request/caller.ts";
+import { reject } from "../../http/request/http-context.ts";
+import type { ChangeCounter } from "../../http/request/metrics.ts";
+import { describeValue, malformed } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import { noBody, route, submit } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
@@ -108,7 +108,7 @@ function addWebhook(call: Call<undefined, unknown, { readonly url: URL }>): void
   return void import("./address-guard.ts")
     .then((guard) => guard.namesRefusedAddress(url, guard.allowsPublicAddresses()))
     .catch(() => true)
-    .then((isRefused) => (isRefused ? reject(call.exchange, privateAddress) : add()));
+    .then((isRefused) => (isRefused ? reject(call.http, privateAddress) : add()));
 }
 
 const counter: ChangeCounter = {
@@ -170,10 +170,10 @@ export const api = featureApi({
       since: 4,
       query: {},
       reply: data(array(shown)),
-      handle: ({ context, exchange }) =>
+      handle: ({ context, http }) =>
         readCurrent(
           context,
-          exchange,
+          http,
           { kind: "webhooks" },
           webhookRow,
           (rows) => `[${rows.map((row) => renderWebhook(row)).join()}]`,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
-import { outboxLimits } from "../../../api/http/exchange/limits.ts";
+import { outboxLimits } from "../../../api/http/request/limits.ts";
 import { type FailureCode, failures } from "../../../lib/failure.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { often, step } from "../testing/steps.test-support.ts";

@@ -10,7 +10,7 @@
  * Invariant: every submission settles exactly once, by a reply or, at its deadline, by a failure.
  */
 
-import { outboxLimits } from "../../../api/http/exchange/limits.ts";
+import { outboxLimits } from "../../../api/http/request/limits.ts";
 import type { Admission, Outcome } from "../../../api/http/services/replica-client.ts";
 import { assert } from "../../../lib/assert.ts";
 import { failures } from "../../../lib/failure.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
-import { queryLimits } from "../../../api/http/exchange/limits.ts";
+import { queryLimits } from "../../../api/http/request/limits.ts";
 import type { ListQuery, OnAnswer } from "../../../api/http/services/replica-client.ts";
 import { position } from "../../../lib/units.ts";
 import { step } from "../testing/steps.test-support.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
-import { queryLimits } from "../../../api/http/exchange/limits.ts";
+import { queryLimits } from "../../../api/http/request/limits.ts";
 import type { Recipient } from "../../../api/http/services/replica-client.ts";
 import { ByteWriter } from "../../../lib/bytes.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";

@@ -10,7 +10,7 @@
  * A tick costs only what is due, however many reads wait for their deadline, for a retry, or for a leader.
  */
 
-import { queryLimits } from "../../../api/http/exchange/limits.ts";
+import { queryLimits } from "../../../api/http/request/limits.ts";
 import type { OnAnswer, ReadResult, Recipient } from "../../../api/http/services/replica-client.ts";
 import type { Freshness, Query, ReadRequest } from "../../../protocol/reads/read-request.ts";
 import type { ReadReply } from "../../../protocol/service.ts";

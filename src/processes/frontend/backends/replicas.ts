@@ -5,8 +5,8 @@
  * asked by the same dispatcher. Frames about the lease are passed on to its holder.
  */
 
-import { clockTimes } from "../../../api/http/exchange/limits.ts";
 import { readItemRows } from "../../../api/http/reads/decoding.ts";
+import { clockTimes } from "../../../api/http/request/limits.ts";
 import type {
   Admission,
   ListQuery,

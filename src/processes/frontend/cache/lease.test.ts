@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
-import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import { cacheLimits } from "../../../api/http/request/limits.ts";
 import { position, term } from "../../../lib/units.ts";
 import type { LeaseGrant } from "../../../protocol/lease.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";

@@ -12,7 +12,7 @@
  * happened in between.
  */
 
-import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import { cacheLimits } from "../../../api/http/request/limits.ts";
 import { assert } from "../../../lib/assert.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { LeaseGrant, LeaseRequest } from "../../../protocol/lease.ts";

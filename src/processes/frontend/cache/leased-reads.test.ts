@@ -5,8 +5,8 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
-import { cacheLimits } from "../../../api/http/exchange/limits.ts";
 import type { CacheableRead } from "../../../api/http/reads/item-read.ts";
+import { cacheLimits } from "../../../api/http/request/limits.ts";
 import { itemId } from "../../../lib/units.ts";
 import type { InvalidationScope } from "../../../protocol/lease.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";

@@ -22,8 +22,8 @@
  * read that waits for its position may wait for ever.
  */
 
-import { cacheLimits } from "../../../api/http/exchange/limits.ts";
 import type { CacheableRead, Content } from "../../../api/http/reads/item-read.ts";
+import { cacheLimits } from "../../../api/http/request/limits.ts";
 import type { HeldLease } from "../../../api/http/services/read-positions.ts";
 import type { Position } from "../../../lib/units.ts";
 import { claimKeys } from "../../../market/items/claimed-items.ts";

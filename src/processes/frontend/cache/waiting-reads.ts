@@ -8,8 +8,8 @@
  * the value is requested again.
  */
 
-import { cacheLimits } from "../../../api/http/exchange/limits.ts";
 import type { CacheableRead } from "../../../api/http/reads/item-read.ts";
+import { cacheLimits } from "../../../api/http/request/limits.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { CacheKey } from "./reply-cache.ts";
 

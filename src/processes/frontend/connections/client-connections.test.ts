@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
-import type { Peer } from "../../../api/http/exchange/caller.ts";
+import type { Peer } from "../../../api/http/request/caller.ts";
 import { liveLimits } from "../../../api/routes/live/limits.ts";
 import { until } from "../testing/fake-world.test-support.ts";
 import { listenerFor } from "../testing/listener.test-support.ts";

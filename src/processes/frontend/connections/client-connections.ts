@@ -4,7 +4,7 @@
  * Only a few are refused in this way at a time; any more are closed at once, as are those that would speak TLS.
  */
 import type { Socket } from "node:net";
-import { httpLimits } from "../../../api/http/exchange/limits.ts";
+import { httpLimits } from "../../../api/http/request/limits.ts";
 import { connectionsWithin } from "../../../lib/net/connection-limit.ts";
 import { LruList, type LruNode } from "../cache/lru-list.ts";
 

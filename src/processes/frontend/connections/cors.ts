@@ -6,9 +6,9 @@
  * dialect. Credentials mode (cookies) is not allowed, because the API has no cookies.
  */
 
-import type { Exchange } from "../../../api/http/exchange/http-exchange.ts";
-import { header, respondData, respondProblem } from "../../../api/http/exchange/http-exchange.ts";
-import { describeValue, problem } from "../../../api/http/exchange/problem.ts";
+import type { HttpContext } from "../../../api/http/request/http-context.ts";
+import { header, respondData, respondProblem } from "../../../api/http/request/http-context.ts";
+import { describeValue, problem } from "../../../api/http/request/problem.ts";
 
 /** The methods of the API and of all dialects. */
 const methods = "DELETE, GET, HEAD, PATCH, POST";
@@ -44,9 +44,11 @@ export interface Preflight {
 
 export interface Cors {
   /** The headers of the reply, as names and values. */
-  headers(request: Exchange["request"]): readonly (readonly [string, string])[];
+  headers(request: HttpContext["request"]): readonly (readonly [string, string])[];
   /** The preflight, if the request is one. The caller must answer it. */
-  preflight(request: Exchange["request"] & { readonly method?: string | undefined }): Preflight | undefined;
+  preflight(
+    request: HttpContext["request"] & { readonly method?: string | undefined },
+  ): Preflight | undefined;
 }
 
 /** `allowedOrigins` as browsers write them, or `*`. Returns undefined if there are none. */
@@ -72,9 +74,9 @@ export function createCors(allowedOrigins: readonly string[]): Cors | undefined 
   };
 }
 
-export function answerPreflight(exchange: Exchange, { origin, isAllowed }: Preflight): void {
+export function answerPreflight(http: HttpContext, { origin, isAllowed }: Preflight): void {
   if (isAllowed) {
-    respondData(exchange, "{}", [
+    respondData(http, "{}", [
       "access-control-allow-methods",
       methods,
       "access-control-allow-headers",
@@ -85,5 +87,5 @@ export function answerPreflight(exchange: Exchange, { origin, isAllowed }: Prefl
     return;
   }
   const message = `Pages of ${describeValue(origin)} may not use this API; its operator can allow them with --allow-origin.`;
-  respondProblem(exchange, problem("forbidden", message));
+  respondProblem(http, problem("forbidden", message));
 }

@@ -7,9 +7,9 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { clientEnded } from "../../../api/http/exchange/abandoned-request.ts";
-import type { Peer } from "../../../api/http/exchange/caller.ts";
-import { httpLimits } from "../../../api/http/exchange/limits.ts";
+import { clientEnded } from "../../../api/http/request/abandoned-request.ts";
+import type { Peer } from "../../../api/http/request/caller.ts";
+import { httpLimits } from "../../../api/http/request/limits.ts";
 import type { ClientConnections, Slot } from "./client-connections.ts";
 import { isPoll, type PollQueue } from "./poll-queue.ts";
 import { type RequestHead, readRequestHead } from "./request-head.ts";

@@ -5,8 +5,8 @@
 import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { httpLimits } from "../../../api/http/exchange/limits.ts";
-import { type Problem, problem } from "../../../api/http/exchange/problem.ts";
+import { httpLimits } from "../../../api/http/request/limits.ts";
+import { type Problem, problem } from "../../../api/http/request/problem.ts";
 import { OperatingFailure, systemCode } from "../../../lib/failure.ts";
 import type { Address } from "../../../lib/net/address.ts";
 import type { ClientConnections, Slot } from "./client-connections.ts";

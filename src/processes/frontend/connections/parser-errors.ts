@@ -3,9 +3,9 @@
  * tunnel. Each is the text of a whole reply, and the last on its connection.
  */
 
-import { cacheControl, jsonType } from "../../../api/http/exchange/http-exchange.ts";
-import { httpLimits } from "../../../api/http/exchange/limits.ts";
-import { malformed, type Problem, problem, renderProblem } from "../../../api/http/exchange/problem.ts";
+import { cacheControl, jsonType } from "../../../api/http/request/http-context.ts";
+import { httpLimits } from "../../../api/http/request/limits.ts";
+import { malformed, type Problem, problem, renderProblem } from "../../../api/http/request/problem.ts";
 import { systemCode } from "../../../lib/failure.ts";
 
 /** `headers` are complete lines. */

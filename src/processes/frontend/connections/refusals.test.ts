@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { test } from "node:test";
-import { httpLimits } from "../../../api/http/exchange/limits.ts";
+import { httpLimits } from "../../../api/http/request/limits.ts";
 import { fateOf, raw, shareWorld } from "../testing/fake-world.test-support.ts";
 
 const world = shareWorld();

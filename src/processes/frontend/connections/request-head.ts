@@ -4,7 +4,7 @@
  * then Node's parser decides.
  */
 
-import { requestIdHeader, usableRequestId } from "../../../api/http/exchange/request-id.ts";
+import { requestIdHeader, usableRequestId } from "../../../api/http/request/request-id.ts";
 
 /** What follows the request line. */
 interface HeaderFields {

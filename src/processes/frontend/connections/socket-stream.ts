@@ -1,7 +1,7 @@
 /** The stream that Node's HTTP server gets instead of a client's socket. Handlers see it as `request.socket`. */
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
-import type { Peer } from "../../../api/http/exchange/caller.ts";
+import type { Peer } from "../../../api/http/request/caller.ts";
 
 /**
  * Writes, backpressure, `setTimeout` and `destroy` pass to the socket, and the stream closes with it. The caller

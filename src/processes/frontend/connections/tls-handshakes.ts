@@ -1,7 +1,7 @@
 /** Turns accepted sockets into TLS connections. Node's TLS server does not listen: it is given each socket. */
 import type { Socket } from "node:net";
 import { createServer, type Server } from "node:tls";
-import { httpLimits } from "../../../api/http/exchange/limits.ts";
+import { httpLimits } from "../../../api/http/request/limits.ts";
 import type { Certificate } from "../../../protocol/process.ts";
 
 export interface TlsOptions {

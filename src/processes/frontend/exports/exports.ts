@@ -5,20 +5,20 @@
  * speak, has no chunks: there the file is finished first, and sent with its length.
  */
 
-import { lacksByNow, operators } from "../../../api/http/exchange/caller.ts";
-import {
-  cacheControl,
-  type HttpExchange,
-  respondProblem,
-  whenDrained,
-} from "../../../api/http/exchange/http-exchange.ts";
-import { exportLimits, httpLimits } from "../../../api/http/exchange/limits.ts";
-import { countDuration } from "../../../api/http/exchange/metrics.ts";
-import { readTimedOut, tooManyLists, unsupported } from "../../../api/http/exchange/problem.ts";
-import { isDisconnected } from "../../../api/http/exchange/unread-replies.ts";
 import { type ExportOptions, type ExportTable, exportTypes } from "../../../api/http/exports/export-table.ts";
 import { TableReads, TableUnavailable } from "../../../api/http/exports/table-reads.ts";
 import type { ReadServices } from "../../../api/http/reads/read-services.ts";
+import { lacksByNow, operators } from "../../../api/http/request/caller.ts";
+import {
+  cacheControl,
+  type NodeHttpContext,
+  respondProblem,
+  whenDrained,
+} from "../../../api/http/request/http-context.ts";
+import { exportLimits, httpLimits } from "../../../api/http/request/limits.ts";
+import { countDuration } from "../../../api/http/request/metrics.ts";
+import { readTimedOut, tooManyLists, unsupported } from "../../../api/http/request/problem.ts";
+import { isDisconnected } from "../../../api/http/request/unread-replies.ts";
 import type { Exporter } from "../../../api/http/route-context.ts";
 import type { ChangeContext } from "../../../api/http/writes/change-context.ts";
 
@@ -34,43 +34,43 @@ export class Exports implements Exporter {
     this.#market = market;
   }
 
-  send<Options>(exchange: HttpExchange, table: ExportTable<Options>, options: Options & ExportOptions): void {
+  send<Options>(http: NodeHttpContext, table: ExportTable<Options>, options: Options & ExportOptions): void {
     const refused =
       unsupported(this.#context.replicas.rules, 4, "exports") ??
       (this.#running >= exportLimits.concurrent ? tooManyLists : undefined);
-    if (refused !== undefined) return respondProblem(exchange, refused);
+    if (refused !== undefined) return respondProblem(http, refused);
     this.#running++;
-    void this.#send(table, exchange, options).finally(() => this.#running--);
+    void this.#send(table, http, options).finally(() => this.#running--);
     return undefined;
   }
 
   async #send<Options>(
     table: ExportTable<Options>,
-    exchange: HttpExchange,
+    http: NodeHttpContext,
     options: Options & ExportOptions,
   ): Promise<void> {
-    const { request, response } = exchange;
+    const { request, response } = http;
     try {
       const reads = await TableReads.open(this.#services);
-      const texts = whileConnected(exchange, table(reads, this.#context.renderer, options, this.#market));
+      const texts = whileConnected(http, table(reads, this.#context.renderer, options, this.#market));
       const headers = ["cache-control", cacheControl, "content-type", exportTypes[options.format]];
-      await (request.httpVersion === "1.1" ? sendParts : sendWithLength)(exchange, headers, texts);
+      await (request.httpVersion === "1.1" ? sendParts : sendWithLength)(http, headers, texts);
     } catch (error) {
       if (!(error instanceof TableUnavailable)) throw error;
       // A client notices that a reply without its end is incomplete.
       if (response.headersSent) response.destroy();
-      else respondProblem(exchange, readTimedOut);
+      else respondProblem(http, readTimedOut);
     }
   }
 }
 
 async function* whileConnected<Part>(
-  exchange: HttpExchange,
+  http: NodeHttpContext,
   parts: AsyncIterable<Part>,
 ): AsyncGenerator<Part, void> {
   for await (const part of parts) {
-    if (isDisconnected(exchange)) return;
-    if ((await lacksByNow(exchange.caller, operators("read", "stock", "fulfill"))) !== undefined)
+    if (isDisconnected(http)) return;
+    if ((await lacksByNow(http.caller, operators("read", "stock", "fulfill"))) !== undefined)
       throw new TableUnavailable();
     yield part;
   }
@@ -78,37 +78,37 @@ async function* whileConnected<Part>(
 
 /** The head is sent with the first part, so that a failure before it gets an error's status. */
 async function sendParts(
-  exchange: HttpExchange,
+  http: NodeHttpContext,
   headers: string[],
   parts: AsyncIterable<string | Uint8Array>,
 ): Promise<void> {
-  const { request, response, metrics, route, startedMs } = exchange;
+  const { request, response, metrics, route, startedMs } = http;
   for await (const part of parts) {
     if (!response.headersSent) response.writeHead(200, headers);
     // A filter may find nothing for long, although the connection is in use.
     if (part.length === 0) request.socket.setTimeout(httpLimits.connectionTimeoutMs);
     else if (!response.write(part)) await whenDrained(response, request.socket);
   }
-  if (isDisconnected(exchange)) return;
+  if (isDisconnected(http)) return;
   if (!response.headersSent) response.writeHead(200, headers);
   response.end();
-  countDuration(metrics, route, exchange.now() - startedMs);
+  countDuration(metrics, route, http.now() - startedMs);
 }
 
 async function sendWithLength(
-  exchange: HttpExchange,
+  http: NodeHttpContext,
   headers: string[],
   texts: AsyncIterable<string>,
 ): Promise<void> {
-  const { socket } = exchange.request;
+  const { socket } = http.request;
   const { spool } = await import("./spool.ts");
   // The connection is silent until the file is finished. Each page has a deadline of its own.
   socket.setTimeout(0);
   const file = await spool(texts).finally(() => socket.setTimeout(httpLimits.connectionTimeoutMs));
-  if ("status" in file) return respondProblem(exchange, file);
-  const content = whileConnected<Uint8Array>(exchange, file.content);
+  if ("status" in file) return respondProblem(http, file);
+  const content = whileConnected<Uint8Array>(http, file.content);
   // If the file cannot be read, the client gets less than its length.
-  return await sendParts(exchange, [...headers, "content-length", String(file.bytes)], content).catch(() => {
-    exchange.response.destroy();
+  return await sendParts(http, [...headers, "content-length", String(file.bytes)], content).catch(() => {
+    http.response.destroy();
   });
 }

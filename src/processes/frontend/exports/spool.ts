@@ -7,7 +7,7 @@ import { type FileHandle, open, unlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
-import { type Problem, problem } from "../../../api/http/exchange/problem.ts";
+import { type Problem, problem } from "../../../api/http/request/problem.ts";
 import { systemCode } from "../../../lib/failure.ts";
 
 /** Maximum size of one file. A front-end has `exportLimits.concurrent` of them at most. */

@@ -5,12 +5,12 @@
  */
 
 import type { AnswerFromCache } from "../../../api/dialects/dialect-handler.ts";
-import type { Arrival, Gate, Peer } from "../../../api/http/exchange/caller.ts";
-import { audienceOf, staff, visitors } from "../../../api/http/exchange/caller.ts";
-import { cacheControl, jsonType } from "../../../api/http/exchange/http-exchange.ts";
-import type { Metrics } from "../../../api/http/exchange/metrics.ts";
 import { renderItemPage } from "../../../api/http/pages/render-item-page.ts";
 import type { Content } from "../../../api/http/reads/item-read.ts";
+import type { Arrival, Gate, Peer } from "../../../api/http/request/caller.ts";
+import { audienceOf, staff, visitors } from "../../../api/http/request/caller.ts";
+import { cacheControl, jsonType } from "../../../api/http/request/http-context.ts";
+import type { Metrics } from "../../../api/http/request/metrics.ts";
 import { present } from "../../../lib/assert.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import { isHidden } from "../../../market/items/item-table.ts";

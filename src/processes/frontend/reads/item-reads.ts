@@ -8,14 +8,11 @@
  *
  * If no catalog works, any order replica answers.
  *
- * The lease is checked at the clock reading `exchange.startedMs`. It was taken when Node had parsed the
+ * The lease is checked at the clock reading `http.startedMs`. It was taken when Node had parsed the
  * request's head, so after the client began to read. The way is chosen in the same turn of the event loop, so
  * the cache includes everything that it had received at that reading.
  */
 
-import { isPublic } from "../../../api/http/exchange/caller.ts";
-import { readDeadlineMs, serverTiming, type TierTimes } from "../../../api/http/exchange/http-exchange.ts";
-import { listLimits } from "../../../api/http/exchange/limits.ts";
 import { ConcurrencyLimiter } from "../../../api/http/reads/concurrency-limiter.ts";
 import { readItemRows } from "../../../api/http/reads/decoding.ts";
 import type { CacheableRead, Content, ItemRead } from "../../../api/http/reads/item-read.ts";
@@ -26,6 +23,9 @@ import {
   type ReadServices,
   whenReached,
 } from "../../../api/http/reads/read-services.ts";
+import { isPublic } from "../../../api/http/request/caller.ts";
+import { readDeadlineMs, serverTiming, type TierTimes } from "../../../api/http/request/http-context.ts";
+import { listLimits } from "../../../api/http/request/limits.ts";
 import type { ItemReader } from "../../../api/http/route-context.ts";
 import type { OnAnswer, ReadResult, Recipient } from "../../../api/http/services/replica-client.ts";
 import { DecodeError } from "../../../lib/bytes.ts";
@@ -83,31 +83,31 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
 
   /** Lists that are not cached wait for their turn. */
   read(read: ItemRead): void {
-    const { exchange, query, cacheable, consistency } = read;
+    const { http, query, cacheable, consistency } = read;
     if (!isList(query)) return this.#readNow(read);
-    return whenReached(this.#services, this.leased, exchange, consistency, () => {
+    return whenReached(this.#services, this.leased, http, consistency, () => {
       if (cacheable !== undefined) this.#readNow(read);
-      else this.#limiter.run(exchange, () => this.#readNow(read));
+      else this.#limiter.run(http, () => this.#readNow(read));
     });
   }
 
   /** If a list's reader requires a position, some process has reached it. */
   #readNow(read: ItemRead): void {
-    const { exchange, cacheable } = read;
+    const { http, cacheable } = read;
     const { stale, atLeast } = read.consistency;
     if (stale)
       return this.#ask(read, freshnessAt(atLeast), atLeast === undefined ? "catalog" : "replica", {});
     if (cacheable === undefined || atLeast !== undefined) return this.#readPastCache(read);
-    if (!this.leased.use(exchange.startedMs)) return this.#readBehindBarrier(read, cacheable);
-    return this.#readUnderLease(read, cacheable, exchange.startedMs);
+    if (!this.leased.use(http.startedMs)) return this.#readBehindBarrier(read, cacheable);
+    return this.#readUnderLease(read, cacheable, http.startedMs);
   }
 
   #readUnderLease(read: ItemRead, cacheable: CacheableRead, nowMs: number): void {
-    const { exchange } = read;
-    const slot = this.leased.read(cacheable, read, readDeadlineMs(exchange), nowMs);
+    const { http } = read;
+    const slot = this.leased.read(cacheable, read, readDeadlineMs(http), nowMs);
     if (slot?.content === undefined) return undefined;
     if (isRenamed(read, slot.content)) return this.leaseLost(read);
-    exchange.metrics.cache.hits++;
+    http.metrics.cache.hits++;
     return this.#answer(read, slot.content, "hit", {});
   }
 
@@ -115,9 +115,9 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     const leaseLost = (): void => this.leaseLost(read);
     const ask = (at: Position): void => {
       const onAnswer = this.leased.whileHeld(this.#answerHandler(read, {}), leaseLost);
-      this.#send(read.query, freshnessAt(at), "catalog", readDeadlineMs(read.exchange), onAnswer);
+      this.#send(read.query, freshnessAt(at), "catalog", readDeadlineMs(read.http), onAnswer);
     };
-    this.leased.whenCurrent(read.exchange.startedMs, ask, leaseLost);
+    this.leased.whenCurrent(read.http.startedMs, ask, leaseLost);
   }
 
   leaseLost(read: ItemRead): void {
@@ -131,7 +131,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   #readBehindBarrier(read: ItemRead, cacheable: CacheableRead | undefined): void {
     const { now, barriers } = this.#services;
     const askedMs = now();
-    barriers.getPosition(readDeadlineMs(read.exchange), (at) => {
+    barriers.getPosition(readDeadlineMs(read.http), (at) => {
       const nowMs = now();
       if (at === undefined) this.fail(read);
       else if (cacheable !== undefined && this.leased.holds(nowMs))
@@ -156,7 +156,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   /** `earlierTimes`: time that was spent before. */
   #ask(read: ItemRead, freshness: Freshness, recipient: Recipient, earlierTimes: TierTimes): void {
     const onAnswer = this.#answerHandler(read, earlierTimes);
-    this.#send(read.query, freshness, recipient, readDeadlineMs(read.exchange), onAnswer);
+    this.#send(read.query, freshness, recipient, readDeadlineMs(read.http), onAnswer);
   }
 
   /** Handles the answer to a request that is sent now. */
@@ -176,19 +176,19 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
         // that a client made up, it would seem to be stopped.
         return this.#ask(read, freshnessAt(atLeast), "leader", tierTimes);
       }
-      read.exchange.metrics.cache.bypasses++;
+      read.http.metrics.cache.bypasses++;
       return this.#answer(read, content, "bypass", tierTimes);
     };
   }
 
   #answer(
-    { exchange, query, consistency, show }: ItemRead,
+    { http, query, consistency, show }: ItemRead,
     content: Content,
     cache: "hit" | "miss" | "bypass",
     tierTimes: TierTimes,
   ): void {
-    exchange.metrics.reads.answered++;
-    const trace = exchange.logged?.trace;
+    http.metrics.reads.answered++;
+    const trace = http.logged?.trace;
     if (trace !== undefined)
       this.#tracer.itemsRead(
         trace,
@@ -196,8 +196,8 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
         isList(query) ? (query.topic ?? "") : content.rows[0]?.id,
         content,
       );
-    const timing = serverTiming(this.#services.now(), exchange.startedMs, tierTimes);
-    const hides = content.rows.some(isHidden) && isPublic(exchange.caller);
+    const timing = serverTiming(this.#services.now(), http.startedMs, tierTimes);
+    const hides = content.rows.some(isHidden) && isPublic(http.caller);
     // An absent item is never a hit.
     const headers = ["x-cache", hides && cache === "hit" ? "miss" : cache, "server-timing", timing];
     if (consistency.stale) headers.push(...ageHeader(this.#services));
@@ -219,15 +219,15 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
 
   show(read: ItemRead, content: Content, source: Source): void {
     if (isRenamed(read, content)) return this.leaseLost(read);
-    const tookMs = this.#services.now() - read.exchange.startedMs;
+    const tookMs = this.#services.now() - read.http.startedMs;
     const tierTimes = source === "catalog" ? { catalogMs: tookMs } : { orderMs: tookMs };
     const { isOff } = this.leased.cache;
-    read.exchange.metrics.cache[isOff ? "bypasses" : "misses"]++;
+    read.http.metrics.cache[isOff ? "bypasses" : "misses"]++;
     this.#answer(read, content, isOff ? "bypass" : "miss", tierTimes);
   }
 
-  fail({ exchange, consistency }: ItemRead): void {
-    failRead(exchange, consistency);
+  fail({ http, consistency }: ItemRead): void {
+    failRead(http, consistency);
   }
 
   sendRequest(link: number, request: LeaseRequest): void {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import { cacheLimits } from "../../../api/http/request/limits.ts";
 import type { OnAnswer } from "../../../api/http/services/replica-client.ts";
 import { position } from "../../../lib/units.ts";
 import { ReadBarriers } from "./read-barriers.ts";

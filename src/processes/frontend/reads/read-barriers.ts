@@ -3,7 +3,7 @@
  * the barrier was sent share it. Reads that come while one is in flight wait for the next.
  */
 
-import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import { cacheLimits } from "../../../api/http/request/limits.ts";
 import type { LeaderBarriers } from "../../../api/http/services/read-positions.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { Replicas } from "../backends/replicas.ts";

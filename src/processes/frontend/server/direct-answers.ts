@@ -1,17 +1,17 @@
 /** What a front-end answers without Node's HTTP server (http-connection.ts): cached reads, preflights, and the most frequent changes. */
 
-import type { LoggedRequest } from "../../../api/http/exchange/access-log.ts";
-import { type Gate, nobody } from "../../../api/http/exchange/caller.ts";
-import { type ExchangeHost, header, respondInternalError } from "../../../api/http/exchange/http-exchange.ts";
-import { requestIdHeader } from "../../../api/http/exchange/request-id.ts";
+import type { LoggedRequest } from "../../../api/http/request/access-log.ts";
+import { type Gate, nobody } from "../../../api/http/request/caller.ts";
+import { type HttpServices, header, respondInternalError } from "../../../api/http/request/http-context.ts";
+import { requestIdHeader } from "../../../api/http/request/request-id.ts";
 import { answerPreflight, type Cors } from "../connections/cors.ts";
-import { DirectExchange } from "../connections/direct-exchange.ts";
+import { DirectHttpContext } from "../connections/direct-context.ts";
 import type { AnswerDirectly, SendReply } from "../connections/http-connection.ts";
 import type { RequestHead } from "../connections/request-head.ts";
 import type { FindCachedReply } from "../reads/cached-replies.ts";
 import type { Router } from "./router.ts";
 
-interface DirectHost extends ExchangeHost {
+interface DirectHost extends HttpServices {
   readonly router: Router;
   readonly gate: Gate;
   readonly cors: Cors | undefined;
@@ -52,7 +52,7 @@ export function createDirectAnswers(host: DirectHost, findCachedReply: FindCache
     const preflight = cors?.preflight(head);
     if (preflight?.isAllowed) {
       const send = withId(head, sendWithCors, accessLog?.begin(head.requestId, head.method));
-      answerPreflight(new DirectExchange(send, head, body, peer, undefined, nobody, host), preflight);
+      answerPreflight(new DirectHttpContext(send, head, body, peer, undefined, nobody, host), preflight);
       return true;
     }
     const found = head.method === "POST" ? router.findDirect(head.url) : undefined;
@@ -64,14 +64,14 @@ export function createDirectAnswers(host: DirectHost, findCachedReply: FindCache
     // A request that is left to Node's server must not be traced here too, so its record begins only now.
     const logged = accessLog?.begin(head.requestId, head.method);
     const send = withId(head, sendWithCors, logged);
-    const exchange = new DirectExchange(send, head, body, peer, found.route, caller, host);
-    exchange.logged = logged;
+    const http = new DirectHttpContext(send, head, body, peer, found.route, caller, host);
+    http.logged = logged;
     logged?.routed(found.route, found.segment);
     logged?.admitted(caller);
     try {
-      found.route.handle(exchange, found.segment, "");
+      found.route.handle(http, found.segment, "");
     } catch (error) {
-      respondInternalError(exchange);
+      respondInternalError(http);
       host.fatal(error);
     }
     return true;

@@ -6,19 +6,19 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Dialect } from "../../../api/dialects/dialect.ts";
 import { createDialectHandler, translatedBy } from "../../../api/dialects/dialect-handler.ts";
-import { AccessLog } from "../../../api/http/exchange/access-log.ts";
-import { openly, visitors } from "../../../api/http/exchange/caller.ts";
+import { AccessLog } from "../../../api/http/request/access-log.ts";
+import { openly, visitors } from "../../../api/http/request/caller.ts";
 import {
   admit,
-  HttpExchange,
   header,
+  NodeHttpContext,
   respond,
   respondInternalError,
   respondProblem,
   type Serve,
-} from "../../../api/http/exchange/http-exchange.ts";
-import { describeValue, malformed, type Problem, problem } from "../../../api/http/exchange/problem.ts";
-import { requestIdHeader, usableRequestId } from "../../../api/http/exchange/request-id.ts";
+} from "../../../api/http/request/http-context.ts";
+import { describeValue, malformed, type Problem, problem } from "../../../api/http/request/problem.ts";
+import { requestIdHeader, usableRequestId } from "../../../api/http/request/request-id.ts";
 import { splitUrl, withoutTrailingSlash } from "../../../api/http/schemas/url.ts";
 import type { Address } from "../../../lib/net/address.ts";
 import type { RequestRecord } from "../../../protocol/process.ts";
@@ -46,7 +46,7 @@ interface HttpOptions extends CacheContext, Pick<ListenerOptions, "tls" | "keepA
   /** Set if there is an access log. */
   readonly logRequest: ((record: RequestRecord) => void) | undefined;
   readonly tracer: RequestTracer;
-  answerUnknownPath(exchange: HttpExchange, path: string, showsProcesses: boolean): void;
+  answerUnknownPath(http: NodeHttpContext, path: string, showsProcesses: boolean): void;
   fatal(error: unknown): void;
 }
 
@@ -78,7 +78,7 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
 
   const refuse = (request: IncomingMessage, response: ServerResponse, why: Problem): void => {
     identify(request, response);
-    respondProblem(new HttpExchange(request, response, options), why);
+    respondProblem(new NodeHttpContext(request, response, options), why);
   };
 
   const answer = (request: IncomingMessage, response: ServerResponse): void => {
@@ -86,19 +86,19 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
     for (const [name, value] of cors?.headers(request) ?? []) response.setHeader(name, value);
     const preflight = cors?.preflight(request);
     if (preflight !== undefined) {
-      answerPreflight(new HttpExchange(request, response, options), preflight);
+      answerPreflight(new NodeHttpContext(request, response, options), preflight);
       return;
     }
     if (request.httpVersion === "1.1" && header(request, "host") === undefined) {
       response.setHeader("Connection", "close");
-      respondProblem(new HttpExchange(request, response, options), missingHost);
+      respondProblem(new NodeHttpContext(request, response, options), missingHost);
       return;
     }
     const url = withoutTrailingSlash(request.url ?? "");
     request.url = url;
     if (answerInDialect?.(request, response)) return;
     if (request.method === "GET" && answerFromCache(url, request, response)) return;
-    serve(new HttpExchange(request, response, options), request.method, url);
+    serve(new NodeHttpContext(request, response, options), request.method, url);
   };
 
   return openHttpListener({ address, connections, tls, keepAliveMs, answer, answerDirectly, refuse, now });
@@ -108,38 +108,37 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
 const pages = openly("read");
 
 function createServe({ gate, answerUnknownPath, fatal }: HttpOptions, router: Router): Serve {
-  const answerUnrouted = (exchange: HttpExchange, method: string | undefined, path: string): void => {
+  const answerUnrouted = (http: NodeHttpContext, method: string | undefined, path: string): void => {
     if (method === "GET" && path === "/favicon.ico")
-      return respond(exchange, 200, blankIcon, [], "image/svg+xml");
+      return respond(http, 200, blankIcon, [], "image/svg+xml");
     const allow = router.methodsAt(path).join(", ");
     if (allow === "")
       return answerUnknownPath(
-        exchange,
+        http,
         path.replace(/^\/api(?=\/)/, ""),
-        exchange.caller.lacks(pages) === undefined,
+        http.caller.lacks(pages) === undefined,
       );
     const refusal = problem("method-not-allowed", `${method} is not allowed here; use ${allow}.`);
-    return respondProblem(exchange, refusal, ["allow", allow]);
+    return respondProblem(http, refusal, ["allow", allow]);
   };
-  return (exchange, method, url) => {
+  return (http, method, url) => {
     const { path, query } = splitUrl(url);
     let found: RouteMatch | undefined;
     try {
       found = router.find(method, path);
     } catch {
-      return respondProblem(exchange, malformed(`the path has a malformed %-escape: ${describeValue(url)}`));
+      return respondProblem(http, malformed(`the path has a malformed %-escape: ${describeValue(url)}`));
     }
-    if (found === undefined)
-      return admit(gate, exchange, visitors, () => answerUnrouted(exchange, method, path));
+    if (found === undefined) return admit(gate, http, visitors, () => answerUnrouted(http, method, path));
     const { route, segment } = found;
-    exchange.route = route;
-    exchange.logged?.routed(route, segment);
-    if (method === "GET") exchange.readers = route.allow;
-    return admit(gate, exchange, route.allow, () => {
+    http.route = route;
+    http.logged?.routed(route, segment);
+    if (method === "GET") http.readers = route.allow;
+    return admit(gate, http, route.allow, () => {
       try {
-        route.handle(exchange, segment, query);
+        route.handle(http, segment, query);
       } catch (error) {
-        respondInternalError(exchange);
+        respondInternalError(http);
         fatal(error);
       }
     });

@@ -1,12 +1,12 @@
 /** The front-end's metrics as samples, which its supervisor collects. */
 
+import type { FeatureSample } from "../../../api/http/feature-api.ts";
 import type {
   ChangeCounter,
   ChangeCounts,
   MeteredRoute,
   Metrics,
-} from "../../../api/http/exchange/metrics.ts";
-import type { FeatureSample } from "../../../api/http/feature-api.ts";
+} from "../../../api/http/request/metrics.ts";
 import { featureMetrics } from "../../../api/routes/index.ts";
 import { present } from "../../../lib/assert.ts";
 import type { DurationHistogram } from "../../../lib/duration-histogram.ts";

@@ -3,15 +3,15 @@
  * description, and pages for browsers.
  */
 
-import { everybody, openly, visitors } from "../../../api/http/exchange/caller.ts";
+import { everybody, openly, visitors } from "../../../api/http/request/caller.ts";
 import {
-  type HttpExchange,
   header,
+  type NodeHttpContext,
   respond,
   respondData,
   respondProblem,
-} from "../../../api/http/exchange/http-exchange.ts";
-import { describeValue, noLeader, problem, starting } from "../../../api/http/exchange/problem.ts";
+} from "../../../api/http/request/http-context.ts";
+import { describeValue, noLeader, problem, starting } from "../../../api/http/request/problem.ts";
 import type { Route } from "../../../api/http/route.ts";
 import { route } from "../../../api/http/route.ts";
 import {
@@ -69,12 +69,12 @@ const withoutPrivateTexts = (name: string, value: unknown): unknown =>
     ? undefined
     : value;
 
-function respondPage(exchange: HttpExchange, { html, policy }: Page): void {
-  respond(exchange, 200, html, ["content-security-policy", policy], "text/html; charset=utf-8");
+function respondPage(http: NodeHttpContext, { html, policy }: Page): void {
+  respond(http, 200, html, ["content-security-policy", policy], "text/html; charset=utf-8");
 }
 
 /** Whether a browser asks: `Accept` includes HTML. */
-function isBrowser({ request }: HttpExchange): boolean {
+function isBrowser({ request }: NodeHttpContext): boolean {
   return /(?:^|[,\s])text\/html(?:[;,\s]|$)/i.test(header(request, "accept") ?? "");
 }
 
@@ -124,14 +124,14 @@ export const operationRoutes: readonly Route<Operations>[] = [
     reply: data(reply({ leader: string, id: integer, port: integer, term: integer })),
     errors: ["unavailable"],
     handle({
-      exchange,
+      http,
       context: {
         replicas: { leader },
       },
     }) {
-      if (leader === undefined) return respondProblem(exchange, noLeader.withoutKey);
+      if (leader === undefined) return respondProblem(http, noLeader.withoutKey);
       const { name, id, port } = leader.address;
-      return respondData(exchange, JSON.stringify({ leader: name, id, port, term: leader.term }));
+      return respondData(http, JSON.stringify({ leader: name, id, port, term: leader.term }));
     },
   }),
   route("GET /cluster", {
@@ -139,10 +139,10 @@ export const operationRoutes: readonly Route<Operations>[] = [
     allow: openly("read"),
     reply: data(clusterReply),
     errors: ["unavailable"],
-    handle({ exchange }, { supervisor }: Operations) {
+    handle({ http }, { supervisor }: Operations) {
       supervisor.cluster().then(
-        (cluster) => respondData(exchange, JSON.stringify(cluster, withoutPrivateTexts)),
-        () => respondProblem(exchange, supervisorUnavailable),
+        (cluster) => respondData(http, JSON.stringify(cluster, withoutPrivateTexts)),
+        () => respondProblem(http, supervisorUnavailable),
       );
     },
   }),
@@ -150,7 +150,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
     summary: "Whether the process runs.",
     allow: everybody,
     reply: health,
-    handle: ({ exchange }) => respondData(exchange, `{"status":"live"}`),
+    handle: ({ http }) => respondData(http, `{"status":"live"}`),
   }),
   route("GET /readyz", {
     summary:
@@ -158,13 +158,13 @@ export const operationRoutes: readonly Route<Operations>[] = [
     allow: everybody,
     reply: health,
     errors: ["unavailable"],
-    handle({ exchange, context: { replicas, sessionKeeper } }, { isStopping, isDraining }: Operations) {
-      if (isStopping()) respondProblem(exchange, problem("unavailable", "The front-end is stopping."));
-      else if (isDraining()) respondProblem(exchange, draining);
-      else if (sessionKeeper.session === undefined) respondProblem(exchange, starting);
-      else if (replicas.leader === undefined) respondProblem(exchange, noLeader.withoutKey);
-      else if (replicas.isLeaderStalled) respondProblem(exchange, leaderStalled);
-      else respondData(exchange, `{"status":"ready"}`);
+    handle({ http, context: { replicas, sessionKeeper } }, { isStopping, isDraining }: Operations) {
+      if (isStopping()) respondProblem(http, problem("unavailable", "The front-end is stopping."));
+      else if (isDraining()) respondProblem(http, draining);
+      else if (sessionKeeper.session === undefined) respondProblem(http, starting);
+      else if (replicas.leader === undefined) respondProblem(http, noLeader.withoutKey);
+      else if (replicas.isLeaderStalled) respondProblem(http, leaderStalled);
+      else respondData(http, `{"status":"ready"}`);
     },
   }),
   route("GET /metrics", {
@@ -172,10 +172,10 @@ export const operationRoutes: readonly Route<Operations>[] = [
     allow: openly("read"),
     reply: { "text/plain": string },
     errors: ["unavailable"],
-    handle({ exchange }, { supervisor }: Operations) {
+    handle({ http }, { supervisor }: Operations) {
       supervisor.metrics().then(
-        (processes) => respond(exchange, 200, renderMetrics(processes), [], metricsType),
-        () => respondProblem(exchange, supervisorUnavailable),
+        (processes) => respond(http, 200, renderMetrics(processes), [], metricsType),
+        () => respondProblem(http, supervisorUnavailable),
       );
     },
   }),
@@ -184,10 +184,10 @@ export const operationRoutes: readonly Route<Operations>[] = [
     allow: visitors,
     reply: described({ type: "object" }),
     errors: ["not-found"],
-    handle({ exchange }, { description }: Operations) {
+    handle({ http }, { description }: Operations) {
       description().then(
-        (json) => respond(exchange, 200, json),
-        () => respondProblem(exchange, notInstalled),
+        (json) => respond(http, 200, json),
+        () => respondProblem(http, notInstalled),
       );
     },
   }),
@@ -196,12 +196,12 @@ export const operationRoutes: readonly Route<Operations>[] = [
     allow: visitors,
     reply: { "text/html": string },
     errors: ["not-found"],
-    handle({ exchange }, { htmlPages }: Operations) {
+    handle({ http }, { htmlPages }: Operations) {
       htmlPages()
-        .then(({ referencePage }) => referencePage(exchange.request.url?.includes("/-/openapi") ? "../" : ""))
+        .then(({ referencePage }) => referencePage(http.request.url?.includes("/-/openapi") ? "../" : ""))
         .then(
-          (page) => respondPage(exchange, page),
-          () => respondProblem(exchange, notInstalled),
+          (page) => respondPage(http, page),
+          () => respondProblem(http, notInstalled),
         );
     },
   }),
@@ -210,17 +210,17 @@ export const operationRoutes: readonly Route<Operations>[] = [
 /** Answers a request for a path that the API does not have: a browser may get an HTML page. */
 export function answerUnknownPath(
   { supervisor, resource, htmlPages }: Operations,
-  exchange: HttpExchange,
+  http: NodeHttpContext,
   path: string,
   showsProcesses: boolean,
 ): void {
   const notFound = problem("not-found", `There is nothing at ${describeValue(path)}. See /openapi.json.`);
-  const reads = exchange.request.method === "GET" || exchange.request.method === "HEAD";
-  if (!reads || !isBrowser(exchange)) return respondProblem(exchange, notFound);
+  const reads = http.request.method === "GET" || http.request.method === "HEAD";
+  if (!reads || !isBrowser(http)) return respondProblem(http, notFound);
   return void htmlPages()
     .then(({ pageAt }) => pageAt(path, { resource, supervisor: showsProcesses ? supervisor : undefined }))
     .then(
-      (page) => (page === undefined ? respondProblem(exchange, notFound) : respondPage(exchange, page)),
-      () => respondProblem(exchange, notInstalled),
+      (page) => (page === undefined ? respondProblem(http, notFound) : respondPage(http, page)),
+      () => respondProblem(http, notInstalled),
     );
 }

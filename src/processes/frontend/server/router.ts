@@ -3,15 +3,15 @@
  * route's, such as `keys`. The items keep it, except under `/api/-`, where they can always be called `items`.
  */
 
-import type { HttpExchange, WholeExchange } from "../../../api/http/exchange/http-exchange.ts";
+import type { BufferedHttpContext, NodeHttpContext } from "../../../api/http/request/http-context.ts";
 import type { Route } from "../../../api/http/route.ts";
 import type { RouteContext } from "../../../api/http/route-context.ts";
 
 /** A route in one front-end. Its path has the market's word for items. */
 export interface ServedRoute extends Pick<Route, "method" | "path" | "allow" | "isDirect" | "since"> {
   readonly isOfItems: boolean;
-  /** Only a direct route may be given a `WholeExchange`. See `Route.serve` for the other arguments. */
-  handle(exchange: HttpExchange | WholeExchange, segment: string, query: string): void;
+  /** Only a direct route may be given a `BufferedHttpContext`. See `Route.serve` for the other arguments. */
+  handle(http: NodeHttpContext | BufferedHttpContext, segment: string, query: string): void;
 }
 
 /** `part`: what the route's feature keeps in this front-end. */
@@ -25,8 +25,8 @@ export function serveRoute(
     ...route,
     path: route.path.replace("{items}", resource),
     isOfItems: route.path.includes("{items}"),
-    handle: (exchange, segment, query) =>
-      route.serve(exchange as HttpExchange, segment, query, context, part as never),
+    handle: (http, segment, query) =>
+      route.serve(http as NodeHttpContext, segment, query, context, part as never),
   };
 }
 

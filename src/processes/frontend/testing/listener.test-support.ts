@@ -1,6 +1,6 @@
 /** The front-end's listener with a test's own handlers. */
 import type { TestContext } from "node:test";
-import { httpLimits } from "../../../api/http/exchange/limits.ts";
+import { httpLimits } from "../../../api/http/request/limits.ts";
 import { ClientConnections } from "../connections/client-connections.ts";
 import { type HttpListener, type ListenerOptions, openHttpListener } from "../connections/http-listener.ts";
 

@@ -3,8 +3,8 @@
  * While nobody watches, a request costs it the reading of one flag.
  */
 
-import type { LoggedRequest } from "../../../api/http/exchange/access-log.ts";
 import type { Content } from "../../../api/http/reads/item-read.ts";
+import type { LoggedRequest } from "../../../api/http/request/access-log.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { ProcessHost, RequestRecord } from "../../../protocol/process.ts";
 import { excerpt, type Found, type TracedRequest, traceId } from "../../../protocol/request-events.ts";

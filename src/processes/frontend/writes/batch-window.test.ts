@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { batchLimits } from "../../../api/http/exchange/limits.ts";
+import { batchLimits } from "../../../api/http/request/limits.ts";
 import type { AdmittedBatch } from "../../../api/http/services/batch-scheduler.ts";
 import { ChangeMonitor, pacingLimits } from "../../../lib/pacing.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";

@@ -5,7 +5,7 @@
  * (market/values/work.ts).
  */
 import { setImmediate, setTimeout } from "node:timers/promises";
-import { batchLimits } from "../../../api/http/exchange/limits.ts";
+import { batchLimits } from "../../../api/http/request/limits.ts";
 import type { AdmittedBatch, BatchScheduler } from "../../../api/http/services/batch-scheduler.ts";
 import { type ChangeMonitor, Pacer, pacingLimits, type UnfinishedWork } from "../../../lib/pacing.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";

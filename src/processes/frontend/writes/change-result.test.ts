@@ -1,7 +1,7 @@
 /** What a client is told of an order if something went wrong, and how long its key stays valid. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { notSubmitted, outcomeUnknown } from "../../../api/http/exchange/problem.ts";
+import { notSubmitted, outcomeUnknown } from "../../../api/http/request/problem.ts";
 import { settleSequences } from "../../../api/http/writes/change-result.ts";
 import { sessionRequestId } from "../../../api/http/writes/idempotency-keys.ts";
 import { encodeCommand } from "../../../app/schema.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
-import { sessionLimits } from "../../../api/http/exchange/limits.ts";
+import { sessionLimits } from "../../../api/http/request/limits.ts";
 import type { OnSettled } from "../../../api/http/services/replica-client.ts";
 import { decodeCommand, encodeCommand, encodeReply } from "../../../app/schema.ts";
 import { position, sessionId } from "../../../lib/units.ts";

@@ -7,7 +7,7 @@
  * reply arrived.
  */
 
-import { sessionLimits } from "../../../api/http/exchange/limits.ts";
+import { sessionLimits } from "../../../api/http/request/limits.ts";
 import type { OpenSession } from "../../../api/http/services/sessions.ts";
 import type { CommandOf } from "../../../app/schema.ts";
 import type { SessionId } from "../../../lib/units.ts";

@@ -215,7 +215,7 @@ export class Supervisor {
     return this.#drainingSinceMs !== undefined;
   }
 
-  /** Tells the front-ends. The replicas follow after the next exchanges with the other hosts (hosts/leader-advice.ts). */
+  /** Tells the front-ends. The replicas follow after the next syncs with the other hosts (hosts/leader-advice.ts). */
   setDraining(on: boolean): void {
     if (on === this.isDraining) return;
     this.#drainingSinceMs = on ? performance.now() : undefined;

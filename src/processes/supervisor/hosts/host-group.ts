@@ -68,7 +68,7 @@ export class HostGroup implements Elsewhere {
       engine: this.#engine,
       self: () => this.#record(),
       answers: (record) => this.#others.answers(record),
-      exchanged: (self, others) => this.#exchanged(self, others),
+      synced: (self, others) => this.#synced(self, others),
     });
     supervisor.elsewhere = this;
   }
@@ -198,7 +198,7 @@ export class HostGroup implements Elsewhere {
     };
   }
 
-  #exchanged(self: Omit<HostRecord, "beat">, hosts: readonly KnownHost[]): void {
+  #synced(self: Omit<HostRecord, "beat">, hosts: readonly KnownHost[]): void {
     const { supervisor, name } = this.#options;
     // An older record says nothing: it is as old as the log beside it.
     for (const { record, isCurrent } of hosts) if (isCurrent) supervisor.reached(record.highestPosition ?? 0);

@@ -38,8 +38,8 @@ export interface HostRegistryOptions {
   readonly self: () => Promise<Omit<HostRecord, "beat">>;
   /** Resolves to whether the host answers a direct request. */
   readonly answers: (record: HostRecord) => Promise<boolean>;
-  /** Called after each exchange, whether the engine answered or not. */
-  readonly exchanged: (self: Omit<HostRecord, "beat">, others: readonly KnownHost[]) => void;
+  /** Called after each sync, whether the engine answered or not. */
+  readonly synced: (self: Omit<HostRecord, "beat">, others: readonly KnownHost[]) => void;
 }
 
 const never = Number.NEGATIVE_INFINITY;
@@ -68,9 +68,9 @@ export class HostRegistry {
     });
   }
 
-  /** Resolves after the first exchange. Then repeats it. */
+  /** Resolves after the first sync. Then repeats it. */
   async start(): Promise<void> {
-    await this.#exchange();
+    await this.#sync();
     if (!this.#closed) this.#timer = setTimeout(() => void this.start(), renewMs);
   }
 
@@ -86,8 +86,8 @@ export class HostRegistry {
     await this.#options.engine.close();
   }
 
-  async #exchange(): Promise<void> {
-    const { engine, exchanged } = this.#options;
+  async #sync(): Promise<void> {
+    const { engine, synced } = this.#options;
     const self = await this.#options.self();
     // A full engine refuses writes, and still answers reads.
     await engine
@@ -109,7 +109,7 @@ export class HostRegistry {
       this.#readAt = readAt;
     }
     for (const observed of this.#observed.values()) void this.#askIfSilent(observed);
-    if (!this.#closed) exchanged(self, this.others);
+    if (!this.#closed) synced(self, this.others);
   }
 
   #observe(record: HostRecord): void {

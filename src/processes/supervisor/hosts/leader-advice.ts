@@ -1,4 +1,4 @@
-/** Tells the replicas of this host, after each exchange with the other hosts, whether they should lead (fitness.ts). */
+/** Tells the replicas of this host, after each sync with the other hosts, whether they should lead (fitness.ts). */
 import type { Fitness } from "../../../protocol/process.ts";
 import { newHostPosition } from "../data-directory/highest-position.ts";
 import type { HostRecord } from "../data-directory/host-record.ts";
@@ -9,7 +9,7 @@ import { currentForMs, type KnownHost } from "./host-registry.ts";
 const poorRoundsMin = 3;
 
 /**
- * The exchange, of those in a row with a successor, in which a draining host hands over. It waits for one, so that hosts
+ * The sync, of those in a row with a successor, in which a draining host hands over. It waits for one, so that hosts
  * which begin to drain together learn of each other first. Its replicas are `unfit` for this one round, because a last resort
  * that has recently given way would not resign. Afterwards they are a last resort, in case the successor does not take over.
  */
@@ -29,9 +29,9 @@ const isOlder = ({ record }: KnownHost): boolean => record.highestPosition !== n
 
 export class LeaderAdvice {
   readonly #startedAt = performance.now();
-  /** For each replica, the number of exchanges in a row in which another one was reached better. */
+  /** For each replica, the number of syncs in a row in which another one was reached better. */
   readonly #poorRounds = new Map<number, number>();
-  /** The number of exchanges in a row in which this host was draining and had a successor. */
+  /** The number of syncs in a row in which this host was draining and had a successor. */
   #drainRounds = 0;
   #hasSuccessor = false;
   #isInformed = false;

@@ -15,7 +15,7 @@ import { acknowledgedLosses, readNote, standingWarnings, writeNote } from "./loc
 import { type MaintenanceRunner, MaintenanceSchedule } from "./maintenance-schedule.ts";
 import { Shipper, type ShipperHost } from "./shipper.ts";
 
-const exchangeNotesEveryMs = 1_000;
+const syncNotesEveryMs = 1_000;
 
 export interface ArchiverHost extends Pick<ShipperHost, "log" | "keptBytes" | "applied" | "writtenByLeader"> {
   /** The replica's name. */
@@ -34,7 +34,7 @@ interface Lag {
   readonly sinceMs: number;
 }
 
-/** `shipper.poll`, `maintain` and `exchangeNotes` are to be called several times a second. They never reject. */
+/** `shipper.poll`, `maintain` and `syncNotes` are to be called several times a second. They never reject. */
 export class Archiver {
   readonly shipper: Shipper;
   readonly #location: string;
@@ -101,7 +101,7 @@ export class Archiver {
   }
 
   /** Reads what other processes of this host have noted, and notes the lag for the next start. */
-  async exchangeNotes(): Promise<void> {
+  async syncNotes(): Promise<void> {
     const { notes, now } = this.#ports;
     if (now() < this.#notesDueMs) return;
     this.#notesDueMs = Number.POSITIVE_INFINITY;
@@ -119,7 +119,7 @@ export class Archiver {
     } catch {
       // The log and the store report a failing data directory.
     }
-    this.#notesDueMs = now() + exchangeNotesEveryMs;
+    this.#notesDueMs = now() + syncNotesEveryMs;
   }
 
   /** Ships what is left, until `timeout` resolves. */

@@ -51,7 +51,7 @@ export function startArchiver(config: ArchiveConfig, cluster: string, host: Arch
     isPrepared = true;
   });
   const timer = setInterval(() => {
-    void archiver.exchangeNotes();
+    void archiver.syncNotes();
     if (!isPrepared) return;
     void archiver.shipper.poll();
     void archiver.maintain();

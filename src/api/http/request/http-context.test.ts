@@ -3,18 +3,18 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { raw } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { HttpExchange, respond } from "./http-exchange.ts";
+import { NodeHttpContext, respond } from "./http-context.ts";
 import { createMetrics } from "./metrics.ts";
 
 test("a reply that is ready before its turn follows its request's `100 Continue`, as text and as bytes", async (t) => {
   const context = { metrics: createMetrics([], []), now: () => performance.now() };
   const text = '{"data":[]}';
   const bodies = [text, text, Buffer.from(text)];
-  const exchanges: HttpExchange[] = [];
+  const requests: NodeHttpContext[] = [];
   const server = createServer((request, response) => {
-    exchanges.push(new HttpExchange(request, response, context));
-    if (exchanges.length < bodies.length) return;
-    for (const body of bodies.toReversed()) respond(exchanges.pop() as HttpExchange, 200, body);
+    requests.push(new NodeHttpContext(request, response, context));
+    if (requests.length < bodies.length) return;
+    for (const body of bodies.toReversed()) respond(requests.pop() as NodeHttpContext, 200, body);
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   t.after(() => server.close());

@@ -17,7 +17,7 @@ import { changeFailed, internalError, type Problem, renderProblem } from "./prob
 import { admitReply, isDisconnected, tooManyUnreadReplies } from "./unread-replies.ts";
 
 /** A request and the means to answer it: what the handlers of short requests need. */
-export interface Exchange {
+export interface HttpContext {
   readonly request: { readonly rawHeaders: readonly string[] };
   readonly peer?: Peer;
   readonly metrics: Metrics;
@@ -48,17 +48,17 @@ export interface Exchange {
 }
 
 /** The same for a request whose body arrived together with its head. */
-export interface WholeExchange extends Exchange {
+export interface BufferedHttpContext extends HttpContext {
   readonly body: Buffer;
 }
 
-/** What the exchanges of a front-end share. */
-export interface ExchangeHost extends Pick<Exchange, "metrics" | "now"> {
+/** What the requests of a front-end share. */
+export interface HttpServices extends Pick<HttpContext, "metrics" | "now"> {
   readonly accessLog?: AccessLog | undefined;
 }
 
 /** A request that is served with Node's own request and response objects. */
-export class HttpExchange implements Exchange {
+export class NodeHttpContext implements HttpContext {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly metrics: Metrics;
@@ -72,7 +72,7 @@ export class HttpExchange implements Exchange {
   key: string | undefined;
   readonly logged: LoggedRequest | undefined;
 
-  constructor(request: IncomingMessage, response: ServerResponse, { metrics, now, accessLog }: ExchangeHost) {
+  constructor(request: IncomingMessage, response: ServerResponse, { metrics, now, accessLog }: HttpServices) {
     this.request = request;
     this.response = response;
     this.metrics = metrics;
@@ -99,7 +99,7 @@ export class HttpExchange implements Exchange {
 }
 
 /** Answers a request of the API. `method` and `url` are the API's, not a dialect's. */
-export type Serve = (exchange: HttpExchange, method: string | undefined, url: string) => void;
+export type Serve = (http: NodeHttpContext, method: string | undefined, url: string) => void;
 
 /** Translates between the API and a client that speaks a dialect (dialects/dialect-handler.ts). */
 export interface DialectTranslator {
@@ -134,33 +134,33 @@ export const jsonType = "application/json; charset=utf-8";
  * the time counts as the front-end's.
  */
 export function respond(
-  exchange: Exchange,
+  http: HttpContext,
   status: number,
   body: string | Uint8Array,
   headers: string[] = [],
   type: string = jsonType,
 ): void {
-  const { startedMs, translator, metrics, readers } = exchange;
-  const lacking = status === 200 && readers !== undefined ? exchange.caller.lacks(readers) : undefined;
-  if (lacking !== undefined || !exchange.admits(body.length)) {
-    respondProblem(exchange, lacking ?? tooManyUnreadReplies);
+  const { startedMs, translator, metrics, readers } = http;
+  const lacking = status === 200 && readers !== undefined ? http.caller.lacks(readers) : undefined;
+  if (lacking !== undefined || !http.admits(body.length)) {
+    respondProblem(http, lacking ?? tooManyUnreadReplies);
     return;
   }
-  const nowMs = exchange.now();
-  countDuration(metrics, exchange.route, nowMs - startedMs);
+  const nowMs = http.now();
+  countDuration(metrics, http.route, nowMs - startedMs);
   if (!headers.includes("server-timing")) headers.push("server-timing", serverTiming(nowMs, startedMs, {}));
   if (translator === undefined) {
-    exchange.send(status, body, headers, type);
+    http.send(status, body, headers, type);
   } else {
     const translated = translator.translate(
       status,
       typeof body === "string" ? body : Buffer.from(body).toString(),
     );
     headers.push(...(translated.headers ?? []));
-    exchange.send(translated.status, translated.body, headers, translated.type);
+    http.send(translated.status, translated.body, headers, translated.type);
   }
-  const { onAnswered } = exchange;
-  exchange.onAnswered = undefined;
+  const { onAnswered } = http;
+  http.onAnswered = undefined;
   onAnswered?.();
 }
 
@@ -169,32 +169,32 @@ export function respond(
  * the last one, and after `pause`. Resolves when everything is written or the client has gone.
  */
 export async function respondInParts(
-  exchange: HttpExchange,
+  http: NodeHttpContext,
   status: number,
   parts: readonly Uint8Array[],
   headers: string[],
   pause: () => Promise<void> = setImmediate,
 ): Promise<void> {
-  const { request, response, translator, startedMs, metrics } = exchange;
+  const { request, response, translator, startedMs, metrics } = http;
   const [only = ""] = parts;
   if (translator !== undefined || parts.length <= 1) {
-    respond(exchange, status, translator === undefined ? only : Buffer.concat(parts), headers);
+    respond(http, status, translator === undefined ? only : Buffer.concat(parts), headers);
     return;
   }
-  countDuration(metrics, exchange.route, exchange.now() - startedMs);
+  countDuration(metrics, http.route, http.now() - startedMs);
   let length = 1;
   for (const part of parts) length += part.length;
   headers.push("cache-control", cacheControl, "content-type", jsonType, "content-length", String(length));
   response.writeHead(status, headers);
   sendHead(response);
   // This answers a change, so it is never refused.
-  admitReply(exchange, length);
+  admitReply(http, length);
   for (const part of parts) {
-    if (isDisconnected(exchange)) return;
+    if (isDisconnected(http)) return;
     if (!response.write(part)) await whenDrained(response, request.socket);
     await pause();
   }
-  if (!isDisconnected(exchange)) response.end("\n");
+  if (!isDisconnected(http)) response.end("\n");
 }
 
 /** Resolves when the response can take more, or its connection is closed. */
@@ -248,12 +248,12 @@ function send(
  * Whether the server has already sent the connection's last reply. A request that is complete only after that must not be processed
  * (RFC 9112, section 9.6): after a 408 the client repeats it on another connection.
  */
-export function isLastReplySent({ request }: Pick<HttpExchange, "request">): boolean {
+export function isLastReplySent({ request }: Pick<NodeHttpContext, "request">): boolean {
   return request.socket.writableEnded;
 }
 
 /** When a read fails, however often it is retried. */
-export function readDeadlineMs({ startedMs }: Exchange): number {
+export function readDeadlineMs({ startedMs }: HttpContext): number {
   return startedMs + orderTimes.readDeadlineMs;
 }
 
@@ -262,8 +262,8 @@ export function withPosition(headers: string[], position: Position): string[] {
   return headers;
 }
 
-export function respondData(exchange: Exchange, data: string, headers: string[] = []): void {
-  respond(exchange, 200, `{"data":${data}}`, headers);
+export function respondData(http: HttpContext, data: string, headers: string[] = []): void {
+  respond(http, 200, `{"data":${data}}`, headers);
 }
 
 /** RFC 6750, section 3: at least one parameter, and `error` only if the request had a token. */
@@ -271,47 +271,47 @@ function challenge({ reason }: Problem): string {
   return `Bearer realm="bazaar"${reason === "invalid-token" ? ', error="invalid_token"' : ""}`;
 }
 
-export function respondProblem(exchange: Exchange, problem: Problem, headers: string[] = []): void {
-  countError(exchange.metrics, problem);
-  if (exchange.logged !== undefined) exchange.logged.reason = problem.reason;
+export function respondProblem(http: HttpContext, problem: Problem, headers: string[] = []): void {
+  countError(http.metrics, problem);
+  if (http.logged !== undefined) http.logged.reason = problem.reason;
   if (problem.headers !== undefined) headers.push(...problem.headers);
   else if (problem.status === 503 || problem.status === 429) headers.push("retry-after", "1");
   if (problem.status === 401) headers.push("www-authenticate", challenge(problem));
-  respond(exchange, problem.status, renderProblem(problem), headers);
+  respond(http, problem.status, renderProblem(problem), headers);
 }
 
 /**
  * Answers a request whose handler has thrown, unless its reply has begun. Handlers answer expected errors themselves, so
  * this is a broken invariant, and the caller must end the process.
  */
-export function respondInternalError(exchange: Exchange): void {
-  const { key, isAnswered } = exchange;
+export function respondInternalError(http: HttpContext): void {
+  const { key, isAnswered } = http;
   if (isAnswered) return;
-  if (key === undefined) respondProblem(exchange, internalError);
-  else respondProblem(exchange, changeFailed, ["idempotency-key", key]);
+  if (key === undefined) respondProblem(http, internalError);
+  else respondProblem(http, changeFailed, ["idempotency-key", key]);
 }
 
 /** Runs a later step of a request. If it throws, the client gets a 500 before the exception ends the process. */
-export function runStep(exchange: Exchange, step: () => void): void {
+export function runStep(http: HttpContext, step: () => void): void {
   try {
     step();
   } catch (error) {
-    respondInternalError(exchange);
+    respondInternalError(http);
     throw error;
   }
 }
 
 /** Answers a request that was refused before anything was submitted. */
-export function reject(exchange: Exchange, problem: Problem): void {
-  exchange.metrics.rejected++;
-  respondProblem(exchange, problem);
+export function reject(http: HttpContext, problem: Problem): void {
+  http.metrics.rejected++;
+  respondProblem(http, problem);
 }
 
 /**
  * The value of a header, without creating an object of all headers. `name` is in lower case. The values of a
  * repeated header are joined with a comma and a space, as HTTP defines.
  */
-export function header(request: Exchange["request"], name: string): string | undefined {
+export function header(request: HttpContext["request"], name: string): string | undefined {
   const raw = request.rawHeaders;
   let value: string | undefined;
   for (let i = 0; i < raw.length; i += 2) {
@@ -349,18 +349,18 @@ export function serverTiming(nowMs: number, startedMs: number, { orderMs, catalo
 }
 
 /** The `Server-Timing` header of a request that spent all its time waiting for order replicas. */
-export function orderTierTiming({ startedMs, now }: Exchange): string[] {
+export function orderTierTiming({ startedMs, now }: HttpContext): string[] {
   const nowMs = now();
   return ["server-timing", serverTiming(nowMs, startedMs, { orderMs: nowMs - startedMs })];
 }
 
 /** Calls `then` if the gate lets the request pass, and otherwise answers it. */
-export function admit(gate: Gate, exchange: HttpExchange, allow: Allow, then: () => void): void {
-  const { request } = exchange;
+export function admit(gate: Gate, http: NodeHttpContext, allow: Allow, then: () => void): void {
+  const { request } = http;
   gate.decide(request, request.socket, allow, (verdict) => {
-    if ("status" in verdict) return respondProblem(exchange, verdict);
-    exchange.caller = verdict;
-    exchange.logged?.admitted(verdict);
+    if ("status" in verdict) return respondProblem(http, verdict);
+    http.caller = verdict;
+    http.logged?.admitted(verdict);
     // The client may have left while the gate waited. Its body would never end.
     return request.socket.destroyed ? undefined : then();
   });

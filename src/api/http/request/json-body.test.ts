@@ -8,7 +8,7 @@ import fc from "fast-check";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { fateOf, until, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { listenerFor } from "../../../processes/frontend/testing/listener.test-support.ts";
-import { HttpExchange } from "./http-exchange.ts";
+import { NodeHttpContext } from "./http-context.ts";
 import { readJson } from "./json-body.ts";
 import { JsonNesting } from "./json-nesting.ts";
 import { LargeBodyQueue } from "./large-body-queue.ts";
@@ -149,7 +149,7 @@ test("a body whose rest comes after its request timed out is not read", async (t
   const requests: string[] = [];
   const answer = (request: IncomingMessage, response: ServerResponse): void => {
     requests.push(`${request.method} ${request.url}`);
-    readJson(new HttpExchange(request, response, host), () => read++);
+    readJson(new NodeHttpContext(request, response, host), () => read++);
   };
   const { port } = await listenerFor(t, { answer }, timeouts);
   const socket = connect(port, "127.0.0.1");

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import type { DialectName } from "../../src/protocol/dialects.ts";
 
-export interface DocumentedExchange {
+export interface DocumentedCall {
   /** `METHOD /path`. */
   readonly ask: string;
   readonly body?: unknown;
@@ -22,18 +22,18 @@ export interface DocumentedExchange {
 export interface Conversation {
   /** The Content-Type that these clients send; undefined: none. */
   readonly contentType?: string;
-  readonly exchanges: readonly DocumentedExchange[];
+  readonly calls: readonly DocumentedCall[];
   /** When most order replicas are down. */
-  readonly leaderless: readonly DocumentedExchange[];
+  readonly leaderless: readonly DocumentedCall[];
 }
 
 /** Stands for the port of the order replica that leads. */
 const leaderPort = "the leader's port";
 
-const get = (path: string, reply: unknown, status = 200): DocumentedExchange => {
+const get = (path: string, reply: unknown, status = 200): DocumentedCall => {
   return { ask: `GET ${path}`, status, reply };
 };
-const post = (path: string, body: object, reply: unknown, status = 200): DocumentedExchange => {
+const post = (path: string, body: object, reply: unknown, status = 200): DocumentedCall => {
   return { ask: `POST ${path}`, body, status, reply };
 };
 
@@ -47,7 +47,7 @@ const cooking = { id: 4, title: titles.cooking, topic: "gs", cost: 400 };
 const grade = { id: 1, title: titles.grade, topic: "ds", cost: 100 };
 const project = { id: 5, title: titles.project, topic: "ds", cost: 200 };
 const rpcs = { id: 2, title: titles.rpcs, topic: "ds", cost: 200 };
-const bought = ({ id, title }: { readonly id: number; readonly title: string }): DocumentedExchange =>
+const bought = ({ id, title }: { readonly id: number; readonly title: string }): DocumentedCall =>
   get(`/buy?item=${id}`, `Bought ${title}`);
 
 const boars = (quantity: number) => ({ data: { name: "BoarCo", price: 28.59, quantity } });
@@ -64,7 +64,7 @@ const failed = { order_no: -1, message: "Trade failed!" };
 export const conversations: Readonly<Record<DialectName, Conversation>> = {
   asterix: {
     contentType: "application/json",
-    exchanges: [
+    calls: [
       get("/stocks/BoarCo", boars(1_000)),
       post("/orders", boarOrder, { data: { transaction_number: 0 } }),
       get("/stocks/BoarCo", boars(966)),
@@ -98,7 +98,7 @@ export const conversations: Readonly<Record<DialectName, Conversation>> = {
 
   toystore: {
     contentType: "application/json",
-    exchanges: [
+    calls: [
       get("/products/fox", { name: "fox", qty: 100, cost: 9.99 }),
       get("/products/Lego", { name: "Lego", qty: 100, cost: 29.99 }),
       post("/orders", { name: "whale", qty: 1 }, { data: { order_number: 0 } }),
@@ -116,7 +116,7 @@ export const conversations: Readonly<Record<DialectName, Conversation>> = {
 
   pygmy: {
     contentType: "application/json",
-    exchanges: [
+    calls: [
       get("/search?topic=ds", { books: [grade, rpcs, project].map((book) => ({ ...book, stock: 5 })) }),
       get("/lookup?item=4", { books: [{ ...cooking, stock: 5 }] }),
       bought(cooking),
@@ -139,7 +139,7 @@ export const conversations: Readonly<Record<DialectName, Conversation>> = {
   },
 
   flask: {
-    exchanges: [
+    calls: [
       get("/stocks?stock_name=Stock1", { ...stock1, trade_volume: 0, quantity: 100 }),
       post("/orders", flaskOrder("buy", 3), { order_no: 0 }),
       post("/orders", flaskOrder("Sell", 2), { order_no: 1 }),
@@ -170,7 +170,7 @@ interface Heard {
 
 async function ask(
   url: string,
-  { ask, body }: Pick<DocumentedExchange, "ask" | "body">,
+  { ask, body }: Pick<DocumentedCall, "ask" | "body">,
   contentType: string | undefined,
 ): Promise<Heard> {
   const [method = "", path = ""] = ask.split(" ");
@@ -206,17 +206,17 @@ function asFarAs(expected: unknown, heard: unknown): unknown {
 }
 
 /** Sends the request, and asserts that the reply is the documented one. `port` is the leader's. */
-export async function assertExchange(
+export async function assertCall(
   url: string,
-  exchange: DocumentedExchange,
+  call: DocumentedCall,
   contentType: string | undefined,
   port: number | undefined,
 ): Promise<void> {
-  const { kept, status } = exchange;
-  const reply: unknown = JSON.parse(JSON.stringify(exchange.reply), (_, value) =>
+  const { kept, status } = call;
+  const reply: unknown = JSON.parse(JSON.stringify(call.reply), (_, value) =>
     value === leaderPort ? port : value,
   );
   if (kept !== undefined) await ask(url, { ask: kept }, contentType);
-  const heard = await ask(url, exchange, contentType);
+  const heard = await ask(url, call, contentType);
   assert.deepEqual({ status: heard.status, body: comparable(reply, heard.body) }, { status, body: reply });
 }

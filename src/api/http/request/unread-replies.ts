@@ -65,14 +65,14 @@ export function isDisconnected({ request, response }: Asked): boolean {
  * Whether a reply of this size may be sent. If so, it counts until the client has read all of it or is gone.
  * Replies to changes are always sent, because the change was executed.
  */
-export function admitReply(exchange: Asked & { readonly metrics: Metrics }, bytes: number): boolean {
-  const { request, response, metrics } = exchange;
+export function admitReply(http: Asked & { readonly metrics: Metrics }, bytes: number): boolean {
+  const { request, response, metrics } = http;
   const { replies } = metrics;
   // A reply that waits for its turn on the connection is in memory whole. Of any other, the operating system
   // takes the first part.
   const least = response.socket === null ? httpLimits.waitingReplyBytes : httpLimits.largeReplyBytes;
   // Nothing is sent to a client that is gone, and no event would report that the reply was read.
-  if (bytes < least || isDisconnected(exchange)) return true;
+  if (bytes < least || isDisconnected(http)) return true;
   const { socket } = request;
   const unread = connections.get(socket) ?? new UnreadReplies(socket, replies);
   connections.set(socket, unread);

@@ -3,7 +3,7 @@ import { createServer, get, type IncomingMessage } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { type TestContext, test } from "node:test";
 import { until } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { HttpExchange, respond, respondInParts } from "./http-exchange.ts";
+import { NodeHttpContext, respond, respondInParts } from "./http-context.ts";
 import { httpLimits } from "./limits.ts";
 import { createMetrics, type Metrics } from "./metrics.ts";
 
@@ -21,10 +21,10 @@ interface Served {
   readonly replies: Metrics["replies"];
 }
 
-async function serve(t: TestContext, answer: (exchange: HttpExchange) => void): Promise<Served> {
+async function serve(t: TestContext, answer: (http: NodeHttpContext) => void): Promise<Served> {
   const metrics = createMetrics([], []);
   const host = { metrics, now: () => performance.now() };
-  const server = createServer((request, response) => answer(new HttpExchange(request, response, host)));
+  const server = createServer((request, response) => answer(new NodeHttpContext(request, response, host)));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   t.after(() => {
     server.closeAllConnections();
@@ -35,7 +35,7 @@ async function serve(t: TestContext, answer: (exchange: HttpExchange) => void): 
 
 test("large replies that nobody reads have a common limit, at which reads are refused and changes are answered", async (t) => {
   const body = "x".repeat(replyBytes);
-  const { port, replies } = await serve(t, (exchange) => respond(exchange, 200, body));
+  const { port, replies } = await serve(t, (http) => respond(http, 200, body));
 
   const unread = await Promise.all([1, 2, 3, 4].map(() => ask(port, "GET")));
   for (const { statusCode } of unread) assert.equal(statusCode, 200);
@@ -55,14 +55,14 @@ test("large replies that nobody reads have a common limit, at which reads are re
 });
 
 test("a large reply to a client that left before it was ready does not count", async (t) => {
-  const asked = Promise.withResolvers<HttpExchange>();
+  const asked = Promise.withResolvers<NodeHttpContext>();
   const { port, replies } = await serve(t, asked.resolve);
   const client = connect(port, "127.0.0.1");
   client.write("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
-  const exchange = await asked.promise;
+  const http = await asked.promise;
   client.destroy();
-  await until("the client to be gone", () => exchange.request.socket.destroyed);
-  respond(exchange, 200, "x".repeat(replyBytes));
+  await until("the client to be gone", () => http.request.socket.destroyed);
+  respond(http, 200, "x".repeat(replyBytes));
   assert.equal(replies.unreadBytes, 0);
 });
 
@@ -70,8 +70,8 @@ test("a client that sends many requests over one connection, and reads nothing, 
   const asks = 40;
   const body = "x".repeat(httpLimits.unreadReplyBytes / asks);
   let answered = 0;
-  const { port, replies } = await serve(t, (exchange) => {
-    respond(exchange, 200, body);
+  const { port, replies } = await serve(t, (http) => {
+    respond(http, 200, body);
     answered++;
   });
   const client = connect(port, "127.0.0.1").pause();
@@ -88,8 +88,8 @@ test("a client that sends many requests over one connection, and reads nothing, 
 test("a reply in parts counts until its client has read it or is gone, even while it waits for its turn", async (t) => {
   let ended = 0;
   const parts = [Buffer.alloc(replyBytes / 2), Buffer.alloc(replyBytes / 2)];
-  const { port, replies } = await serve(t, (exchange) => {
-    void respondInParts(exchange, 200, parts, []).then(() => ended++);
+  const { port, replies } = await serve(t, (http) => {
+    void respondInParts(http, 200, parts, []).then(() => ended++);
   });
   const client = connect(port, "127.0.0.1").pause();
   client.write("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n".repeat(2));

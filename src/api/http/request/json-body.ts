@@ -6,13 +6,13 @@ import { isUtf8 } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import {
-  type Exchange,
-  type HttpExchange,
+  type BufferedHttpContext,
+  type HttpContext,
   header,
   isLastReplySent,
+  type NodeHttpContext,
   respondProblem,
-  type WholeExchange,
-} from "./http-exchange.ts";
+} from "./http-context.ts";
 import { JsonNesting } from "./json-nesting.ts";
 import { httpLimits } from "./limits.ts";
 import { describeValue, malformed, type Problem, problem, tooManyRequests } from "./problem.ts";
@@ -32,7 +32,7 @@ function isJsonType(type: string | undefined): boolean {
 }
 
 /** `acceptsForms`: for clients that send JSON with a form's content type, or with none. */
-function typeProblem({ request }: Exchange, acceptsForms: boolean): Problem | undefined {
+function typeProblem({ request }: HttpContext, acceptsForms: boolean): Problem | undefined {
   const type = header(request, "content-type");
   if (!isJsonType(type) && !(acceptsForms && (type === undefined || formType.test(type))))
     return problem(
@@ -53,7 +53,7 @@ function typeProblem({ request }: Exchange, acceptsForms: boolean): Problem | un
  * that are not JSON, without a preflight. So in such requests, and only there, even an empty body must
  * declare that it is JSON. Pages of allowed origins count as our own.
  */
-export function isCrossOrigin({ request, response }: HttpExchange): boolean {
+export function isCrossOrigin({ request, response }: NodeHttpContext): boolean {
   if (response.hasHeader("access-control-allow-origin")) return false;
   const origin = header(request, "origin");
   return origin !== undefined && origin.replace(/^https?:\/\//, "") !== header(request, "host");
@@ -70,23 +70,23 @@ interface BodyOptions {
  * does not call `read`.
  */
 export function readJson(
-  exchange: HttpExchange | WholeExchange,
+  http: NodeHttpContext | BufferedHttpContext,
   read: (body: unknown) => void,
   { empty, acceptsForms = false }: BodyOptions = {},
 ): void {
-  if (exchange.translator !== undefined) return read(exchange.translator.body);
+  if (http.translator !== undefined) return read(http.translator.body);
   const handleBody = (bytes: Buffer): void => {
     const parsed = parseJson(bytes);
-    if ("status" in parsed) respondProblem(exchange, parsed);
+    if ("status" in parsed) respondProblem(http, parsed);
     else read(parsed.body);
   };
-  if ("body" in exchange) {
-    if (exchange.body.length === 0 && empty !== undefined) return read(empty);
-    const wrongType = typeProblem(exchange, acceptsForms);
-    return wrongType === undefined ? handleBody(exchange.body) : respondProblem(exchange, wrongType);
+  if ("body" in http) {
+    if (http.body.length === 0 && empty !== undefined) return read(empty);
+    const wrongType = typeProblem(http, acceptsForms);
+    return wrongType === undefined ? handleBody(http.body) : respondProblem(http, wrongType);
   }
   const handleEmpty = empty === undefined ? undefined : () => read(empty);
-  return receive(exchange, typeProblem(exchange, acceptsForms), handleBody, handleEmpty);
+  return receive(http, typeProblem(http, acceptsForms), handleBody, handleEmpty);
 }
 
 /**
@@ -99,24 +99,24 @@ export type HandleBody = (bytes: Buffer) => Promise<void> | void;
  * Calls `handleBody` with the body's bytes, to be parsed by `parseJson`. If something is wrong with the
  * request, answers it with the error instead.
  */
-export function readJsonBytes(exchange: HttpExchange, handleBody: HandleBody): void {
-  receive(exchange, typeProblem(exchange, false), handleBody);
+export function readJsonBytes(http: NodeHttpContext, handleBody: HandleBody): void {
+  receive(http, typeProblem(http, false), handleBody);
 }
 
 function receive(
-  exchange: HttpExchange,
+  http: NodeHttpContext,
   wrongType: Problem | undefined,
   handleBody: HandleBody,
   handleEmpty?: () => void,
 ): void {
-  const { request } = exchange;
-  const setPartialBytes = trackPartialBody(exchange);
+  const { request } = http;
+  const setPartialBytes = trackPartialBody(http);
   // `NaN` for a chunked body, which does not announce its length.
   const announced = Number(header(request, "content-length"));
   let bytes: Buffer = emptyBuffer;
   let length = 0;
   const bytesMax =
-    exchange.caller.actor?.buyer === undefined ? requestLimits.bodyBytes : httpLimits.buyerBodyBytes;
+    http.caller.actor?.buyer === undefined ? requestLimits.bodyBytes : httpLimits.buyerBodyBytes;
   let wrong = wrongType ?? (announced > bytesMax ? tooLarge(bytesMax) : undefined);
   let refused = false;
   request.on("data", (chunk: Buffer) => {
@@ -134,28 +134,28 @@ function receive(
     // limit.
     if (length <= httpLimits.drainBytes || refused) return;
     refused = true;
-    respondProblem(exchange, wrong, ["connection", "close"]);
+    respondProblem(http, wrong, ["connection", "close"]);
   });
   request.on("end", () => {
     setPartialBytes(0);
-    if (refused || isLastReplySent(exchange)) return;
-    const mayBeEmpty = handleEmpty !== undefined && (wrong === undefined || !isCrossOrigin(exchange));
+    if (refused || isLastReplySent(http)) return;
+    const mayBeEmpty = handleEmpty !== undefined && (wrong === undefined || !isCrossOrigin(http));
     if (length === 0 && mayBeEmpty) handleEmpty();
-    else if (wrong !== undefined) respondProblem(exchange, wrong);
+    else if (wrong !== undefined) respondProblem(http, wrong);
     else if (length <= httpLimits.largeBodyBytes) void handleBody(bytes.subarray(0, length));
-    else queueLargeBody(exchange, bytes.subarray(0, length), handleBody);
+    else queueLargeBody(http, bytes.subarray(0, length), handleBody);
   });
 }
 
 /** Large bodies are handled one after the other. If too many wait, the request is refused. */
-function queueLargeBody(exchange: HttpExchange, bytes: Buffer, handleBody: HandleBody): void {
-  const { request, metrics, startedMs } = exchange;
+function queueLargeBody(http: NodeHttpContext, bytes: Buffer, handleBody: HandleBody): void {
+  const { request, metrics, startedMs } = http;
   const read = async (): Promise<void> => {
     // A client that has disconnected meanwhile got no answer, and may have sent the request again.
-    if (!request.socket.destroyed && !isLastReplySent(exchange)) await handleBody(bytes);
+    if (!request.socket.destroyed && !isLastReplySent(http)) await handleBody(bytes);
   };
   const waits = metrics.bodies.large.enqueue({ bytes: bytes.length, startedMs, read });
-  if (!waits) respondProblem(exchange, busyFor(request));
+  if (!waits) respondProblem(http, busyFor(request));
 }
 
 function busyFor(request: IncomingMessage): Problem {
@@ -169,7 +169,7 @@ function busyFor(request: IncomingMessage): Problem {
  * problem if the incomplete bodies of all requests are too large together. Most bodies arrive whole and cost
  * nothing here.
  */
-function trackPartialBody({ request, metrics }: HttpExchange): (length: number) => Problem | undefined {
+function trackPartialBody({ request, metrics }: NodeHttpContext): (length: number) => Problem | undefined {
   const { bodies } = metrics;
   let held: number | undefined;
   const hold = (length: number): Problem | undefined => {

@@ -1,19 +1,19 @@
 /** A request that is answered without Node's HTTP server (http-connection.ts). */
 
 import { STATUS_CODES } from "node:http";
-import type { LoggedRequest } from "../../../api/http/exchange/access-log.ts";
-import type { Caller, Peer } from "../../../api/http/exchange/caller.ts";
+import type { LoggedRequest } from "../../../api/http/request/access-log.ts";
+import type { Caller, Peer } from "../../../api/http/request/caller.ts";
 import {
+  type BufferedHttpContext,
   cacheControl,
-  type Exchange,
+  type HttpContext,
   jsonType,
-  type WholeExchange,
-} from "../../../api/http/exchange/http-exchange.ts";
-import type { MeteredRoute, Metrics } from "../../../api/http/exchange/metrics.ts";
+} from "../../../api/http/request/http-context.ts";
+import type { MeteredRoute, Metrics } from "../../../api/http/request/metrics.ts";
 import type { SendReply } from "./http-connection.ts";
 import type { RequestHead } from "./request-head.ts";
 
-export class DirectExchange implements WholeExchange {
+export class DirectHttpContext implements BufferedHttpContext {
   readonly request: RequestHead;
   readonly body: Buffer;
   readonly peer: Peer;
@@ -36,7 +36,7 @@ export class DirectExchange implements WholeExchange {
     peer: Peer,
     route: MeteredRoute | undefined,
     caller: Caller,
-    { metrics, now }: Pick<Exchange, "metrics" | "now">,
+    { metrics, now }: Pick<HttpContext, "metrics" | "now">,
   ) {
     this.#send = send;
     this.request = request;

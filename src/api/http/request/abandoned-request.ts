@@ -1,4 +1,4 @@
-import type { HttpExchange } from "./http-exchange.ts";
+import type { NodeHttpContext } from "./http-context.ts";
 
 /** Emitted on `request.socket` when the client closes its sending side. `end` follows only after the replies. */
 export const clientEnded = "clientEnded";
@@ -9,7 +9,7 @@ export const clientEnded = "clientEnded";
  * another one are not watched, so that a connection has one listener at most.
  */
 export function onAbandoned(
-  { request, response }: Pick<HttpExchange, "request" | "response">,
+  { request, response }: Pick<NodeHttpContext, "request" | "response">,
   abandoned: () => void,
 ): void {
   if (response.socket === null) return;
