@@ -23,3 +23,10 @@ test("the fuzzer's ledger counts a change once for each key, with or without quo
   note(ledger, -2, { "idempotency-key": "two" });
   assert.equal(ledger.adjustment(2), 3);
 });
+
+test("the fuzzer's ledger ignores an accepted PATCH with an empty body", () => {
+  const ledger = new Ledger();
+  const [headers, body] = [new Map([["idempotency-key", "one"]]), Buffer.from('{"data":{"id":2}}')];
+  ledger.noteChange({ body: Buffer.alloc(0) }, { status: 200, headers, body, closes: false });
+  assert.equal(ledger.adjustment(2), 0);
+});

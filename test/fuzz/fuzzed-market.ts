@@ -122,7 +122,7 @@ export class Ledger {
    */
   noteChange({ body }: Pick<FuzzRequest, "body">, reply: Reply): void {
     if (reply.status === 504) this.unsure = true;
-    if (reply.status !== 200 || body === undefined) return;
+    if (reply.status !== 200 || body === undefined || body.length === 0) return;
     const key = present(reply.headers.get("idempotency-key"), "a change's key").replace(/^"(.*)"$/, "$1");
     if (this.#keys.has(key)) return;
     this.#keys.add(key);
