@@ -5,7 +5,7 @@ import { test } from "node:test";
 
 const read = (path: string): string => readFileSync(new URL(`../${path}`, import.meta.url), "utf8");
 
-test("the systemd unit may write the manual's archive, and starts without its volume", () => {
+test("the systemd unit can write to the documented archive path, and starts if that volume is missing", () => {
   const [, archive = ""] = /--archive (\/\S+)/.exec(read("docs/backups.md")) ?? [];
   const [, writable] = /^ReadWritePaths=-(\S+)$/m.exec(read("deploy/bazaar.service")) ?? [];
   assert.ok(archive.startsWith(`${writable}/`), `${archive} is not below ${writable}`);
@@ -19,7 +19,7 @@ test("systemd leaves a process that ran out of memory to the supervisor, and res
   }
 });
 
-test("the upgrade steps provide for the versions that lack `drain`", () => {
+test("the upgrade steps cover versions that lack `drain`", () => {
   const release = read("CHANGELOG.md")
     .split("\n## ")
     .findLast((section) => section.includes("`drain`"));

@@ -25,14 +25,14 @@ async function shopAndVerify(t: TestContext, options: FakeOptions, deadlineMs = 
   return { report, verdict: await verifyHistory(record) };
 }
 
-test("a shop's recording of an honest service is accepted, values exact", async (t) => {
+test("the checker accepts a recorded history of a correct service, with exact values", async (t) => {
   const { report, verdict } = await shopAndVerify(t, { quantity: 100 });
   assert(verdict.kind === "ok", JSON.stringify(verdict));
   assert.equal(verdict.orders, report.ordersPlaced);
   assert.equal(verdict.complete, true);
 });
 
-test("so is one of a service that loses connections and leaves outcomes unknown", async (t) => {
+test("the checker accepts a history with lost connections and unknown outcomes", async (t) => {
   let posts = 0;
   let lostKey: string | undefined;
   const { report, verdict } = await shopAndVerify(
@@ -55,7 +55,7 @@ test("so is one of a service that loses connections and leaves outcomes unknown"
   assert.equal(verdict.unknown, report.ordersUnknown);
 });
 
-test("a service that shows an old position is rejected", async (t) => {
+test("the checker rejects a history in which the service returns a stale position", async (t) => {
   let reads = 0;
   const { verdict } = await shopAndVerify(t, {
     readPosition: (item) => (++reads === 200 ? item.position - 1 : item.position),

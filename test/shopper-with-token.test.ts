@@ -4,7 +4,7 @@ import { publicApi } from "../lab/shopper/public-api.ts";
 import { differences } from "../lab/shopper/verify.ts";
 import { startWorld } from "../src/processes/frontend/testing/fake-world.test-support.ts";
 
-test("an order is told again as it was confirmed, also where the market has a token and the shopper has none", async (t) => {
+test("a shopper without the market's token reads back its orders as they were confirmed", async (t) => {
   const world = await startWorld({ token: "sesame" });
   const service = publicApi({ url: world.url });
   t.after(async () => {

@@ -31,7 +31,7 @@ test("items are added, found and ordered by their sku", async (t) => {
   assert.equal((await client.item({ sku })).kind, "missing");
 });
 
-test("changes are followed, those that happened and those that happen later", async (t) => {
+test("the client follows past and future changes in the feed", async (t) => {
   const client = await against(t);
   await client.order({ name: "FishCo", quantity: 2 });
   await client.addItem({ name: "Pen", priceMinor: 250, quantity: 9 });
@@ -51,14 +51,14 @@ test("changes are followed, those that happened and those that happen later", as
   assert.equal((await client.changes({ after: value.position, wait: 1 })).changes.length, 0);
 });
 
-test("an order of one item may guard its price", async (t) => {
+test("an order of one item can set a price limit", async (t) => {
   const client = await against(t);
   const dear = await client.order({ name: "FishCo", quantity: 1, maxPriceMinor: 1_798 });
   assert.deepEqual(dear.kind === "refused" && [dear.reason, dear.priceMinor], ["price-changed", 1_799]);
   assert.equal((await client.order({ name: "FishCo", quantity: 1, maxPriceMinor: 1_799 })).kind, "placed");
 });
 
-test("an order's secret shows whose it is to a client without the token", async (t) => {
+test("an order's secret reveals its customer to a client without the token", async (t) => {
   const client = await against(t, { token: "sesame" });
   const placed = await client.order({ name: "FishCo", quantity: 1, customer: "Ada" });
   assert(placed.kind === "placed");
@@ -102,7 +102,7 @@ test("units are held, and the hold is extended, confirmed or released once", asy
   assert.equal((await client.holdById("0".repeat(32))).kind, "missing");
 });
 
-test("a hold that is too long is refused with what is possible", async (t) => {
+test("a hold that is too long is refused with the longest allowed duration", async (t) => {
   const client = await against(t, { token: "sesame" });
   const refused = await client.hold({ name: "FishCo", quantity: 1, expiresIn: 3_600 });
   assert.deepEqual(refused.kind === "refused" && [refused.reason, refused.secondsLeft], [

@@ -7,16 +7,16 @@ import { hasBazaarError, parseBatch, parseBody, parseRefusal, reasonIn } from ".
 import type { Answered, FinalReply } from "./sender.ts";
 import type { Refused } from "./types.ts";
 
-/** These have the status 403, but are about a buyer's ticket and not about the caller's credentials. */
+/** These refusals have the status 403, but are about a buyer's ticket and not about the caller's credentials. */
 const ticketReasons: ReadonlySet<string | undefined> = new Set(["not-admitted", "invalid-ticket"]);
 
-/** The data of a read. */
+/** Parses the data in the reply to a read. */
 export function readData<T>(answer: Answered, parse: (body: Fields) => T): T {
   if (answer.status !== 200) throw unexpected(answer, undefined);
   return parsed(answer, undefined, (body) => parse(parseBody(body)));
 }
 
-/** The data of a read; `undefined` if the service replies 404 with this `reason`. */
+/** Parses the data in the reply to a read. Returns `undefined` for a 404 with this `reason`. */
 export function readOptionalData<T>(
   answer: Answered,
   reason: string,
@@ -36,7 +36,10 @@ export function changeResult<T>(reply: FinalReply, key: string, parse: (body: Fi
   return parsed(answer, key, (body) => parse(parseBody(body)));
 }
 
-/** The refusal in a reply whose status is not 200. Throws if the reply is anything else. `key`: that of a change. */
+/**
+ * Returns the refusal in a reply whose status is not 200. Throws if the reply is anything else. `key` is a write's
+ * idempotency key.
+ */
 export function refusalOf({ answer, first }: FinalReply, key: string | undefined): Refused {
   const { status } = answer;
   const lacksAccess = isUnauthorised(status) && !ticketReasons.has(reasonIn(answer.body));
@@ -70,7 +73,7 @@ export function isBatchWhole(body: string): boolean {
   }
 }
 
-/** The refusal in the body of a reply. */
+/** Parses the refusal in the body of a reply. */
 export function refusalIn(answer: Answered, key: string | undefined): Refused {
   return parsed(answer, key, (body) => parseRefusal(parseBody(body).error, answer.status));
 }
@@ -84,8 +87,8 @@ function isUnauthorised(status: number): boolean {
 }
 
 /**
- * The failure for an unexpected reply. `key`: that of a change. A change certainly had no effect only if it was
- * refused and none of its attempts can have been carried out (`first`).
+ * Creates the failure for an unexpected reply. `key` is a write's idempotency key. A write certainly had no effect only
+ * if it was refused and none of its attempts can have been carried out (`first`).
  */
 export function unexpected({ status, body }: Answered, key: string | undefined, first = true): ClientFailure {
   const code = isUnauthorised(status) ? "not-authorised" : "bad-reply";
@@ -93,7 +96,7 @@ export function unexpected({ status, body }: Answered, key: string | undefined, 
   return new ClientFailure(code, `status ${status}: ${body.slice(0, 200)}`, { definite, status, key });
 }
 
-/** Parse a body; throws a `ClientFailure` if it is malformed. `key`: that of the change, if it is the reply to one. */
+/** Parse a body; throws a `ClientFailure` if it is malformed. `key` is a write's idempotency key. */
 function parsed<T>(answer: Answered, key: string | undefined, read: (body: string) => T): T {
   try {
     return read(answer.body);

@@ -7,7 +7,7 @@ import { ClientFailure } from "./failure.ts";
 import type { Fault } from "./fake-http.test-support.ts";
 import { type FakeOptions, startFakeService } from "./fake-service.test-support.ts";
 
-/** The fault for the first `count` orders, none for the rest. */
+/** Injects the fault into the first `count` orders only. */
 function firstOrders(count: number, fault: Fault): FakeOptions {
   let left = count;
   return { fault: ({ method }) => (method === "POST" && left-- > 0 ? fault : undefined) };
@@ -59,7 +59,7 @@ test("the timeout doubles with every attempt that gets no reply", async (t) => {
   assert(facts.endNs - facts.startNs >= 90e6);
 });
 
-test("after a timeout, connections that were open then are not reused", async (t) => {
+test("after a timeout, the client does not reuse the connections that were already open", async (t) => {
   let stopped = 0;
   const { client, service } = await against(
     t,
@@ -130,7 +130,7 @@ test("a batch is repeated as a whole while one of its orders has no result", asy
   );
 });
 
-test("a batch without all results at the deadline has an unknown outcome", async (t) => {
+test("a batch that is still incomplete at the deadline has an unknown outcome", async (t) => {
   const body = JSON.stringify({ data: [{ error: { code: 503, reason: "unavailable", message: "" } }] });
   const { client } = await against(t, { fault: () => ({ kind: "body", body }) }, { deadlineMs: 200 });
   await assert.rejects(client.batch([wish]), { code: "outcome-unknown", definite: false });
@@ -156,7 +156,7 @@ test("reads are repeated after a lost connection and after 503", async (t) => {
   assert.equal(client.counters.ordersResent, 0);
 });
 
-test("nothing but 503 until the deadline is a definite failure", async (t) => {
+test("a call that gets only 503 replies until its deadline fails definitely", async (t) => {
   // The second delay would exceed the deadline, so the call fails before it. No attempt is aborted.
   const fault = { kind: "status", status: 503, headers: { "retry-after": "1" } } as const;
   const { client } = await against(t, { fault: () => fault }, { deadlineMs: 1_500 });
@@ -169,7 +169,7 @@ test("nothing but 503 until the deadline is a definite failure", async (t) => {
   });
 });
 
-test("lost connections until the deadline give an unknown outcome and the key", async (t) => {
+test("a change that loses every connection until its deadline reports an unknown outcome and its key", async (t) => {
   const { client, service } = await against(
     t,
     { fault: () => ({ kind: "drop-after" }) },
@@ -210,7 +210,7 @@ test("refused connections are a definite failure", async () => {
   }
 });
 
-test("a page of changes may be delayed for as long as the caller waits", async (t) => {
+test("a long poll for changes does not time out within the requested wait", async (t) => {
   const faults: Fault[] = [{ kind: "hang" }];
   const { client } = await against(
     t,

@@ -5,7 +5,7 @@ import { against, wish } from "./client.test-support.ts";
 import { BazaarClient } from "./client.ts";
 import type { OrderFilter } from "./types.ts";
 
-test("an item is read by name and by id, with the facts of the reply", async (t) => {
+test("an item is read by name and by id, with the reply's metadata", async (t) => {
   const { client } = await against(t, {});
   const byName = await client.item("BoarCo");
   const byId = await client.item(2);
@@ -27,7 +27,7 @@ test("a client without a `resource` option finds the item path", async (t) => {
   const client = new BazaarClient({ url: service.url });
   t.after(() => client.close());
   assert.equal((await client.item("FishCo")).kind, "found");
-  // This service is one without `/api/-/`, which the client tries only once.
+  // This service has no `/api/-/` routes. The client tries that path only once.
   assert.equal((await client.item("no such")).kind, "missing");
   assert.equal(service.requests.filter(({ path }) => path.startsWith("/api/-/")).length, 1);
 });
@@ -56,7 +56,7 @@ test("the known item paths are tried if the service cannot report its own", asyn
   assert.equal(await hurried(t, service.url).resource(), "stocks");
 });
 
-test("an unknown item path is waited for", async (t) => {
+test("the client waits for the service to report a custom item path", async (t) => {
   const cluster = { market: "garden", resource: "plants", leader: null, term: 1, processes: [] };
   const { service } = await against(t, {
     fault: ({ path }) => {
@@ -91,7 +91,7 @@ test("items are filtered by topic and by text", async (t) => {
   assert.deepEqual(await names({ q: "Boar" }), ["BoarCo"]);
 });
 
-test("orders are listed, the newest first, page by page, of one item or between two numbers if wanted", async (t) => {
+test("orders are listed in pages, newest first, and can be filtered by item or number range", async (t) => {
   const { client } = await against(t, {});
   for (const name of ["FishCo", "BoarCo", "FishCo", "FishCo", "BoarCo"])
     await client.order({ name, quantity: 1 });
@@ -108,7 +108,7 @@ test("orders are listed, the newest first, page by page, of one item or between 
   assert.equal((await client.orders({ before: next, limit: 1 })).orders[0]?.number, 2);
 });
 
-test("an item is added, repriced and restocked, each change under a key", async (t) => {
+test("an item is added, repriced and restocked, each change with an idempotency key", async (t) => {
   const { client, service } = await against(t, {});
   const added = await client.addItem({ name: "CowCo", priceMinor: 100, quantity: 3 });
   assert(added.kind === "changed");
@@ -143,7 +143,7 @@ test("some units of an order are taken back, and the order lists them", async (t
   assert.equal(service.market.items[0]?.quantity, 999);
 });
 
-test("a customer is forgotten in as many parts as the service needs", async (t) => {
+test("erasing a customer sends as many requests as the service needs", async (t) => {
   const { client } = await against(t, {});
   assert.partialDeepStrictEqual(await client.forgetCustomer("Ann"), {
     kind: "forgotten",
@@ -152,7 +152,7 @@ test("a customer is forgotten in as many parts as the service needs", async (t) 
   });
 });
 
-test("the filters of lists are sent as they are", async (t) => {
+test("list filters are sent to the service unchanged", async (t) => {
   const { client, service } = await against(t, {});
   await client.items({ sort: "stock", maxQuantity: 5, retired: true });
   await client.orders({ since: "2026-01-01T00:00:00Z", until: "2026-02-01", status: "filled" });
@@ -165,7 +165,7 @@ test("the filters of lists are sent as they are", async (t) => {
   );
 });
 
-test("an item has the terms of its sale", async (t) => {
+test("the client parses an item's terms of sale", async (t) => {
   const price = { priceMinor: 100, currency: "USD" };
   const terms = { maxPerCustomer: 2, availableFrom: "2026-01-01T00:00:00.000Z", unit: "g", retired: true };
   const data = { id: 1, name: "Tea", ...price, ...terms, quantity: 3, held: 4, volume: 0 };
@@ -176,7 +176,7 @@ test("an item has the terms of its sale", async (t) => {
   assert.deepEqual(found.item, { ...data, ...none, maxPerOrder: undefined, availableUntil: undefined });
 });
 
-test("changes are followed page by page, also those that happen later", async (t) => {
+test("the client follows the change feed page by page, including future changes", async (t) => {
   const { client, service } = await against(t, {}, { consistency: "session" });
   await client.order(wish);
   await client.order(wish);
@@ -201,7 +201,7 @@ test("changes are followed page by page, also those that happen later", async (t
   );
 });
 
-test("each kind of change has what it is about, and unknown kinds are passed on", async (t) => {
+test("each kind of change is parsed with its data, and unknown kinds are passed to the caller", async (t) => {
   const at = "2026-01-02T03:04:05.006Z";
   const price = { priceMinor: 100, currency: "USD" };
   const item = { id: 1, name: "Tea", ...price, quantity: 3, held: 2, volume: 0 };
@@ -234,7 +234,7 @@ test("each kind of change has what it is about, and unknown kinds are passed on"
   assert.equal(unknown?.kind, "other");
 });
 
-test("an order is cancelled once, and its units are back", async (t) => {
+test("an order is cancelled once, and its units return to stock", async (t) => {
   const { client } = await against(t, {});
   await client.order(wish);
   const cancelled = await client.cancelOrder(0);
@@ -251,7 +251,7 @@ test("an order is cancelled once, and its units are back", async (t) => {
   assert.equal(fish.item.quantity, 1_000);
 });
 
-test("session reads ask for no older a state than the client has seen; others do not", async (t) => {
+test("only session reads request a state at least as new as the client has seen", async (t) => {
   const { client, service } = await against(t, {}, { consistency: "session" });
   await client.item("FishCo");
   await client.order(wish);
@@ -274,7 +274,7 @@ test("session reads ask for no older a state than the client has seen; others do
   assert.equal(service.requests.at(-1)?.path, "/api/stocks/FishCo");
 });
 
-test("a session that has seen what a restored market lost is told once, and goes on with what there is", async (t) => {
+test("after a restore loses state that a session has seen, one read fails and later reads succeed", async (t) => {
   let lost = true;
   const { client, service } = await against(
     t,
@@ -291,13 +291,13 @@ test("a session that has seen what a restored market lost is told once, and goes
   assert.match(service.requests.at(-1)?.path ?? "", /atLeast=0$/);
 });
 
-test("a call that the service does not have is a failure, not a missing item", async (t) => {
+test("a 404 for an unknown route throws, instead of reporting a missing item", async (t) => {
   const { client } = await against(t, {}, { resource: "toys" });
   await assert.rejects(client.item("FishCo"), { code: "bad-reply", status: 404 });
   await assert.rejects(client.changeItem("FishCo", { delta: 1 }), { code: "bad-reply", definite: true });
 });
 
-test("a key that is too old to tell what became of its order leaves the outcome unknown", async (t) => {
+test("a reply that the idempotency key has expired leaves the order's outcome unknown", async (t) => {
   const { client } = await against(t, {
     fault: () => ({
       kind: "status",
@@ -308,7 +308,7 @@ test("a key that is too old to tell what became of its order leaves the outcome 
   await assert.rejects(client.order(wish, "long ago"), { code: "outcome-unknown", definite: false });
 });
 
-test("a placed order is answered with its facts, its key and its position", async (t) => {
+test("the result of a placed order has its fields, idempotency key and log position", async (t) => {
   const { client, service } = await against(t, {}, { token: "secret" });
   const result = await client.order({ ...wish, type: "sell" });
   assert(result.kind === "placed");
@@ -321,7 +321,7 @@ test("a placed order is answered with its facts, its key and its position", asyn
   assert.equal(service.requests[0]?.authorization, "Bearer secret");
 });
 
-test("a refused order is a value with its reason and what was available", async (t) => {
+test("a refused order returns its reason and the available quantity instead of throwing", async (t) => {
   const { client } = await against(t, { quantity: 1 });
   const result = await client.order(wish);
   assert(result.kind === "refused");
@@ -330,7 +330,7 @@ test("a refused order is a value with its reason and what was available", async 
   assert.equal(result.facts.status, 409);
 });
 
-test("a batch is answered order by order under one key", async (t) => {
+test("a batch uses one idempotency key and returns a result for each order", async (t) => {
   const { client, service } = await against(t, {});
   const result = await client.batch([wish, { name: "no such", quantity: 1 }, wish]);
   assert(result.kind === "batch");
@@ -341,7 +341,7 @@ test("a batch is answered order by order under one key", async (t) => {
   assert.equal(service.requests[0]?.key, result.key);
 });
 
-test("an order is found by its number, with the facts that were acknowledged", async (t) => {
+test("an order that is looked up by number equals the acknowledged order", async (t) => {
   const { client } = await against(t, {});
   const placed = await client.order(wish);
   assert(placed.kind === "placed");
@@ -351,7 +351,7 @@ test("an order is found by its number, with the facts that were acknowledged", a
   assert.equal((await client.orderByNumber(7)).kind, "missing");
 });
 
-test("the leader and the cluster are told", async (t) => {
+test("the client reads the leader and the cluster's status", async (t) => {
   const { client } = await against(t, {});
   assert.deepEqual(await client.leader(), { leader: "order-3", id: 3, port: 1, term: 2 });
   const cluster = await client.cluster();
@@ -359,7 +359,7 @@ test("the leader and the cluster are told", async (t) => {
   assert.deepEqual(cluster.processes, [{ name: "order-3", role: "order", id: 3, up: true }]);
 });
 
-test("a reply that is not what the API says is a failure, indefinite for an order", async (t) => {
+test("a malformed reply throws, and leaves an order's outcome unknown", async (t) => {
   const { client } = await against(t, {
     fault: () => ({ kind: "body", body: `{"data":{"name":"FishCo"}}` }),
   });
@@ -368,7 +368,7 @@ test("a reply that is not what the API says is a failure, indefinite for an orde
   await assert.rejects(client.order(wish), (failure) => !inspect(failure).includes("FishCo"));
 });
 
-test("the id of a call is sent with its retries too, unless it cannot be a header", async (t) => {
+test("a request id is sent with every retry, unless it is not a valid header value", async (t) => {
   const ids = ["first", "two\nlines", undefined];
   let faults = 1;
   const fault = () => (faults-- > 0 ? ({ kind: "drop-before" } as const) : undefined);

@@ -26,7 +26,7 @@ import type * as S from "./sale-types.ts";
 import { settlePayment } from "./settlement.ts";
 import type * as T from "./types.ts";
 
-/** The longest that the service delays a page of changes, so that waiting takes the fewest requests. */
+/** The longest wait that the service allows for a long poll. Using it minimises the number of requests. */
 const changeWaitSeconds = 30;
 
 export class BazaarClient {
@@ -80,8 +80,9 @@ export class BazaarClient {
   }
 
   /**
-   * The free and held units of an item, or of a product's variants: now, and after changes, at most a few times a second
-   * (docs/live-stock.md). The iteration never ends by itself. After its first update it reconnects through any outage.
+   * Streams the free and held units of an item, or of a product's variants: now, and after changes, at most a few times
+   * a second (docs/live-stock.md). The iteration never ends by itself. After its first update it reconnects through any
+   * outage.
    */
   liveStock(of: S.LiveSubject, options: S.Lasting = {}): AsyncGenerator<S.LiveStock, never, undefined> {
     return followStock(this.#api, of, options);
@@ -109,7 +110,7 @@ export class BazaarClient {
     return reply.itemDefaults(await this.#api.readCurrent("/-/item-defaults"));
   }
 
-  /** Existing items stay as they are. Requires the scope `stock`. */
+  /** Change the defaults for new items. Existing items are unaffected. Requires the scope `stock`. */
   async changeItemDefaults(
     defaults: O.ItemDefaultsChange,
     key = this.#api.newKey(),
@@ -141,7 +142,7 @@ export class BazaarClient {
     return await this.#api.change("POST", "/-/locations", location, key, reply.addedLocation);
   }
 
-  /** Move free units to another location: those of all lines, or none. Requires the scope `stock`. */
+  /** Move free units to another location, atomically for all lines. Requires the scope `stock`. */
   async transfer(wish: T.TransferWish, key = this.#api.newKey()): Promise<T.TransferResult> {
     return await this.#api.change("POST", "/-/transfers", wish, key, reply.transferredTransfer);
   }
@@ -218,7 +219,7 @@ export class BazaarClient {
     return reply.ordersToShip(await this.#api.readCurrent("/to-ship", { ...page }));
   }
 
-  /** Like `fulfillOrder`, but the order has no amounts, so the scope `fulfill` is enough. */
+  /** Works like `fulfillOrder`, but the returned order has no amounts, so the scope `fulfill` is enough. */
   async shipParcel(
     number: number,
     wish: O.FulfillmentWish = {},
@@ -228,7 +229,7 @@ export class BazaarClient {
     return await this.#api.change("POST", path, wish, key, reply.shippedParcel);
   }
 
-  /** Like `cancelFulfillment`, but the order has no amounts, so the scope `fulfill` is enough. */
+  /** Works like `cancelFulfillment`, but the returned order has no amounts, so the scope `fulfill` is enough. */
   async cancelParcel(
     number: number,
     which: O.FulfillmentCancellation,
@@ -238,7 +239,7 @@ export class BazaarClient {
     return await this.#api.change("POST", path, which, key, reply.changedParcel);
   }
 
-  /** Like `changeTracking`, but the order has no amounts, so the scope `fulfill` is enough. */
+  /** Works like `changeTracking`, but the returned order has no amounts, so the scope `fulfill` is enough. */
   async changeParcelTracking(
     number: number,
     change: O.TrackingChange,
@@ -248,7 +249,10 @@ export class BazaarClient {
     return await this.#api.change("POST", path, change, key, reply.changedParcel);
   }
 
-  /** Record the parcels of a table (docs/shipping.md). It can be repeated. Requires the scope `checkout` or `fulfill`. */
+  /**
+   * Record the parcels listed in a spreadsheet (docs/shipping.md). The call is idempotent. Requires the scope
+   * `checkout` or `fulfill`.
+   */
   async importParcels(file: string | Uint8Array, { dryRun = false } = {}): Promise<O.ParcelImportResult> {
     return await importParcels(this.#api, file, dryRun);
   }
@@ -282,14 +286,14 @@ export class BazaarClient {
     return await this.#api.change("PATCH", `/orders/${number}`, change, key, reply.changedOrder);
   }
 
-  /** Take back units and order others: both or neither. The result has the new order. Requires the scope `checkout`. */
+  /** Atomically take back units and order others. The result has the new order. Requires the scope `checkout`. */
   async exchange(number: number, wish: O.ExchangeWish, key = this.#api.newKey()): Promise<T.OrderResult> {
     return await this.#api.change("POST", `/orders/${number}/exchange`, wish, key, reply.placed);
   }
 
   /**
-   * Reserve units for a buyer. Nobody else can buy them until the hold is confirmed, released or expires. A buyer's hold
-   * lasts 15 minutes at most, and so does a stranger's if the service has a token.
+   * Reserve units for a buyer. Nobody else can buy them until the hold is confirmed, released or expires. A buyer's
+   * hold lasts 15 minutes at most, and so does an anonymous caller's if the service has a token.
    */
   async hold(wish: T.HoldWish, key = this.#api.newKey()): Promise<T.HoldResult> {
     return await this.#api.change("POST", "/holds", wish, key, reply.held);
@@ -319,8 +323,9 @@ export class BazaarClient {
   }
 
   /**
-   * The call for a payment's callback. It confirms the hold, also after it has ended, and says whether the payment became
-   * an order or must be refunded. Every repetition has the same outcome, with any key. If it throws, do not refund.
+   * Call this from the payment provider's callback. It confirms the hold, even an ended one, and says whether the
+   * payment became an order or must be refunded. Every repetition has the same outcome, with any key. If it throws, do
+   * not refund.
    */
   async settlePayment(
     holdId: string,
@@ -352,7 +357,7 @@ export class BazaarClient {
     );
   }
 
-  /** Finds a hold by its id, even one that has ended. An older service forgets those after a day. */
+  /** Finds a hold by its id, even one that has ended. An older service forgets ended holds after a day. */
   async holdById(id: string): Promise<T.HoldQueryResult> {
     return reply.hold(await this.#api.read(holdPath(id)));
   }
@@ -371,7 +376,7 @@ export class BazaarClient {
     return await this.#api.change("PATCH", salePath(name), change, key, reply.changedSale);
   }
 
-  /** Admit a customer past the queue of a sale with `presale`. Requires the scope `checkout`. */
+  /** Let a customer skip the queue of a sale that has `presale` set. Requires the scope `checkout`. */
   async issueAdmission(sale: string, customer: string, key = this.#api.newKey()): Promise<S.AdmissionResult> {
     return await this.#api.change(
       "POST",
@@ -400,7 +405,10 @@ export class BazaarClient {
     return reply.sales(await this.#api.get("/-/sales"));
   }
 
-  /** What may go wrong in the running sales and with bundles. `item` is an item's id. Requires the scope `read` or `stock`. */
+  /**
+   * Lists likely misconfigurations of running sales and bundles. `item` is an item's id. Requires the scope `read` or
+   * `stock`.
+   */
   async saleWarnings(filter: { readonly item?: number } = {}): Promise<S.SaleWarning[]> {
     return reply.saleWarnings(await this.#api.readCurrent("/-/sale-warnings", { ...filter }));
   }
@@ -415,8 +423,9 @@ export class BazaarClient {
   }
 
   /**
-   * Ask the queue as often as it says, until the buyer is admitted or the sale is sold out. After a missed admission it waits
-   * on at the end of the queue. Once it has a ticket, it has no deadline and outlasts any outage.
+   * Poll the queue at the interval that it requests, until the buyer is admitted or the sale is sold out. After a
+   * missed admission, the buyer rejoins at the end. Once the call has a ticket, it has no deadline and survives any
+   * outage.
    */
   async waitInQueue(sale: string, options: S.WaitOptions = {}): Promise<S.WaitResult> {
     return await waitInQueue(this.#api, sale, options);
@@ -478,7 +487,7 @@ export class BazaarClient {
     return reply.orderHistory(await this.#api.readCurrent(`/orders/${number}/history`));
   }
 
-  /** Revenue, orders and units of some days, and the best sellers (docs/reports.md). Requires the scope `read`. */
+  /** Revenue, orders and units in a date range, and the best sellers (docs/reports.md). Requires the scope `read`. */
   async salesReport(filter: S.SalesReportFilter = {}): Promise<S.SalesReport> {
     return reply.salesReport(await this.#api.readCurrent("/-/reports/sales", { ...filter }));
   }
@@ -590,12 +599,12 @@ export class BazaarClient {
     return await this.#api.change("POST", "/-/keys", wish, key, reply.addedKey);
   }
 
-  /** Revoke a key, and the buyers' tokens that it has signed. It takes a second. */
+  /** Revoke a key, and the buyers' tokens that it has signed. The call takes about a second. */
   async revokeKey(id: number, key = this.#api.newKey()): Promise<T.ApiKeyResult> {
     return await this.#api.change("DELETE", `/-/keys/${id}`, undefined, key, reply.changedKey);
   }
 
-  /** Accept a key again that was restored from a backup. */
+  /** Reactivate a key that a restore from a backup has suspended. */
   async resumeKey(id: number, key = this.#api.newKey()): Promise<T.ApiKeyResult> {
     return await this.#api.change("POST", `/-/keys/${id}/resume`, undefined, key, reply.changedKey);
   }
@@ -608,7 +617,7 @@ export class BazaarClient {
     return reply.access(await this.#api.get("/-/access"));
   }
 
-  /** Change the kind of access, or limits. It takes a second. */
+  /** Change the access mode or the limits. The call takes about a second. */
   async changeAccess(change: T.AccessChange, key = this.#api.newKey()): Promise<T.AccessResult> {
     return await this.#api.change("PATCH", "/-/access", change, key, reply.changedAccess);
   }

@@ -13,7 +13,7 @@ const lasting = (answer: Answer): Answer => ({ ...answer, headers: { "retry-afte
 const proxyError = { status: 503, body: "upstream connect error or disconnect/reset before headers" };
 const change = { method: "POST", path: "/orders", headers: {}, body: "{}" } as const;
 
-test("an error that is not Bazaar's is neither definite nor a refusal, whatever its status", async (t) => {
+test("a proxy's error counts neither as a definite failure nor as a refusal, whatever its status", async (t) => {
   for (const status of [302, 401, 403, 408, 409, 429, 503])
     for (const body of [
       "",

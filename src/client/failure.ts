@@ -17,7 +17,7 @@ export type ClientFailureCode =
   | "state-lost"
   /** The token is missing, wrong or not sufficient for this call, or the function that returns it has failed. */
   | "not-authorised"
-  /** `settlePayment` got a reply that means neither an order nor a refund, such as an unknown hold. It is the `cause`. */
+  /** `settlePayment` got a reply that means neither an order nor a refund, such as an unknown hold. `cause` has the reply. */
   | "undecided"
   /** Too many calls of this client are pending. */
   | "overloaded"
@@ -48,7 +48,7 @@ export class ClientFailure extends Error {
   readonly status: number | undefined;
   /** The `Idempotency-Key` of the change. */
   readonly key: string | undefined;
-  /** The `after` with which to continue, if a read of changes failed with `state-lost`. */
+  /** The `after` cursor from which to continue, if a read of changes failed with `state-lost`. */
   readonly next: string | undefined;
   readonly #body: string | undefined;
 
@@ -79,7 +79,7 @@ export class ClientFailure extends Error {
   }
 }
 
-/** Whether a read failed for a reason that passes by itself: no reply, a fault of the service, or too many calls. */
+/** Whether a read failed for a transient reason: no reply, a fault of the service, or too many calls. */
 export function isInterruption(error: unknown): error is ClientFailure {
   if (!(error instanceof ClientFailure)) return false;
   return error.code === "unreachable" || error.code === "overloaded" || (error.status ?? 0) >= 500;

@@ -27,15 +27,15 @@ export interface SeenRequest {
 export type Fault =
   | { readonly kind: "drop-before" }
   | { readonly kind: "drop-after" }
-  /** Never answered. */
+  /** The server never answers the request. */
   | { readonly kind: "hang" }
   | {
       readonly kind: "status";
       readonly status: number;
-      /** `unavailable` if not given. */
+      /** The reason in the error body; default `unavailable`. */
       readonly reason?: string;
       readonly headers?: Record<string, string>;
-      /** Carry out the request nevertheless. */
+      /** Whether the request is carried out despite the error reply. */
       readonly apply?: boolean;
     }
   | { readonly kind: "body"; readonly body: string };

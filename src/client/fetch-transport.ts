@@ -1,4 +1,7 @@
-/** Sends requests with `fetch`, on runtimes other than Node, and those for streams. The runtime owns the connections. */
+/**
+ * Sends requests with `fetch`: all requests outside Node, and streaming requests everywhere. The runtime owns the
+ * connections.
+ */
 import {
   type Attempt,
   type AttemptOutcome,
@@ -41,7 +44,7 @@ export class FetchTransport implements Transport {
         signal: request.signal,
         // With an older compatibility date, workerd throws if this option is present.
         ...("cache" in Request.prototype && { cache: "no-store" }),
-        // A redirected POST would become a GET, whose reply would pass for that of the change.
+        // A redirected POST would become a GET, whose reply would be mistaken for the reply to the write.
         redirect: "manual",
       });
       const reader = reply.body?.pipeThrough(new TextDecoderStream()).getReader();

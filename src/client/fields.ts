@@ -42,7 +42,7 @@ export function text(from: Fields, name: string): string {
   return value;
 }
 
-/** A word of an enumeration. Words that only a newer service knows are passed on. */
+/** Reads an enumeration value. Unknown values from a newer service are returned unchanged. */
 export function word<Word extends string>(from: Fields, name: string): Word {
   return text(from, name) as Word;
 }
@@ -57,12 +57,12 @@ export function nested<T>(parse: Parser<T>): FieldParser<T> {
   return (from, name) => parse(from[name]);
 }
 
-/** The parser of a list whose members are each what `parse` accepts as a field. */
+/** Returns a parser for a list field, which checks each element with `parse`. */
 export function each<T>(parse: FieldParser<T>): FieldParser<T[]> {
   return (from, name) => list(from[name], `"${name}"`).map((member) => parse({ [name]: member }, name));
 }
 
-/** The entry of a table for a word of a reply, which may be any text. */
+/** Looks up a string from a reply in a table. The string is untrusted, so inherited properties are ignored. */
 export function entryOf<T>(table: Readonly<Record<string, T>>, key: string): T | undefined {
   return Object.hasOwn(table, key) ? table[key] : undefined;
 }
@@ -82,7 +82,7 @@ export function optionalInteger(from: Fields, name: string): number | undefined 
   return Number.isSafeInteger(value) ? (value as number) : undefined;
 }
 
-/** The fields of `from` that have a parser. Those that it lacks stay absent. */
+/** Parses each field of `from` that has a parser. Missing fields stay absent. */
 export function optionalFields<Parsers extends Record<string, (from: Fields, name: string) => unknown>>(
   from: Fields,
   parsers: Parsers,

@@ -21,13 +21,13 @@ export class ItemPath {
   readonly #requester: Requester;
   #resource: Promise<string> | undefined;
 
-  /** With `resource`, the service is never asked. */
+  /** If `resource` is given, it is used without querying the service. */
   constructor(requester: Requester, resource: string | undefined) {
     this.#requester = requester;
     this.#resource = resource === undefined ? undefined : Promise.resolve(resource);
   }
 
-  /** The service is asked once, and again only after a failure. */
+  /** Queries the service for the path, and caches the result unless the query fails. */
   find(): Promise<string> {
     this.#resource ??= this.#findResource().catch((error: unknown) => {
       this.#resource = undefined;
@@ -36,7 +36,7 @@ export class ItemPath {
     return this.#resource;
   }
 
-  /** Read a path below that of the items. Only an older service is asked what it calls them. */
+  /** Reads a path under the item path. Only an older service must first be queried for its item path. */
   async read(below: string, query: Query = {}): Promise<FinalReply> {
     if (this.#resource === undefined) {
       const reply = await this.#requester.read(`/${anyResource}${below}`, query);
@@ -56,7 +56,7 @@ export class ItemPath {
       const page = await this.#requester.get(`/${word}`, { limit: 1 });
       if (page.answer.status === 200) return word;
     }
-    // The market has another path, and may only have been slow to report it.
+    // None of the known paths exists. The market may just have been slow to report its own path.
     const late = await this.#reportedResource();
     if (late !== undefined) return late;
     throw new ClientFailure("bad-reply", "the service does not report the path of its items", {

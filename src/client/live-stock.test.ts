@@ -30,7 +30,7 @@ async function streaming(t: TestContext) {
   return { client, connection };
 }
 
-test("events are found wherever a stream is cut into pieces", () => {
+test("server-sent events are parsed however the stream is split into chunks", () => {
   const stream = "retry: 5\n\n: alive\n\ndata: a\n\ndata:b\r\ndata:  c\r\n\r\ndata: unfinished\n";
   for (let size = 1; size <= stream.length; size++) {
     const pieces = stream.match(new RegExp(`.{1,${size}}`, "gs")) ?? [];
@@ -63,7 +63,7 @@ test(
   },
 );
 
-test("a silent stream is replaced", limit, async (t) => {
+test("the client reconnects when a stream stays silent", limit, async (t) => {
   const { client, connection } = await streaming(t);
   const stream = client.liveStock(rare, { onInterruption: () => t.mock.timers.reset() });
   await Promise.all([connection(event(2)), stream.next()]);

@@ -28,7 +28,7 @@ export async function* followStock(
   }
 }
 
-/** The updates of one connection. Throws `unreachable` when it ends. */
+/** Yields the updates of one connection. Throws `unreachable` when the connection ends. */
 async function* connect(
   api: Requester,
   of: LiveSubject,
@@ -55,7 +55,7 @@ async function* connect(
         throw new ClientFailure("unreachable", `GET ${request.path}: the stream broke off`, {
           definite: true,
         });
-      // A caller who is slower than the stream needs only the newest.
+      // A caller who is slower than the stream needs only the newest event.
       const newest = eventsIn(piece).at(-1);
       if (newest !== undefined) yield readData({ ...answer, body: newest }, parseLiveStock);
     }

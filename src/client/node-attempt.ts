@@ -9,7 +9,7 @@ export interface Target {
   readonly agent: Agent;
   readonly hostname: string;
   readonly port: number;
-  /** Whether `agent` is one of `node:https`. */
+  /** Whether `agent` is an HTTPS agent. */
   readonly isSecure?: boolean;
 }
 

@@ -70,7 +70,7 @@ export class NodeTransport implements Transport {
 function renewConnections(agent: Agent, ageMsMax: number, clock: ClockNs): void {
   const since = new WeakMap<Duplex, number>();
   const keep = agent.keepSocketAlive.bind(agent);
-  // Called when a connection becomes idle. One that is needed at once is reused, whatever its age.
+  // Called when a connection becomes idle. A connection that a queued request needs is reused, whatever its age.
   agent.keepSocketAlive = (socket): boolean => {
     const now = clock();
     const first = since.get(socket);

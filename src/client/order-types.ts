@@ -1,4 +1,4 @@
-/** The types of what follows a purchase: amounts, metadata, shipping, refunds and exchanges. See also types.ts. */
+/** The types for orders after their purchase: amounts, metadata, shipping, refunds and exchanges. See also types.ts. */
 import type { components } from "./api.generated.ts";
 import type { Concluded, LineWish, Order, Refused, ReplyFacts } from "./types.ts";
 
@@ -18,7 +18,7 @@ export type MetadataChange = Pick<OrderChange, "metadata">;
 /** Units that were shipped together. */
 export type Fulfillment = Api["Fulfillment"];
 
-/** Units to be shipped. Without `lines`: all that are left. */
+/** Units to be shipped. Without `lines`, all remaining units are shipped. */
 export type FulfillmentWish = Api["NewFulfillment"];
 
 export type FulfillmentCancellation = Pick<Fulfillment, "id"> & Pick<FulfillmentWish, "note">;
@@ -59,7 +59,7 @@ export type OrderChangeResult = Changed<"changed">;
 export type ParcelResult = Changed<"fulfilled", PackingOrder>;
 export type ParcelChangeResult = Changed<"changed", PackingOrder>;
 
-/** What a new item has unless it says otherwise. */
+/** The default terms of new items. */
 export type ItemDefaults = Api["ItemDefaults"];
 export type ItemDefaultsChange = Api["ItemDefaultsChange"];
 

@@ -1,4 +1,4 @@
-/** Parses keys, the access and who made a change, as parse.ts does other replies. Words of a newer service are passed on. */
+/** Parses replies about keys, access settings and actors. Unknown enumeration values are returned unchanged. */
 import { list, type Parser } from "./fields.ts";
 import * as generated from "./parsers.generated.ts";
 import type { Access, Actor, ApiKey } from "./types.ts";

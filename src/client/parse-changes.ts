@@ -1,4 +1,4 @@
-/** Parses the feed of changes, as parse.ts does other replies. */
+/** Parses replies of the change feed. parse.ts describes the conventions. */
 import { entryOf, fields, integer, list, text } from "./fields.ts";
 import { changeParsers, parseActor, parseStockMovement } from "./parsers.generated.ts";
 import type { Change } from "./types.ts";

@@ -1,4 +1,4 @@
-/** Parses a report of sales, as parse.ts does other replies. Its sums may be too large for safe integers. */
+/** Parses a sales report. Its sums may be too large for safe integers. */
 import type { Parser } from "./fields.ts";
 import * as generated from "./parsers.generated.ts";
 import type { SalesReport } from "./sale-types.ts";

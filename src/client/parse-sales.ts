@@ -1,4 +1,4 @@
-/** Parses sales, their queues and waiting lists, as parse.ts does other replies. Words of a newer service are passed on. */
+/** Parses replies about sales, queues and waiting lists. Unknown enumeration values are returned unchanged. */
 
 import { fields, integer, list, type Parser } from "./fields.ts";
 import { parseHold } from "./parse.ts";

@@ -1,4 +1,4 @@
-/** Parses products, uses and locations, as parse.ts does other replies. */
+/** Parses replies about products, bundles and locations. parse.ts describes the conventions. */
 import {
   type Fields,
   flag,

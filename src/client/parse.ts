@@ -45,7 +45,7 @@ export function parseBody(body: string): Fields {
   return fields(value, "the body");
 }
 
-/** The `reason` of an error. `undefined`: the body is something else, such as the page of a proxy. */
+/** Returns the `reason` of an error, or `undefined` for any other body, such as a proxy's error page. */
 export function reasonIn(body: string): string | undefined {
   try {
     return text(fields(parseBody(body).error, `"error"`), "reason");
@@ -107,7 +107,7 @@ export function parseHolds(value: unknown): Hold[] {
 export const parseReleased: Parser<{ readonly released: number; readonly remaining: number }> =
   generated.parseReleasedHolds;
 
-/** Read whatever the reason is, so that they also explain the refusals of a newer service. */
+/** These fields are parsed for every reason, so that unknown refusals of a newer service have them too. */
 const refusalFacts = {
   name: text,
   product: text,

@@ -8,7 +8,7 @@ import { Sender } from "./sender.ts";
 const queued = (status: string, ticket: string, retryIn = 0): Answer =>
   ok({ ticket, status, retryIn, sale: "open", available: 1, held: 0 });
 
-test("a buyer waits as long as the queue says, and goes on with the last ticket, also after a missed admission", async (t) => {
+test("the client polls at the queue's interval with its latest ticket, even after a missed admission", async (t) => {
   const steps = [queued("waiting", "a", 0.15), queued("missed", "b"), queued("admitted", "b")];
   const { client, bodies, requests } = await scripted(t, steps);
   const { signal } = new AbortController();
@@ -35,7 +35,7 @@ test("a buyer waits as long as the queue says, and goes on with the last ticket,
   assert.equal(getEventListeners(signal, "abort").length, 0);
 });
 
-test("a pause of minutes is obeyed, up to ten", async (t) => {
+test("the client obeys polling intervals of up to ten minutes", async (t) => {
   const pause = t.mock.method(Sender.prototype, "pause", () => Promise.resolve());
   const { client } = await scripted(t, [
     queued("waiting", "a", 538),
@@ -49,7 +49,7 @@ test("a pause of minutes is obeyed, up to ten", async (t) => {
   );
 });
 
-test("a ticket outlasts lost connections, faults of the service, and the client's deadline", async (t) => {
+test("a buyer with a ticket keeps waiting through lost connections, server errors and the deadline", async (t) => {
   const late: Answer = { ...refusal(503, "unavailable"), headers: { "retry-after": "60" } };
   const { client, bodies } = await scripted(t, [
     { kind: "drop-before" },
@@ -91,7 +91,7 @@ test("a 403 about a ticket is a refusal, and one about the credentials is a fail
   await assert.rejects(client.waitInQueue("drop", { ticket: "a" }), { code: "not-authorised" });
 });
 
-test("aborting or closing ends a pause at once", { timeout: 20_000 }, async (t) => {
+test("aborting or closing immediately ends the pause between polls", { timeout: 20_000 }, async (t) => {
   const { client, requests } = await scripted(t, [queued("waiting", "a", 60)]);
   const stop = new AbortController();
   const { signal } = stop;

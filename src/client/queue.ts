@@ -1,4 +1,4 @@
-/** A buyer's side of a sale's queue (docs/waiting-room.md): asks once, or until the buyer is admitted. */
+/** A buyer's side of a sale's queue (docs/waiting-room.md): polls once, or until the buyer is admitted. */
 import { readData, refusalOf } from "./answers.ts";
 import { isInterruption } from "./failure.ts";
 import { parseQueueState } from "./parse-sales.ts";
@@ -32,7 +32,7 @@ export async function waitInQueue(api: Requester, sale: string, options: WaitOpt
   let { ticket } = options;
   for (;;) {
     const reply = await askQueue(api, sale, { ticket, customer }, signal).catch((error: unknown) => {
-      // Without a ticket there is no place to lose, and the URL may be wrong.
+      // Give up if there is no ticket yet: the buyer has no place to lose, and the URL may be wrong.
       if (ticket === undefined || !isInterruption(error)) throw error;
       onInterruption?.(error);
     });

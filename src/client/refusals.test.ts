@@ -9,12 +9,12 @@ const wish = { name: "Tea", quantity: 5 };
 function excess(result: OrderResult): number | undefined {
   if (!isRefused(result, "insufficient-stock", "price-changed")) return undefined;
   if (result.reason === "price-changed") return result.priceMinor - result.limitMinor;
-  // @ts-expect-error: only the other reason has it
+  // @ts-expect-error: only the other reason has this field
   assert.equal(result.limitMinor, undefined);
   return result.requested - result.available;
 }
 
-test("a refusal narrows to the fields of its reason", async (t) => {
+test("`isRefused` narrows a refusal's type to the fields of its reason", async (t) => {
   const { client } = await scripted(t, [
     refusal(409, "insufficient-stock", { name: "Tea", requested: 5, available: 2 }),
     refusal(409, "price-changed", { name: "Tea", priceMinor: 900, limitMinor: 800 }),
@@ -23,7 +23,7 @@ test("a refusal narrows to the fields of its reason", async (t) => {
   for (const expected of [3, 100, undefined]) assert.equal(excess(await client.order(wish)), expected);
 });
 
-test("a program can still name an unknown reason, extend a refusal, and make a result of it", async (t) => {
+test("the types let a program use an unknown reason, extend a refusal and construct a result", async (t) => {
   interface Logged extends Refused {
     readonly shop: string;
   }

@@ -1,4 +1,7 @@
-/** How the reply to each of the client's calls becomes its result. A change's parser gets the body of a 200; a read's, any reply. */
+/**
+ * Converts the reply of each client call to its result. A write's parser gets the body of a 200, and a read's parser
+ * gets any reply.
+ */
 
 import { readData, readOptionalData } from "./answers.ts";
 import { type Fields, fields, list, text } from "./fields.ts";
@@ -101,7 +104,7 @@ export const access = dataOf(parseAccess);
 export const leader = dataOf(parseLeader);
 export const cluster = dataOf(parseCluster);
 
-/** The item of a list that has one at most. */
+/** Returns the item from a list reply that contains at most one item. */
 export function onlyItem(reply: FinalReply): ItemResult {
   const {
     items: [found],

@@ -18,7 +18,7 @@ type Headers = Readonly<Record<string, string>>;
 
 type Outcome<T> = (T | Refused) & { readonly key: string; readonly facts: ReplyFacts };
 
-/** An id may come from a visitor. One that cannot be a header's value must not fail the call. */
+/** A request id may come from a visitor. An id that is not a valid header value must not fail the call. */
 const sendableId = /^[!-~]{1,128}$/;
 
 export class Requester {
@@ -42,7 +42,7 @@ export class Requester {
     return this.#position;
   }
 
-  /** Send a read that has no choice of consistency. */
+  /** Send a read to a route that has no consistency option. */
   async get(
     path: string,
     query: Query = {},
@@ -88,7 +88,7 @@ export class Requester {
     return { ...changeResult(reply, key, parse), key, facts };
   }
 
-  /** A request with this client's credentials, and with `content` as JSON. */
+  /** Builds a request with this client's credentials, and with `content` as JSON. */
   request(method: Attempt["method"], path: string, content?: unknown, more: Headers = {}): Attempt {
     const body = content === undefined ? undefined : JSON.stringify(content);
     const id = this.#requestId?.();

@@ -1,10 +1,10 @@
-/** The forms of the client's results: that of a change, of a lookup, and of a page. Each has its data in a named field. */
+/** Builds the client's results for writes, lookups and pages. Each result has its data in a named field. */
 import { readData, readOptionalData } from "./answers.ts";
 import { type Fields, optionalText } from "./fields.ts";
 import type { FinalReply } from "./sender.ts";
 import type { ReplyFacts } from "./types.ts";
 
-/** The largest page of the service, so that reading everything takes the fewest requests. */
+/** The largest page size that the service allows. Using it minimises the number of requests. */
 export const pageMax = 1_000;
 
 type Parse<T> = (data: unknown) => T;
@@ -37,7 +37,7 @@ export function dataOf<T>(parse: Parse<T>): (reply: FinalReply) => T {
   return ({ answer }) => readData(answer, ({ data }) => parse(data));
 }
 
-/** `reason`: that of the 404 which means `missing`. */
+/** A 404 with this `reason` gives the result `missing`. */
 export function lookup<Name extends string, T>(
   reason: string,
   name: Name,
@@ -61,7 +61,7 @@ export function pageOf<Name extends string, Row>(
     }));
 }
 
-/** The rows of all pages. `read` gets the `next` of the previous page. */
+/** Yields the rows of all pages. `read` receives the previous page's `next` cursor. */
 export async function* eachRow<Name extends string, Row>(
   name: Name,
   read: (next: string | undefined) => Promise<Page<NoInfer<Name>, Row>>,

@@ -17,7 +17,7 @@ export type Effect =
   | { readonly kind: "read" }
   | {
       readonly kind: "change";
-      /** `undefined`: the request has no key. */
+      /** The idempotency key, if the request has one. */
       readonly key: string | undefined;
       /** Whether the body of a reply with status 200 is complete. Default: always. */
       readonly isWhole?: (body: string) => boolean;
@@ -33,7 +33,10 @@ export type RetryCause = "lost" | "503" | "504" | "429";
  */
 export const backOffMs = { first: 10, last: 500 } as const;
 
-/** Why to send the request again; `undefined`: do not. `repeatable`: the request has a key, or is known to have had no effect. */
+/**
+ * Returns the cause for a retry, or `undefined` if the request must not be retried. A request is `repeatable` if it has
+ * a key, or is known to have had no effect.
+ */
 export function retryCause(outcome: AttemptOutcome, repeatable: boolean): RetryCause | undefined {
   if (!repeatable && mayHaveHappened(outcome)) return undefined;
   if (outcome.kind === "lost") return "lost";

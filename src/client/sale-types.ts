@@ -1,4 +1,7 @@
-/** The types of the calls about sales, waiting lists, payments, live stock and reports. types.ts has what the feed also shows. */
+/**
+ * The types of the calls about sales, waiting lists, payments, live stock and reports. Types that the change feed also
+ * uses are in types.ts.
+ */
 
 import type { components } from "./api.generated.ts";
 import type { ClientFailure } from "./failure.ts";
@@ -30,7 +33,10 @@ export type SaleResult =
   | { readonly kind: "found"; readonly sale: SaleState; readonly facts: ReplyFacts }
   | { readonly kind: "missing"; readonly facts: ReplyFacts };
 
-/** Who asks. Without `ticket`, the buyer joins the queue. A shop's server names the `customer`. */
+/**
+ * Identifies the buyer who polls the queue. Without `ticket`, the buyer joins the queue. A shop's server names the
+ * `customer`.
+ */
 export interface QueueRequest {
   readonly ticket?: string | undefined;
   readonly customer?: string | undefined;
@@ -62,7 +68,7 @@ export interface WaitOptions extends QueueRequest, Lasting {
   readonly onProgress?: ((reply: QueueReply) => void) | undefined;
 }
 
-/** What a customer waits for. `expiresIn`, only with a key: for how many seconds the offer will last. */
+/** A request to join a waiting list. `expiresIn` is the offer's duration in seconds, and requires an API key. */
 export type WaitingListWish = ({ readonly name: string } | { readonly sku: string }) &
   Pick<Api["NewWaitingListEntry"], "quantity" | "customer" | "reference" | "expiresIn">;
 
@@ -110,7 +116,7 @@ export interface Payment {
   readonly adjustments?: readonly Adjustment[];
   /** What was paid in all, according to the provider. */
   readonly grandTotalMinor?: number;
-  /** Merged over that of the hold. */
+  /** This metadata is merged into the hold's metadata, and takes precedence. */
   readonly metadata?: Metadata;
 }
 
@@ -122,9 +128,9 @@ export type PaymentOfHold = Omit<Payment, "version"> &
   ({ readonly version: Hold["version"] } | Pick<Hold, "id" | "version">);
 
 /**
- * What a payment has become. `cause` is `paid-twice` if another payment has bought the hold, `hold-changed` if it was for
- * other lines or another amount, and otherwise why the units of an ended hold could not be taken again.
- * `order` is as it is now: look at its `status` and `returns` before you deliver.
+ * The outcome of a payment. `cause` is `paid-twice` if another payment has bought the hold, `hold-changed` if it was
+ * for other lines or another amount, and otherwise why the units of an ended hold could not be taken again. `order` is
+ * as it is now: look at its `status` and `returns` before you deliver.
  */
 export type Settlement =
   | { readonly outcome: "ordered"; readonly order: Order }
@@ -157,7 +163,7 @@ export interface SalesReportFilter {
   readonly by?: "hour" | "day";
 }
 
-/** What the orders of some days have sold, net of what has been returned or cancelled of them since. */
+/** The sales of the orders in a date range, net of their later returns and cancellations. */
 export interface SalesReport extends Omit<Api["SalesReport"], "total" | "periods"> {
   readonly total: WithCash<Api["SalesReport"]["total"]>;
   readonly periods: readonly WithCash<Api["SalesReport"]["periods"][number]>[];

@@ -18,7 +18,7 @@ export interface Scripted {
   readonly bodies: readonly unknown[];
 }
 
-/** The last step is repeated. */
+/** Once the script is used up, its last step answers all further requests. */
 export async function scripted(
   t: TestContext,
   steps: readonly (Answer | Fault)[],

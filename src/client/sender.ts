@@ -22,7 +22,7 @@ import type { ClientCounters, ReplyFacts } from "./types.ts";
 /** The maximum number of pending calls. Further calls fail at once with `overloaded`. */
 const pendingMax = 10_000;
 
-/** The longest pause before a call that lasts tries again after an interruption. */
+/** The longest pause before a long-running call retries after an interruption. */
 const interruptionMsMax = 2_000;
 
 export type { Answered };
@@ -56,7 +56,7 @@ interface PendingCall {
   readonly effect: Effect;
   readonly reads: boolean;
   readonly startNs: number;
-  /** Counted from `startNs`. */
+  /** The call's time limit, measured from `startNs`. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;
   /** The key from the client, or from a reply of the service. */
@@ -77,7 +77,7 @@ const counterOf = {
   "429": "retries429",
 } as const satisfies Record<RetryCause, keyof ClientCounters>;
 
-/** How the times of one call differ from the client's options. */
+/** Overrides the client's timeouts for one call. */
 export interface CallTimes {
   /** A shorter deadline. */
   readonly withinMs?: number | undefined;
@@ -100,7 +100,7 @@ export class Sender {
   /** The path of the URL, which is prepended to the path of every request. */
   readonly #prefix: string;
   readonly #transport: Transport;
-  /** A stream would keep a connection of the pool for good. */
+  /** Streams have their own transport, because each would occupy a pooled connection indefinitely. */
   readonly #streams: Transport;
   readonly #tokens: TokenCache | undefined;
   /** Each function ends the wait of one call. */
@@ -108,7 +108,7 @@ export class Sender {
   #isClosed = false;
   #pending = 0;
 
-  /** With `tokens`, each request has its `Authorization` from there. */
+  /** If `tokens` is given, it supplies the `Authorization` header of each request. */
   constructor(given: ConnectionOptions, tokens?: TokenCache) {
     // A program in JavaScript may pass `undefined` for an option.
     const stated = Object.entries(given).filter(([, value]) => value !== undefined);
@@ -205,7 +205,7 @@ export class Sender {
     await this.#wait(this.#leftMs(call), call, renewal);
     const { definite, key } = call;
     try {
-      // Of two settled promises, `race` takes the first.
+      // If both promises are already settled, `race` takes the first in the list.
       return await Promise.race([renewal, Promise.reject(new Error("no token before the deadline"))]);
     } catch (cause) {
       tokens.abandon(renewal);

@@ -7,7 +7,7 @@ import { ok, refusal, scripted } from "./scripted.test-support.ts";
 const payment: Payment = { reference: "pay-1", totalMinor: 900, version: 2 };
 const order = { number: 7, type: "buy", status: "filled", lines: [], totalMinor: 900, currency: "EUR" };
 
-test("a payment is sent with its amount and version, again after a transient reply, and becomes its order", async (t) => {
+test("settling a payment sends its amount and version, retries a transient error and returns the order", async (t) => {
   const { client, requests, bodies } = await scripted(t, [
     refusal(503, "hold-unloaded"),
     ok({ ...order, reference: "pay-1" }),
@@ -20,7 +20,7 @@ test("a payment is sent with its amount and version, again after a transient rep
   assert.partialDeepStrictEqual(requests, Array(2).fill({ path: "/api/holds/h/confirm", key: "k" }));
 });
 
-test("a hold's version, or the hold itself, makes a payment without a cast", async (t) => {
+test("a payment built from a hold or its version type-checks without a cast", async (t) => {
   const held = ok({ ...order, id: "h", status: "active", version: 2, at: "", expiresAt: "" });
   const { client, bodies } = await scripted(t, [held, ok({ ...order, reference: "pay-1" })]);
   const result = await client.hold({ name: "Tea", quantity: 1 });
@@ -33,12 +33,12 @@ test("a hold's version, or the hold itself, makes a payment without a cast", asy
   await assert.rejects(client.settlePayment(hold.id, { reference: "pay-1", totalMinor: 900 }), TypeError);
 });
 
-test("a reference that the service has normalised is still this payment's", async (t) => {
+test("a payment still matches its order after the service has normalised its reference", async (t) => {
   const { client } = await scripted(t, [ok({ ...order, reference: "caf\u00e9" })]);
   assert.equal((await client.settlePayment("h", { ...payment, reference: "cafe\u0301" })).outcome, "ordered");
 });
 
-test("only a final reply about the hold means a refund", async (t) => {
+test("`settlePayment` reports a refund only after a final reply about the hold", async (t) => {
   const causes: Readonly<Record<string, Answer>> = {
     "hold-changed": refusal(409, "hold-changed", { version: 3 }),
     "insufficient-stock": refusal(409, "refund-due", { cause: "insufficient-stock" }),
@@ -48,7 +48,7 @@ test("only a final reply about the hold means a refund", async (t) => {
     assert.deepEqual(await client.settlePayment("h", payment), { outcome: "refund", cause });
 });
 
-test("an order with another reference means a refund only if that is known to be a payment's", async (t) => {
+test("an order with a different reference causes a refund only if another payment is known to have bought it", async (t) => {
   const other = ok({ ...order, reference: "pay-0" });
   const hold = { ...order, id: "h", status: "confirmed", at: "", expiresAt: "" };
   const lookups = [ok({ ...hold, settled: true }), ok(hold), refusal(404, "hold-not-found")];
@@ -61,7 +61,7 @@ test("an order with another reference means a refund only if that is known to be
     await assert.rejects(client.settlePayment("h", payment), { code: "undecided" });
 });
 
-test("every other reply throws", async (t) => {
+test("`settlePayment` throws on a reply that means neither an order nor a refund", async (t) => {
   const cases: readonly (readonly [Answer, string])[] = [
     [ok(order), "undecided"],
     [refusal(404, "hold-not-found"), "undecided"],
@@ -84,7 +84,7 @@ test("every other reply throws", async (t) => {
     await assert.rejects(client.settlePayment("h", payment), { code }, JSON.stringify(answer));
 });
 
-test("an outage throws", async (t) => {
+test("`settlePayment` throws during an outage", async (t) => {
   const outages: readonly (Answer | Fault)[] = [
     refusal(503, "unavailable"),
     refusal(504, "timeout"),

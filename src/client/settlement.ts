@@ -1,6 +1,6 @@
 /**
- * Confirms a hold for a payment, and decides what the payment has become (docs/payments.md). A wrong "refund" gives goods
- * away, so only replies that no repetition can change mean it.
+ * Confirms a hold for a payment, and decides whether the result is an order or a refund (docs/payments.md). A wrong
+ * "refund" gives goods away, so a refund is reported only for replies that no retry can change.
  */
 import { ClientFailure } from "./failure.ts";
 import * as reply from "./replies.ts";
@@ -60,7 +60,7 @@ export async function settlePayment(
     throw undecided(
       `${became}, which shows no reference; it was confirmed without one, or its customer was erased`,
     );
-  // After a plain confirmation the reference may be a basket's, and this payment the only one.
+  // If the hold was confirmed without a settlement, the order's reference may name the basket and not another payment.
   const found = reply.hold(await api.readCurrent(holdPath));
   if (found.kind === "found" && found.hold.settled === true)
     return { outcome: "refund", cause: "paid-twice" };

@@ -12,7 +12,7 @@ export interface BuyerTokenOptions {
 const secondsMax = 86_400;
 const customerCharactersMax = 128;
 
-/** Needs no request to the market. Rejects with a `TypeError` if an option is not as described. */
+/** Signs the token locally, without a request. Rejects with a `TypeError` if an option is not as described. */
 export async function signBuyerToken({
   secret,
   customer,

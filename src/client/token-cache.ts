@@ -1,12 +1,12 @@
 /** Keeps the token that the caller's function has returned, until it expires or is refused. */
 
-/** A token is renewed so long before it expires, because the service counts an expired one as wrong credentials. */
+/** A token is renewed this long before it expires, because the service counts an expired one as wrong credentials. */
 const renewAheadMs = 10_000;
 
 export class TokenCache {
   readonly #obtain: () => string | Promise<string>;
   #token: string | undefined;
-  /** Unix milliseconds. */
+  /** When the token must be renewed, in Unix milliseconds. */
   #renewAtMs = Infinity;
   #renewal: Promise<string> | undefined;
 
@@ -14,17 +14,18 @@ export class TokenCache {
     this.#obtain = obtain;
   }
 
-  /** `undefined`: a new one is needed. */
+  /** The cached token, or `undefined` if a new token is needed. */
   get current(): string | undefined {
     return Date.now() < this.#renewAtMs ? this.#token : undefined;
   }
 
-  /** Call the function. Concurrent callers share the result. */
+  /** Gets a new token from the caller's function. Concurrent callers share the result. */
   renew(): Promise<string> {
     this.#renewal ??= this.#obtainChecked().then((token) => {
       const renewAtMs = expiryMs(token) - renewAheadMs;
       this.#token = token;
-      // If a new token seems to be old, this device's clock may be wrong. It is then used until the service refuses it.
+      // If a new token seems to have expired, this device's clock may be wrong. The token is then used until the
+      // service refuses it.
       this.#renewAtMs = renewAtMs > Date.now() ? renewAtMs : Infinity;
       this.#renewal = undefined;
       return token;

@@ -37,7 +37,7 @@ test("a token is not signed with options that the market would refuse", async ()
   await signBuyerToken({ secret, customer: "🫖".repeat(128), expiresIn: 86_400 });
 });
 
-test("calls share one token from the function, until shortly before it expires", async (t) => {
+test("calls share one cached token until shortly before it expires", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 0 });
   const token = t.mock.fn(() => signBuyerToken({ secret, customer: "ada", expiresIn: 60 }));
   const { client, service } = await against(t, {}, { token });
@@ -59,7 +59,7 @@ test("a device whose clock is ahead does not ask for a token with every call", a
   assert.equal(token.mock.callCount(), 1);
 });
 
-test("a refused token is replaced once in a call, which keeps its key", async (t) => {
+test("a call renews a rejected token once, and keeps its idempotency key", async (t) => {
   let count = 0;
   const faults = [invalid, undefined, invalid, invalid];
   const { client, service } = await against(
@@ -75,7 +75,7 @@ test("a refused token is replaced once in a call, which keeps its key", async (t
   );
 });
 
-test("if the function fails after a lost attempt, the outcome stays open, and the next call asks again", async (t) => {
+test("if token renewal fails after a lost attempt, the outcome is unknown, and the next call renews again", async (t) => {
   const cause = new Error("signed out");
   const token = t.mock.fn(() => "t");
   token.mock.mockImplementationOnce(() => {
@@ -87,7 +87,7 @@ test("if the function fails after a lost attempt, the outcome stays open, and th
   assert.equal((await client.order(wish, "a")).facts.replayed, true);
 });
 
-test("a function that hangs or returns no token fails the call, and `close` ends the wait", async (t) => {
+test("a token callback that hangs or returns no token fails the call, and `close` ends the wait", async (t) => {
   const results = [new Promise<string>(() => {}), "<h1>Sign in</h1>", new Promise<string>(() => {})];
   const { client, service } = await against(t, {}, { token: () => results.shift() ?? "", deadlineMs: 200 });
   for (const message of [/before the deadline/, /must return a token/])

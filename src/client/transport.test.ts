@@ -1,4 +1,4 @@
-/** What both transports must do. */
+/** Conformance tests that both transports must pass. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
@@ -63,7 +63,7 @@ for (const [name, create] of Object.entries(transports)) {
     assert.partialDeepStrictEqual(await transport.send(change, patient), expected);
   });
 
-  test(`${name}: silence and the deadline each end an attempt, also within a reply`, async (t) => {
+  test(`${name}: the idle timeout and the deadline each end an attempt, even in mid-reply`, async (t) => {
     const transport = await against(t, (_, response) => response.write("{"));
     for (const limit of ["silenceMs", "wholeMs"]) {
       const outcome = await transport.send(change, { ...patient, [limit]: 100 });

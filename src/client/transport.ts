@@ -20,7 +20,7 @@ export interface Attempt {
 export interface AttemptTimeouts {
   /** How long the connection may be idle. */
   readonly silenceMs: number;
-  /** The whole attempt, including the wait for a connection. */
+  /** The time limit for the whole attempt, including the wait for a connection. */
   readonly wholeMs: number;
 }
 

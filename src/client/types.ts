@@ -7,12 +7,12 @@ import type { components } from "./api.generated.ts";
 
 type Api = components["schemas"];
 
-/** The fields of a reply's schema, each present, except the `Optional` ones. */
+/** Makes all fields of a reply's schema required, except those named in `Optional`. */
 type Read<Reply, Optional extends keyof Reply = never> = {
   readonly [Name in keyof Required<Reply> as Exclude<Name, Optional>]: Reply[Name];
 } & Partial<Pick<Reply, Optional>>;
 
-/** Decimals are left out, because they are not exact, and so is what repeats an order's only line. */
+/** Fields that the client omits: inexact decimal amounts, and top-level copies of an order's only line. */
 type Repeated = "price" | "total" | "name" | "quantity";
 
 export type Side = "buy" | "sell";
@@ -114,12 +114,12 @@ export interface Hold
 
 /** A sale with a waiting room. */
 export type Sale = Omit<Api["Sale"], "available" | "held" | "waiting"> & {
-  /** Like `buyers`, 0 if sales figures are hidden from the caller. */
+  /** This count and `buyers` are 0 if sales figures are hidden from the caller. */
   readonly admitted: number;
   readonly buyers: number;
 };
 
-/** A customer's wish for an item that is sold out. */
+/** A customer's request for an item that is sold out. */
 export type WaitingListEntry = Api["WaitingListEntry"];
 
 /** Identifies an item by its name, id or sku. */
@@ -139,14 +139,14 @@ interface Admitted {
   readonly ticket?: string | undefined;
 }
 
-/** The fields of all forms of a body, each optional. */
+/** Merges the variants of a request body into one type whose fields are all optional. */
 type AnyOf<Forms> = {
   readonly [Name in Forms extends unknown ? keyof Forms : never]?: Forms extends unknown
     ? Required<Forms>[Name & keyof Forms]
     : never;
 };
 
-/** Unlike the API's description, it leaves to the service which limit of the price goes with which `type`. */
+/** This type is looser than the API's schema: the service checks which price limit is valid for which `type`. */
 type Wish<Forms, Line> = Omit<AnyOf<Forms>, "lines" | "ticket"> &
   Admitted &
   (
@@ -154,17 +154,17 @@ type Wish<Forms, Line> = Omit<AnyOf<Forms>, "lines" | "ticket"> &
     | { readonly lines: readonly Line[] }
   );
 
-/** The hold's `version` as you know it. If it has another, the request is refused with `hold-changed`. */
+/** The `version` that you expect the hold to have. If it differs, the request is refused with `hold-changed`. */
 interface KnownVersion {
   readonly version?: number | undefined;
 }
 
-/** All lines that a hold is to have. */
+/** The complete new list of a hold's lines. */
 export interface HoldChange extends KnownVersion, Admitted {
   readonly lines: readonly Omit<LineWish, "minPriceMinor">[];
 }
 
-/** What you expect of a hold, and the `reference` that its order has instead of the hold's. */
+/** The expected state of the hold, and a `reference` for the order that replaces the hold's reference. */
 export interface Confirmation extends Omit<Api["Confirmation"], "version">, KnownVersion {}
 
 /** Selects the holds that match all given conditions. It needs `customer`, `name` or `ids`. */
@@ -176,7 +176,7 @@ type ItemToAdd = { readonly [Name in keyof Api["NewItem"]]: NonNullable<Api["New
 /** An item to be added with a `quantity`. */
 export type NewItem = ItemToAdd & { readonly quantity: number };
 
-/** An item to be added with units at several `locations`, or with only those of the items that it `uses`. */
+/** An item to be added with units at several `locations`, or without its own stock if it `uses` other items. */
 export type NewItemWithoutQuantity = Omit<ItemToAdd, "quantity" | "location"> &
   (Required<Pick<ItemToAdd, "locations">> | Required<Pick<ItemToAdd, "uses">>);
 
@@ -206,19 +206,19 @@ export interface Refused {
   readonly reason: string;
   readonly message: string;
   readonly status: number;
-  /** The available quantity, if that was the reason. With `usedBy`, it is that of the used item. */
+  /** The available quantity, if the stock was too low. With `usedBy`, this is the used item's quantity. */
   readonly available: number | undefined;
-  /** The current price, if that was the reason. */
+  /** The current price, if the refusal is about the price. */
   readonly priceMinor: number | undefined;
   /** The order that the request is about, or that the hold has become. */
   readonly order: number | undefined;
-  /** How many seconds the units can be held at most, if that was the reason. */
+  /** The longest possible hold in seconds, if the requested hold was too long. */
   readonly secondsLeft: number | undefined;
   /** The item that the refusal is about. */
   readonly name?: string;
   /** The product whose limit was reached, or that does not exist. */
   readonly product?: string;
-  /** Set for `insufficient-stock`: the line's item, if `name` is one that it uses. */
+  /** Set for `insufficient-stock`: the ordered bundle, if `name` is one of its components. */
   readonly usedBy?: string;
   /** Set for `insufficient-stock`: units that are held for others, and may come back. */
   readonly held?: number;
@@ -245,7 +245,7 @@ export interface Refused {
   readonly cause?: string;
   /** Set for `buyer-limit`: `units`, `seconds` or `items`. */
   readonly limit?: string;
-  /** Set for `buyer-limit`: after how long the limit ends by itself. */
+  /** Set for `buyer-limit`: the time until the limit resets. */
   readonly retryAfterMs?: number;
 }
 
@@ -274,7 +274,7 @@ export type HoldResult = ({ readonly kind: "held"; readonly hold: Hold } | Refus
 
 export type ReleaseResult = ({ readonly kind: "released"; readonly hold: Hold } | Refused) & Concluded;
 
-/** `released`: the number of holds. If `remaining` others match, call again with a new key. */
+/** `released` counts the released holds. If `remaining` is above 0, call again with a new key. */
 export type ReleaseManyResult = (
   | { readonly kind: "released"; readonly released: number; readonly remaining: number }
   | Refused
@@ -331,7 +331,7 @@ export type NewApiKeyResult = (
 /** `apiKey` shows the state after the change. */
 export type ApiKeyResult = ({ readonly kind: "changed"; readonly apiKey: ApiKey } | Refused) & Concluded;
 
-/** What strangers may do, and the limits of buyers and strangers. */
+/** The access mode, and the limits for buyers and anonymous callers. */
 export type Access = Api["Access"];
 
 /** Fields that are left out stay unchanged. */
@@ -350,13 +350,13 @@ export interface ImportOptions {
   readonly setStock?: boolean;
   /** What to do with rows that look like items with corrected titles (docs/files.md). Default: the market's `--import-similar`. */
   readonly similar?: "warn" | "ask" | "same" | "new";
-  /** What separates the decimals of numbers, if the file does not tell. */
+  /** The decimal separator, if it cannot be detected from the file. */
   readonly decimal?: "comma" | "point";
-  /** Which heading of the file is which column, such as `{ price: "Regular price" }`. `""`: the file has none. */
+  /** Maps columns to the file's headings, such as `{ price: "Regular price" }`. `""` means that the file lacks the column. */
   readonly columns?: Readonly<Record<string, string>>;
-  /** Where the units are of rows that do not say it. */
+  /** The stock location for rows that do not name one. */
   readonly location?: string;
-  /** Which sheet of a workbook has the items, if several may. */
+  /** The sheet that contains the items, if the workbook has several candidates. */
   readonly sheet?: string;
   /** The encoding of a file that is given as bytes, such as `windows-1250`. Set it if the encoding cannot be recognised. */
   readonly encoding?: string;
@@ -370,14 +370,16 @@ export interface Imported
     Partial<Pick<Api["Imported"], "format" | "sheet" | "skipped" | "addedLocations">> {
   /** The problems that a dry run found. A real import refuses a file with problems. */
   readonly problems: readonly Read<Api["FileProblem"]>[];
-  /** What is imported, but perhaps not as you meant it, such as new items without stock. At most 100. */
+  /** Up to 100 warnings about rows that are imported but may be mistakes, such as new items without stock. */
   readonly warnings: readonly Read<Api["FileWarning"]>[];
 }
 
 export type ImportResult = ((Imported & { readonly kind: "imported" }) | Refused) & Concluded;
 
-/** `orders`: how many orders no longer name the customer. */
-/** `unshipped` has the numbers of the erased orders that still have units to ship, if there are any. */
+/**
+ * `orders` counts the orders from which the customer was erased. `unshipped` lists the numbers of those that still have
+ * units to ship, if any.
+ */
 export type ForgetResult = (
   | { readonly kind: "forgotten"; readonly orders: number; readonly unshipped?: readonly number[] }
   | Refused
@@ -395,7 +397,7 @@ export type OrderQueryResult =
   | { readonly kind: "found"; readonly order: Order; readonly facts: ReplyFacts }
   | { readonly kind: "missing"; readonly facts: ReplyFacts };
 
-/** `changes`: the order's placing and all that followed, the oldest first. */
+/** `changes` lists the order's creation and all its later changes, oldest first. */
 export type OrderHistoryResult =
   | { readonly kind: "found"; readonly changes: readonly Change[]; readonly facts: ReplyFacts }
   | { readonly kind: "missing"; readonly facts: ReplyFacts };
@@ -415,11 +417,11 @@ export interface ItemFilter {
   readonly product?: string;
   /** Text that the name or title must contain. */
   readonly q?: string;
-  /** `stock`: the lowest first. `sales`: the highest first. Default: `id`. */
+  /** `stock` sorts by lowest stock first, and `sales` by highest sales first. The default is `id`. */
   readonly sort?: "id" | "name" | "stock" | "sales";
   /** Selects only items of which at most this many units can be bought. */
   readonly maxQuantity?: number;
-  /** `true`: the retired items instead of the others. */
+  /** Selects retired items instead of active items. */
   readonly retired?: boolean;
   /** The size of a page, from 1 to 1,000; default 100. */
   readonly limit?: number;
@@ -429,7 +431,7 @@ export interface ItemFilter {
 export interface OrderFilter {
   /** Selects only orders of the item with this name. */
   readonly name?: string;
-  /** Like `name`, but also the orders of bundles that took units of the item. Requires the scope `read`. */
+  /** Works like `name`, but also selects orders of bundles that took units of the item. Requires the scope `read`. */
   readonly uses?: string;
   /** Narrows `uses` to orders that still have units which were sold while the item did not require shipping. */
   readonly shippingMissed?: boolean;
@@ -468,7 +470,7 @@ export interface ChangeFilter {
   readonly name?: string;
   /** The size of a page, from 1 to 1,000; default 100. */
   readonly limit?: number;
-  /** If there is nothing yet, wait for the next change for so many seconds, at most 30. */
+  /** If there is nothing yet, wait for the next change for this many seconds, at most 30. */
   readonly wait?: number;
 }
 
@@ -497,13 +499,13 @@ export interface StockMovement extends Omit<Api["StockMovement"], "held"> {
 
 /** A change of the market. */
 export type Change = {
-  /** Never changes, so a program that reads a change again recognises it. */
+  /** A stable id, by which a program recognises a change that it has already read. */
   readonly id: string;
   /** The position in the log. One request can cause several changes, all at the same position. */
   readonly position: number;
   readonly at: string;
   readonly stock: readonly StockMovement[];
-  /** Absent if a stranger or the market itself made the change. */
+  /** Absent if an anonymous caller or the market itself made the change. */
   readonly by?: Actor;
   readonly note?: string;
 } & (
@@ -538,10 +540,7 @@ export type Change = {
       readonly kind: "waiting-list-joined" | "waiting-list-changed" | "waiting-list-left";
       readonly entry: WaitingListEntry;
     }
-  /**
-   * The numbers of the orders that no longer name their customer, and the positions of the changes of holds that do not
-   * any more.
-   */
+  /** Lists where the customer was erased: orders by their numbers, and hold changes by their positions. */
   | {
       readonly kind: "customer-erased";
       readonly orders: readonly number[];
@@ -554,9 +553,9 @@ export type Change = {
 );
 
 export interface ChangesPage {
-  /** The oldest first. */
+  /** The page's changes, oldest first. */
   readonly changes: readonly Change[];
-  /** Pass this as `after` for what follows, even if it has not happened yet. */
+  /** Pass this as `after` to read the following changes, including future ones. */
   readonly next: string;
   readonly facts: ReplyFacts;
 }
@@ -599,7 +598,7 @@ type OfOrder<Event> = Omit<Event, "at" | "cancelledAt"> & { readonly number: num
 
 type Reversal = OfOrder<{ readonly refundId: number; readonly refundMinor: number }>;
 
-/** A change of an order that a restore has carried over, with the field of its kind. Do not pay or ship it again. */
+/** A change of an order that a restore has reapplied. The shop has already paid or shipped it, and must not do so again. */
 interface CarriedChange {
   /** The position at which an earlier market made the change. */
   readonly position: number;
@@ -623,7 +622,7 @@ export type OrderEvent =
     }
   | { readonly kind: "order-refunded"; readonly refund: OfOrder<Api["OrderRefund"]> }
   | { readonly kind: "refund-reversed"; readonly reversal: Reversal }
-  /** `metadata` is all that the order has now. */
+  /** `metadata` is the order's complete metadata after the change. */
   | {
       readonly kind: "order-changed";
       readonly changed: OfOrder<{ readonly metadata: Readonly<Record<string, string>> }>;

@@ -49,7 +49,7 @@ test("adopted rules are never replaced by older ones", () => {
   assert.equal(shop.market.earlierKeysUntil, 0);
 });
 
-test("rules version 1 is the same as when it was released, and no newer switch is on in a released version", () => {
+test("rules version 1 is unchanged since its release, and no released version enables a newer rule", () => {
   const released = {
     version: 1,
     answerLifetimeTicks: 2_592_000,

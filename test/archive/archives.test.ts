@@ -28,7 +28,7 @@ async function threeHosts(t: TestContext, optionsOf: (name: string) => MarketOpt
   return hosts;
 }
 
-test("S3", { skip: skipWithoutS3 }, async (t) => {
+test("an archive in S3", { skip: skipWithoutS3 }, async (t) => {
   const { environment, server } = await startS3(t);
   const archived = (location: string, ...more: string[]) => ({
     catalogs: 0,
@@ -38,7 +38,7 @@ test("S3", { skip: skipWithoutS3 }, async (t) => {
   // A page has 1,000 keys.
   await testObjects(t, openArchive("s3://shop/some/objects", environment), 2_100);
 
-  await t.test("a wrong key and a missing bucket are named", async () => {
+  await t.test("errors identify a wrong access key and a missing bucket", async () => {
     const wrong = openArchive("s3://shop/x", { ...environment, AWS_SECRET_ACCESS_KEY: "wrong" });
     await assert.rejects(keysOf(wrong, "log/"), /403 SignatureDoesNotMatch/);
     const { code, stderr } = await bazaar("restore", "s3://missing/x", "--check");
@@ -46,15 +46,15 @@ test("S3", { skip: skipWithoutS3 }, async (t) => {
     assert.match(stderr, /NoSuchBucket/);
   });
 
-  await t.test("a market on one machine comes back from it", async (part) => {
+  await t.test("a market on one machine is restored from S3", async (part) => {
     await loseEverything(part, [await startMarket(part, archived("s3://shop/one"))], "s3://shop/one");
   });
 
-  await t.test("so does one on three hosts", { skip: skipWithoutEtcd }, async (part) => {
+  await t.test("a market on three hosts is restored from S3", { skip: skipWithoutEtcd }, async (part) => {
     await loseEverything(part, await threeHosts(part, () => archived("s3://shop/three")), "s3://shop/three");
   });
 
-  await t.test("orders go on while it hangs, and --archive-keep removes what is old", async (part) => {
+  await t.test("orders continue while S3 hangs, and --archive-keep deletes old files", async (part) => {
     const market = await startMarket(part, archived("s3://shop/kept", "--archive-keep", "0.0001"));
     const sell = async () =>
       (await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, type: "sell" } })).status;
@@ -86,7 +86,7 @@ test("S3", { skip: skipWithoutS3 }, async (t) => {
   });
 });
 
-test("of three hosts with a directory each, any one restores the market", {
+test("if three hosts archive to separate directories, any one directory restores the market", {
   skip: skipWithoutEtcd,
 }, async (t) => {
   const root = temporaryDirectory(t);

@@ -39,7 +39,7 @@ longTest("the seeds that once failed pass", () => {
   for (const { seed, changes } of keptSeeds.seeds) run({ seed, ...(changes !== undefined && { changes }) });
 });
 
-test("groups of one to five without faults have a leader, few elections, and commit everything", () => {
+test("fault-free groups of one to five replicas elect a leader in few elections and commit every entry", () => {
   for (let members = 1; members <= 5; members++) {
     for (let i = 0; i < byDepth(1, 1, 5); i++) run({ seed: from + i, members, faults: false });
   }

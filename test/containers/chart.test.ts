@@ -58,7 +58,7 @@ async function startAll(t: TestContext, release: Release): Promise<Container[]> 
 }
 
 describe("the chart's values", { skip: skipWithoutHelm }, () => {
-  test("mistakes are refused with what to do", async (t) => {
+  test("invalid values are refused with instructions to fix them", async (t) => {
     const mistakes: readonly (readonly [object, RegExp])[] = [
       [{ image: "" }, /Set `image`/],
       [{ secretName: "" }, /Set `secretName`/],
@@ -82,7 +82,7 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
   const render = (t: TestContext, values: object): Promise<Release> =>
     Release.render(helm, temporaryDirectory(t), "shop", { ...required, ...values });
 
-  test("with a role, no container needs keys for S3, and each gets the extra variables", async (t) => {
+  test("with an IAM role, no container needs keys for S3, and each gets the extra variables", async (t) => {
     const extraEnv = [{ name: "AWS_ROLE_ARN", valueFrom: { secretKeyRef: { name: "a", key: "b" } } }];
     const [archive, restore] = [{ url: "s3://a/b", role: true }, { from: "s3://a/b" }];
     const { pod } = await render(t, { archive, restore, extraEnv, serviceAccountName: "archiver" });
@@ -94,7 +94,7 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
       );
   });
 
-  test("a Service for outside clients keeps their addresses", async (t) => {
+  test("a Service for external clients preserves their IP addresses", async (t) => {
     for (const [serviceType, policies] of Object.entries({
       ClusterIP: [],
       NodePort: ["Local"],
@@ -108,7 +108,7 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
     }
   });
 
-  test("a pod listens in the family of its address, which the probes use", async (t) => {
+  test("a pod listens on the IP version of its own address, which the probes use", async (t) => {
     const [{ command = [], args, env }] = (await render(t, {})).pod.containers;
     const [program = "", ...words] = [...command, ...args];
     const bin = temporaryDirectory(t);
@@ -238,7 +238,7 @@ describe("the chart's pods", { skip: withoutPodman }, () => {
     });
   });
 
-  test("on PostgreSQL, with its password from the Secret and its archive on a claim", {
+  test("the chart runs on PostgreSQL, with the password from a Secret and the archive on a volume claim", {
     skip: skipWithoutPostgres,
   }, async (t) => {
     const postgres = await PostgresCluster.start("a", "b");

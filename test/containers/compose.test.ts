@@ -153,7 +153,7 @@ describe("the compose files", { skip }, () => {
     });
   });
 
-  test("the shop serves its origin, sells only to a key, archives its orders and stops in order", async (t) => {
+  test("the shop's compose file allows its origin, requires a key to order, archives and stops gracefully", async (t) => {
     const origin = "https://shop.example";
     const project = await ComposeProject.read(t, compose, "compose.shop.yaml", { SHOP_ORIGIN: origin });
     const shop = await Container.start(t, project.spec("bazaar"));

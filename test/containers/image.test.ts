@@ -11,7 +11,7 @@ import { buildImage, copyContext } from "./image.ts";
 import { providePodman } from "./podman.ts";
 
 describe("the image", { skip: providePodman() }, () => {
-  test("its build sees the sources, and no data directory, secret or backup", async (t) => {
+  test("the build context includes the sources, but no data directory, secret or backup", async (t) => {
     const [checkout, context] = [temporaryDirectory(t), temporaryDirectory(t)];
     cpSync(join(root, ".dockerignore"), join(checkout, ".dockerignore"));
     const sources = ["deploy/health-check.mjs", "package.json", "src/cli/main.ts"];
@@ -34,7 +34,7 @@ describe("the image", { skip: providePodman() }, () => {
     assert.deepEqual(copied.sort(), sources);
   });
 
-  test("it runs a market as a user other than root, with `bazaar` on the path, and stops in order", async (t) => {
+  test("the image runs a market as a non-root user, has `bazaar` on the path and stops gracefully", async (t) => {
     await buildImage(image);
     const market = await Container.start(t, {
       flags: ["--read-only", "--tmpfs=/tmp"],

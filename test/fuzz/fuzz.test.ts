@@ -16,15 +16,15 @@ const plan = { seed: 1, share: 0.0625 * depth, ms: 2_400_000, skip: ["crowding",
 
 const reports = await runPlan(plan, () => {});
 
-describe("what others have written", () => {
+describe("fuzzed input", () => {
   for (const report of reports) {
-    test(`never breaks whoever reads it: ${report.target}`, () => {
+    test(`never crashes the code that reads it: ${report.target}`, () => {
       assert.ok(report.count > 0);
       assert.deepEqual(report.failures, [], formatReport(report));
     });
   }
 
-  test("was fuzzed with as much as was meant", () => {
+  test("reaches the planned number of cases", () => {
     for (const [unit, least] of [
       ["requests", 2_000],
       ["frames", 50_000],

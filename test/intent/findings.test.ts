@@ -51,7 +51,7 @@ for (const [name, history] of [
   ["Shoe", "shrank during the sale"],
   ["Sock", "has an item that joined the sale"],
 ] as const)
-  test(`a late payment does not pass a queue because its hold ${history}`, () => {
+  test(`a late payment does not skip the queue just because its hold ${history}`, () => {
     const { accept, payLate } = shoeShop();
     accept("hold", { ...hold, lines: [named(name, 2)] });
     accept("create-sale", sale);
@@ -96,7 +96,7 @@ test("a bundle cannot leave its sale between two rows of an import", () => {
   assert.partialDeepStrictEqual(reply, { refusal: { name: "Set", why: "leaves-sale" } });
 });
 
-test("a variant that joins while its product's limit is removed counts like its siblings", () => {
+test("a variant added while its product has no limit counts purchases like the other variants", () => {
   const { send, accept } = shoeShop();
   const limit = (maxPerCustomer: number | null) =>
     accept("edit-product", { product: product.name, terms: { maxPerCustomer } });

@@ -7,7 +7,7 @@ import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { commands } from "./commands.ts";
 import { playHistory, traceOf } from "./history.ts";
 
-test("random histories keep the shopkeeper's intent, and every drawn command succeeds in some", () => {
+test("random histories respect the shopkeeper's settings, and every generated kind of command succeeds at least once", () => {
   const accepted = new Set<string>();
   for (let seed = testSeed; seed < testSeed + byDepth(30, 60, 3_000); seed++) {
     const replay = `Replay: BAZAAR_TEST_SEED=${seed} node --test test/intent/intent.test.ts`;
@@ -39,7 +39,7 @@ const rareFaults = [
   "a payment bought other goods than were held",
 ];
 
-test("the same generator finds the known faults of rules 8", () => {
+test("the history generator finds the known bugs of rules version 8", () => {
   const missing = new Set([...frequentFaults, ...byDepth([], rareFaults)]);
   for (let seed = 1; seed <= 3_000 && missing.size > 0; seed++)
     for (const fault of playHistory(seed, 8).faults) missing.delete(fault);

@@ -23,7 +23,7 @@ const keptSeeds = {
 const newSeeds = Array.from({ length: byDepth(1, 1, 100) }, (_, i) => testSeed + i);
 
 for (const seed of new Set([...byDepth([], [], Object.values(keptSeeds)), ...newSeeds])) {
-  test(`the operator's history ${seed} repeats no sale, and refuses no current data`, async (t) => {
+  test(`random operator actions (seed ${seed}) never sell a unit twice or get current data refused`, async (t) => {
     const world = new World(temporaryDirectory(t));
     await runHistory(world, seed).catch((cause: unknown) => {
       const replay = `BAZAAR_TEST_SEED=${seed} BAZAAR_TEST_DEPTH=quick node --test test/operators/histories.test.ts`;

@@ -17,14 +17,14 @@ import { temporaryDirectory } from "../processes/market.test-support.ts";
 import { BoxOffice } from "./box-office.ts";
 import { World } from "./world.ts";
 
-test("a single copy with a compacted log, which alone has the second order", async (t) => {
+test("a single replica with a compacted log and an order that exists nowhere else", async (t) => {
   const world = new World(temporaryDirectory(t));
   const market = world.emptyVolume();
   await world.run(market, ["sold", "archive", "compact"]);
   await world.run(market, ["sold", "crash"]);
   const data = market.path;
 
-  await t.test("the backup for a full disk has both orders, and leaves no scratch files", async () => {
+  await t.test("the backup procedure for a full disk saves both orders, and leaves no scratch files", async () => {
     const [log, otherDisk] = [present((await replicaLogs(data))[0], "the log"), temporaryDirectory(t)];
     const output = new CopyOutput(new MemoryObjects());
     t.after(() => output.discard());

@@ -41,7 +41,7 @@ function damage(pattern: string): void {
   truncateSync(present(globSync(pattern).sort().at(-1), pattern), 5);
 }
 
-test("a snapshot is refused with counts, even with a new archive, and an override excuses no later accident", async (t) => {
+test("an outdated snapshot is refused even with a new archive, and an override does not cover later losses", async (t) => {
   const { world, market, id, snapshot, up } = await begin(t);
   await world.run(market, ["sold", "sold", "refunded", "archive"]);
   const refusal = await up(snapshot);
@@ -55,7 +55,7 @@ test("a snapshot is refused with counts, even with a new archive, and an overrid
   assert.match(await up(snapshot, overridesIn(refusal)), /3 orders/);
 });
 
-test("a snapshot that has overtaken the archive unseen is refused, even after its log is compacted", async (t) => {
+test("a diverged snapshot that has passed the archive's position is refused, even after log compaction", async (t) => {
   const { world, market, folder, snapshot, up } = await begin(t);
   await world.run(market, ["sold", "archive"]);
   world.setHidden(folder, true);
@@ -67,7 +67,7 @@ test("a snapshot that has overtaken the archive unseen is refused, even after it
   assert.equal(folder.facts.length, 2, "nothing was written into the folder");
 });
 
-test("an open hold counts as a sale, but ticks and a released hold do not", async (t) => {
+test("a missing active hold makes data outdated, but missing ticks and released holds do not", async (t) => {
   const { world, market, snapshot, up } = await begin(t);
   const commit = async (command: object): Promise<void> => {
     const office = await BoxOffice.open(market.path);
@@ -94,7 +94,7 @@ test("an open hold counts as a sale, but ticks and a released hold do not", asyn
   assert.equal(await up(snapshot), "started");
 });
 
-test("a damaged archive refuses outdated data, but neither current data nor a current backup", async (t) => {
+test("with a damaged archive, outdated data is still refused, and current data and backups are accepted", async (t) => {
   const { world, market, folder, snapshot, up } = await begin(t);
   await world.run(market, ["sold", "back-up", "archive"]);
   const restored = await world.restore(present(world.backups[1], "the backup"));
@@ -116,7 +116,7 @@ test("an older full copy is replayed on disk if the newest is damaged", async (t
   assert.deepEqual(globSync(join(snapshot.path, "*.tmp")), []);
 });
 
-test("a successor knows the sales and refunds of a folder that was deleted", async (t) => {
+test("a restored market accounts for the sales and refunds of a deleted archive folder", async (t) => {
   const { world, market, folder, snapshot, up } = await begin(t);
   await world.run(market, ["sold", "archive", "refunded", "archive"]);
   await world.run(await world.restore(folder, folder.moments[1]), ["archive"]);
@@ -126,7 +126,7 @@ test("a successor knows the sales and refunds of a folder that was deleted", asy
   assert.match(await warningsOf(market), /has a newer restore/);
 });
 
-test("a rewind is outdated only by what its source sells after the restore", async (t) => {
+test("a market restored to an earlier time is outdated only if the original sells after the restore", async (t) => {
   const { world, market, folder, up } = await begin(t);
   await world.run(market, ["sold", "sold", "archive"]);
   const rewound = await world.restore(folder, folder.moments[0]);
@@ -136,7 +136,7 @@ test("a rewind is outdated only by what its source sells after the restore", asy
   assert.match(await up(rewound), / 1 order until/);
 });
 
-test("acknowledging an unreadable folder accepts no sale, but acknowledging its sales does, also for restores", async (t) => {
+test("acknowledging an unreadable archive folder does not waive its sales, which need their own acknowledgement", async (t) => {
   const { world, folder, up } = await begin(t);
   world.setHidden(folder, true);
   const created = world.emptyVolume();
@@ -155,7 +155,7 @@ test("acknowledging an unreadable folder accepts no sale, but acknowledging its 
   assert.equal(await up(await world.restore(present(world.folders[1], "its folder"))), "started");
 });
 
-test("--auto-restore does not carry over the cancellation of an ignored trial", async (t) => {
+test("--auto-restore does not carry over a cancellation from an ignored trial market", async (t) => {
   const { world, folder, up } = await begin(t);
   await world.run(await world.restore(folder), ["cancelled", "archive"]);
   const trial = basename(present(world.folders[1], "its folder").path);
@@ -188,7 +188,7 @@ test("each start without the archive warns, until the archive is back", async (t
   assert.equal(await warningsOf(market), "");
 });
 
-test("a rewind and an ignored market of version 0.4 still count as the operator's choice", async (t) => {
+test("an operator's decisions under version 0.4 to rewind or ignore a market are still respected", async (t) => {
   const { world, market, folder, id, up } = await begin(t);
   await world.run(market, ["sold", "archive"]);
   const rewound = await world.restore(folder, folder.moments[0]);

@@ -19,7 +19,7 @@ import { cleanUp } from "./market.test-support.ts";
 const skip = hasEtcd ? false : "etcd is not installed";
 const warning = /The market is open, and other machines can reach it/g;
 
-test("three hosts refuse strangers and invalid tokens, also when the leader's host is gone", {
+test("three hosts refuse anonymous callers and invalid tokens, even when the leader's host is gone", {
   skip,
 }, async (t) => {
   const etcd = await EtcdCluster.start(1);

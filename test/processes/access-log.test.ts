@@ -5,7 +5,7 @@ import { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { BazaarClient } from "../../src/client/index.ts";
 
-test("up prints only JSON, in which a request's id leads to its key and its order", async (t) => {
+test("`up` prints only JSON lines, which link a request's id to its key and its order", async (t) => {
   const market = await Market.start({
     ...{ orders: 1, catalogs: 0, isReadyWhen: /"event":"ready"/, words: ["--access", "shop"] },
     environment: { BAZAAR_PRINT: "json", BAZAAR_ACCESS_LOG: "true", BAZAAR_TOKEN: "sesame" },

@@ -26,10 +26,10 @@ async function openConsole(t: TestContext, { data }: Market) {
   return (path: string, request: Request = {}) => call(`${url}api/${path}`, { ...request, token });
 }
 
-test("a market is closed, started again and restored", async (t) => {
+test("a market is set to require keys, restarted and restored", async (t) => {
   const market = await startMarket(t, { ...small, frontends: 2 });
 
-  await t.test("an open market behind a proxy warns once, until it is closed", async () => {
+  await t.test("an open market behind a proxy warns once, until it requires keys", async () => {
     const urls = await market.frontendUrls();
     await eventually("both front-ends to warn", async () => {
       for (const url of urls)
@@ -46,7 +46,7 @@ test("a market is closed, started again and restored", async (t) => {
     assert.doesNotMatch(closed, warning);
   });
 
-  await t.test("`up` without the flag keeps the kind, and a console outlives the restart", async () => {
+  await t.test("`up` without --access keeps the access mode, and a console survives the restart", async () => {
     const ask = await openConsole(t, market);
     assert.equal(outcome(await ask("market/stocks")), "200");
     await market.stop();
@@ -66,7 +66,7 @@ test("a market is closed, started again and restored", async (t) => {
     );
   });
 
-  await t.test("the subcommands work", async () => {
+  await t.test("the subcommands for keys and access work", async () => {
     writeFileSync(market.file("items.csv"), "name,price,quantity\nNewCo,2,7\n");
     await printed(market, "import", market.file("items.csv"));
     const [items, shopped, lesson] = await Promise.all([
@@ -82,7 +82,7 @@ test("a market is closed, started again and restored", async (t) => {
     assert.match(lesson, /You have seen lesson 1/);
   });
 
-  await t.test("restored keys wait for `key resume`", async () => {
+  await t.test("restored keys stay suspended until `key resume`", async () => {
     const key = await addKey(market, "web");
     await printed(market, "backup", market.file("backup"));
     const { stdout } = await bazaar("restore", market.file("backup"), "--data", market.file("restored"));
@@ -101,7 +101,7 @@ test("a market is closed, started again and restored", async (t) => {
   });
 });
 
-test("a dialect obeys the kind of access, also where it buys by GET", async (t) => {
+test("a dialect enforces the access mode, even on routes that buy with GET", async (t) => {
   const market = await startMarket(t, {
     standalone: true,
     words: ["--dialect", "pygmy", "--access", "shop"],

@@ -57,7 +57,7 @@ async function startFrontend(t: TestContext, script: string, market: Market, id:
   return url;
 }
 
-test("replicas and catalogs of a shop serve no front-end of the second release", { skip }, async (t) => {
+test("in shop mode, replicas and catalogs refuse a front-end of the second release", { skip }, async (t) => {
   const script = checkOut(t);
   const market = await startMarket(t, { orders: 1, catalogs: 1 });
   const order = { body: { name: "FishCo", quantity: 1 } };

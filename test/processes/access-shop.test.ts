@@ -32,7 +32,7 @@ const market = shareMarket({
 
 const tickets = (quantity: number, customer?: string) => ({ name: "Ticket", quantity, customer });
 
-test("nobody buys without paying, hoards or uses another's allowance, while honest buyers buy", async () => {
+test("dishonest buyers cannot skip payment, hoard or use another buyer's limit, and honest buyers can still buy", async () => {
   const { url } = market();
   const web = await addKey(market(), "web");
   const eve = await buyerToken(web, "eve");
@@ -85,7 +85,7 @@ test("a buyer cannot keep an item by holding it again and again", async () => {
   dataOf(await limit(1_800));
 });
 
-test("invalid tokens are refused, also by a front-end that slept through a revocation, and under another leader", async () => {
+test("invalid tokens are refused, even by a front-end paused during the revocation and after a failover", async () => {
   const [valid, revoked] = await Promise.all([addKey(market(), "new"), addKey(market(), "old")]);
   const urls = await market().frontendUrls();
   const [awake = "", asleep = ""] = urls;
@@ -107,7 +107,7 @@ test("invalid tokens are refused, also by a front-end that slept through a revoc
   assert.equal(await holdOutcome(awake, revoked.secret), "401 invalid-token");
 });
 
-test("a restarted front-end does not undo `access`, and keeps a private market closed without any replica", async () => {
+test("a restarted front-end keeps the access mode, and still requires keys while all replicas are down", async () => {
   await printed(market(), "access", "private");
   const [url = ""] = await market().frontendUrls();
   const restart = async (): Promise<void> => {

@@ -10,7 +10,7 @@ import { startMarket, succeed } from "./market.test-support.ts";
 const shop = "https://shop.example";
 const sale = { name: "FishCo", quantity: 5, type: "sell" };
 
-test("sells need the token and pages of an allowed origin read replies, whichever front-end answers", async (t) => {
+test("every front-end requires the token for sell orders and sends CORS headers to allowed origins", async (t) => {
   const market = await startMarket(t, {
     orders: 1,
     catalogs: 0,

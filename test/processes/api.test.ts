@@ -176,7 +176,7 @@ const markets = [...builtinMarkets].filter(([name]) => isFullDepth || name === "
 describe("the API", { concurrency: true }, () => {
   for (const [name, definition] of markets) {
     const isStandalone = name === "toys";
-    test(`of the ${isStandalone ? "standalone " : ""}market ${name} answers every call as it is written, and refuses what it must`, async (t) => {
+    test(`of the ${isStandalone ? "standalone " : ""}market ${name} answers every call as documented, and refuses invalid calls`, async (t) => {
       const market = await started(t, {
         // A restock rule would refill the table's sold-out item at an unknown moment.
         definition: { ...definition, restock: undefined },
@@ -185,11 +185,11 @@ describe("the API", { concurrency: true }, () => {
       const asker = new Asker(market);
       for (const row of apiTable(definition, isStandalone))
         await t.test(`${row.call}: ${row.what}`, () => asker.ask(row));
-      await t.test("the metrics are a text of their own", async () => {
+      await t.test("the metrics are served as plain text", async () => {
         assert.equal(await metric(market.url, "bazaar_replicas_connected", 1), 1);
         asker.calls.add("GET /metrics");
       });
-      await t.test("the reference is a page for people", async () => {
+      await t.test("the API reference is served as an HTML page", async () => {
         const page = await call(`${market.url}/openapi.html`);
         assert.match(page.headers.get("content-type") ?? "", /^text\/html/);
         assert.match(page.body, /fetch\("openapi\.json"\)/);
@@ -197,7 +197,7 @@ describe("the API", { concurrency: true }, () => {
         assert.match((await call(`${market.url}/office`)).body, /<title>Bazaar back office/);
         asker.calls.add("GET /office");
       });
-      await t.test("no call is left out", async () => {
+      await t.test("the test table covers every API operation", async () => {
         const { paths } = JSON.parse((await call(`${market.url}/openapi.json`)).body) as {
           readonly paths: Readonly<Record<string, object>>;
         };
@@ -206,11 +206,11 @@ describe("the API", { concurrency: true }, () => {
         );
         assert.deepEqual([...asker.calls].sort(), described.sort());
       });
-      await t.test("a read that names a position waits for it", () => waitForPosition(market, definition));
+      await t.test("a read with a minimum position waits until that position is applied", () => waitForPosition(market, definition));
       assert.equal(await market.differences("--deep"), "");
       // The replica of a standalone market cannot be paused.
       if (isStandalone || (name !== "stocks" && !isFullDepth)) return;
-      await t.test("without a service, and with too much to do, it says what may have happened", async () => {
+      await t.test("says whether a request may have taken effect when the market is unavailable or overloaded", async () => {
         for (const reason of await refuseForWantOfService(market, definition)) asker.refusals.add(reason);
       });
       const possible = refusals.filter(
@@ -221,7 +221,7 @@ describe("the API", { concurrency: true }, () => {
   }
 });
 
-test("a market of one's own bounds what one order may take, and fills up by its rule", async (t) => {
+test("a custom market limits the units per order, and restocks by its configured rule", async (t) => {
   const rules = { maxPerOrder: 3, restock: { every: 1, when: 0, to: 7 } };
   const items = [{ name: "Rose", price: 4.5, quantity: 4 }];
   const definition = { name: "garden", resource: "plants", items, ...rules };

@@ -11,7 +11,7 @@ import { MockS3 } from "../../src/storage/archive/objects/mock-s3.test-support.t
 import { caughtUp } from "./archive.test-support.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-test("a market archives where missing keys answer 403, takes a replaced key and stops while S3 hangs, and a restore outlasts an outage", async (t) => {
+test("an S3 archive copes with 403 for missing objects, rotated credentials, a hang at shutdown and an outage during a restore", async (t) => {
   const s3 = await MockS3.start();
   cleanUp(t, () => s3.close());
   s3.hidesMissingKeys = true;

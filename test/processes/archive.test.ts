@@ -26,7 +26,7 @@ test("a market whose data is deleted under load comes back from its archive", as
   assert.equal(again.code, 0, again.stderr);
 });
 
-test("a restore to the moment before a wrong import has the old prices, and today's protection", async (t) => {
+test("a restore to just before a wrong import has the old prices, but the latest security settings", async (t) => {
   const archive = temporaryDirectory(t);
   const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
   const buy = async (customer: string) =>
@@ -75,7 +75,7 @@ test("a restore to the moment before a wrong import has the old prices, and toda
   assert.match(undone.stdout, /because of --undo: 1, such as order 1\./, undone.stderr);
   assert.equal(await earlier.differences("--deep"), "");
 
-  await t.test("the numbers of dropped orders name no other order", async () => {
+  await t.test("the numbers of orders that a restore dropped are not reused", async () => {
     await succeed(earlier, "access", "open");
     const orders = `${earlier.url}/orders`;
     assert.equal((await call(`${orders}?after=3`)).status, 200);
@@ -88,7 +88,7 @@ test("a restore to the moment before a wrong import has the old prices, and toda
     assert.equal(await earlier.differences("--deep"), "");
   });
 
-  await t.test("damage is found, and the moment before it is named", async () => {
+  await t.test("archive damage is detected, and the last restorable time is reported", async () => {
     const last = globSync(join(archive, "*/log/*/*/*.gz")).sort().at(-1) ?? "";
     writeFileSync(last, readFileSync(last).subarray(0, -1));
     const { code, stdout, stderr } = await bazaar("restore", archive, "--check");
@@ -101,7 +101,7 @@ test("a restore to the moment before a wrong import has the old prices, and toda
   });
 });
 
-test("orders go on while the archive is missing, and it becomes whole again", async (t) => {
+test("orders continue while the archive is unavailable, and the archive catches up afterwards", async (t) => {
   const archive = join(temporaryDirectory(t), "archive");
   const market = await startMarket(t, {
     standalone: true,

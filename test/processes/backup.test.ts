@@ -58,7 +58,7 @@ test("exports are equal, and a backup under load has every order acknowledged be
   await placed(market, ordersMin);
 
   await t.test(
-    "every replica exports the same bytes, also one that was killed, or does not run",
+    "every replica exports the same bytes, even a killed or stopped replica",
     async () => {
       const { processes } = await market.untilHealthy();
       const through = Math.max(
@@ -133,7 +133,7 @@ test("exports are equal, and a backup under load has every order acknowledged be
   assert.equal((await call(`${next.url}/orders/${orders}`)).status, 200);
 });
 
-test("a backup never replaces a file unasked, and an interrupted restore is done again from the beginning", async (t) => {
+test("a backup overwrites a file only on request, and an interrupted restore starts over", async (t) => {
   const market = await startMarket(t, { standalone: true });
   await order(market, "mine");
   const file = market.file("one.bak");

@@ -51,7 +51,7 @@ async function listen(t: TestContext, server: Server, port = 0): Promise<number>
   return (server.address() as AddressInfo).port;
 }
 
-test("an admin manages keys and access, and finds that in the feed", async (t) => {
+test("an admin manages keys and access, and the feed shows these changes", async (t) => {
   const admin = connect(t, { token: operatorToken });
   const { id, secret } = await addKey(t, "read");
   const reader = connect(t, { token: secret });
@@ -101,7 +101,7 @@ test("`stock` and `checkout` keys change the stock, and the feed has their names
   ]);
 });
 
-test("a buyer is told of the limit on holds at once, and waits for the limit on requests", async (t) => {
+test("the client returns a buyer's hold limit as a refusal, but waits and retries at the rate limit", async (t) => {
   const { secret } = await addKey(t, "checkout");
   const buyer = connect(t, { token: await signBuyerToken({ secret, customer: "ada" }) });
   assert.equal((await buyer.hold({ name: "Assam", quantity: 8, expiresIn: 20 })).kind, "held");
@@ -170,7 +170,7 @@ const pageScript = `
     return { seen, item, live, greedy, order, confirmation, released, again, waitMs: greedy.retryAfterMs };
   };`;
 
-test("in a browser a buyer holds, sees and releases, and is refused an order", {
+test("in a browser, a buyer can create, read and release holds, but cannot order", {
   skip: withoutChromium,
 }, async (t) => {
   const { id, secret } = await addKey(t, "checkout");

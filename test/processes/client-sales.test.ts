@@ -57,7 +57,7 @@ const paymentOf = ({ totalMinor, version = 1 }: Hold, reference: string): Paymen
   version,
 });
 
-test("a buyer keeps a ticket and a live counter while the front-end is dead, and buys with the ticket", async (t) => {
+test("a buyer's ticket and live stock stream survive a front-end crash, and the ticket still buys", async (t) => {
   const { admin, server, buyer, feed } = await openShop(t, "sale");
   const options = { size: "42" };
   await admin.addItem({ name: "Boot 42", product: "Boot", options, priceMinor: 900, quantity: 3 });

@@ -101,7 +101,7 @@ fullTest(
   },
 );
 
-test("two front-ends refuse connections only while all of theirs are busy", async (t) => {
+test("two front-ends refuse connections only while all their existing connections are busy", async (t) => {
   const market = await startMarket(t, { openFilesMax, frontends: 2, orders: 1, catalogs: 0 });
   const { url, port } = market;
   const max = await metric(url, "bazaar_connections_max", 2);

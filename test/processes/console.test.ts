@@ -54,7 +54,7 @@ after(() => browser?.close());
 const show = (screen: string): Promise<void> =>
   page().getByRole("navigation").getByRole("link", { name: screen, exact: true }).click();
 
-test("the page says who leads, and that nothing is wrong", { skip }, async () => {
+test("the console shows the leader and a healthy market", { skip }, async () => {
   await openPage();
   await page().getByRole("heading", { name: "Nothing is wrong" }).waitFor();
   await page().getByRole("banner").getByText("access: open").waitFor();
@@ -70,7 +70,7 @@ test("the page says who leads, and that nothing is wrong", { skip }, async () =>
   );
 });
 
-test("of two buyers of the last unit one gets it", { skip }, async () => {
+test("exactly one of two competing buyers gets the last unit", { skip }, async () => {
   await show("Two buyers");
   page().once("dialog", (dialog) => void dialog.dismiss());
   await page().getByRole("button", { name: "Leave only one" }).click();
@@ -96,7 +96,7 @@ test("an item's name is shown as text, whatever it contains", { skip }, async ()
   assert.equal(await page().locator("img").count(), 0);
 });
 
-test("an order's page leads to its way through the cluster", { skip }, async () => {
+test("an order's page links to its trace through the cluster", { skip }, async () => {
   await show("Orders");
   await page().getByRole("link", { name: "#0" }).click();
   await page().reload();
@@ -109,7 +109,7 @@ test("an order's page leads to its way through the cluster", { skip }, async () 
     .waitFor();
 });
 
-test("killing the leader shows the gap, the next leader and the recovery", { skip }, async () => {
+test("after the leader is killed, the console shows the outage, the next leader and the recovery", { skip }, async () => {
   await show("Break it");
   page().once("dialog", (dialog) => void dialog.accept());
   await page().getByRole("button", { name: "Let them shop" }).click();
@@ -152,7 +152,7 @@ test("a cut link stays visible until it is healed", { skip }, async () => {
   await page().getByRole("heading", { name: title }).waitFor({ state: "detached" });
 });
 
-test("while the front-end is paused, old data is called so, and the page can end that", {
+test("while the front-end is paused, the console marks data as stale and can resume the front-end", {
   skip,
 }, async () => {
   await show("Two buyers");
@@ -165,7 +165,7 @@ test("while the front-end is paused, old data is called so, and the page can end
   await page().getByRole("heading", { name: "Nothing is wrong" }).waitFor();
 });
 
-test("promises are judged by what the shoppers have seen", { skip }, async () => {
+test("the guarantees are checked against the replies that shoppers received", { skip }, async () => {
   await show("Promises");
   for (const name of ["Durable", "Exactly once", "Never oversold", "Linearizable"])
     await page()
@@ -178,7 +178,7 @@ test("promises are judged by what the shoppers have seen", { skip }, async () =>
   await page().getByRole("button", { name: "Let them shop" }).waitFor();
 });
 
-test("a broken promise is named, with the answers that show it", { skip }, async (t) => {
+test("a violated guarantee is shown with the replies that prove the violation", { skip }, async (t) => {
   // The published protocol loses orders when its leader dies before the others have them.
   const unsafe = await startMarket(t, { catalogs: 1, words: ["--log", "course", "--control", "--lab"] });
   const address = await eventually("its console", () => /^console +(\S+)$/m.exec(unsafe.said)?.[1]);
@@ -213,7 +213,7 @@ test("a broken promise is named, with the answers that show it", { skip }, async
   await other.close();
 });
 
-test("an order's way is told, from its client to the disks", { skip }, async () => {
+test("an order's trace shows each step from the client to the disks", { skip }, async () => {
   // After the faults before, the front-end gets no lease for some seconds.
   await eventually(
     "an order of which a lease holder was told",
@@ -250,7 +250,7 @@ test("replay shows the cluster and its orders at an earlier time", { skip }, asy
   assert.ok(first === 0 && last > 2, `${first} orders, then ${last}`);
 });
 
-test("axe finds nothing on any screen, and nothing came from elsewhere", { skip }, async () => {
+test("axe finds no accessibility violation on any screen, and no external resource is loaded", { skip }, async () => {
   for (const screen of [
     "Processes",
     "Promises",

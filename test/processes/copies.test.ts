@@ -51,7 +51,7 @@ test("a replica that was down for longer than the log is kept copies another's s
 
 // copy-state.test.ts interrupts a copy on either side.
 for (const side of ["the source", "the replica itself"] as const) {
-  fullTest(`a copy starts again if ${side} is killed in the middle`, async () => {
+  fullTest(`a state transfer restarts if ${side} is killed in the middle`, async () => {
     const { market, ledger } = scene();
     const timeline = await market.watch();
     const victim = present((await market.followers())[0], "a follower");

@@ -14,7 +14,7 @@ import { assertCall, conversations } from "./documented-calls.test-support.ts";
 import { startMarket, succeed } from "./market.test-support.ts";
 import { publishedClients } from "./published-clients.test-support.ts";
 
-test("--log course starts one front-end, one catalog and three replicas, says that it is unsafe, and is", async (t) => {
+test("--log course starts one front-end, one catalog and three replicas, and is as unsafe as its warning says", async (t) => {
   const market = await startMarket(t, { orders: 3, words: ["--log", "course", "--dialect", "asterix"] });
   const place = async (): Promise<readonly unknown[]> => {
     const { status, body } = await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1 } });

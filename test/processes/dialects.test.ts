@@ -26,7 +26,7 @@ for (const dialect of dialectNames) {
     const { contentType, calls, leaderless } = conversations[dialect];
     const { resource } = await market.status();
     for (const call of calls) {
-      await t.test(`${call.ask} ${call.status}`, async () => {
+      await t.test(`${call.ask} answers ${call.status}`, async () => {
         const held = async (): Promise<void> =>
           assertCall(url, call, contentType, (await market.process(await market.leader())).port);
         if (call.kept === undefined) return await held();
@@ -40,14 +40,14 @@ for (const dialect of dialectNames) {
       });
     }
 
-    await t.test("its own client goes through its session", () => publishedClients[dialect](url));
+    await t.test("the dialect's own client completes its session", () => publishedClients[dialect](url));
 
     const missing = await call(`${url}/api/orders/999`);
     assert.equal(missing.status, 404, "the API is complete under /api");
     assert.match(missing.body, /order-not-found/);
 
     const does = hasFailover ? "survives a killed leader" : "places orders";
-    await t.test(`\`shop\` in its words ${does}, and no outcome is unknown`, async (t) => {
+    await t.test(`\`shop\` in this dialect ${does}, and no outcome is unknown`, async (t) => {
       const before = await ordersOf(market);
       // Few at a time: of books there are 35 copies.
       const visitor = new Visitor(t, market, "--dialect", dialect, "--quantity", "1", "--rate", "10");
@@ -65,14 +65,14 @@ for (const dialect of dialectNames) {
     };
     await eventually("no leader to be known for long", isLost);
     for (const call of leaderless) {
-      await t.test(`${call.ask} ${call.status} without a leader`, async () => {
+      await t.test(`${call.ask} answers ${call.status} without a leader`, async () => {
         await assertCall(url, call, contentType, undefined);
       });
     }
   });
 }
 
-test("`shop --alone` records that a market restocks, in the toy store's words and in the API's", async (t) => {
+test("`shop --alone` records that a market restocks, through both the toy store's dialect and the API", async (t) => {
   const items = ["tux", "fox"].map((name) => ({ name, price: 1, quantity: 100 }));
   const restock = { every: 1, when: 0, to: 100 };
   const market = await startMarket(t, {

@@ -89,7 +89,7 @@ if (isFullDepth) {
   });
 }
 
-test("orders that fill the only disk are refused in time, reads continue, and with free space so do orders", {
+test("while the only disk is full, orders are refused and reads continue; orders resume when space is freed", {
   skip: cannotMount,
 }, async (t) => {
   const disk = smallDisk(t);

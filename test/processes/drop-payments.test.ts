@@ -173,14 +173,14 @@ test("the example shop turns every payment into one order or one refund", async 
     await assertEnds(buyer, second, "refunded", [first]);
   });
 
-  await t.test("a payment after the end of its hold buys the pair if that is free", async () => {
+  await t.test("a payment after its hold has ended buys the goods if they are still available", async () => {
     const buyer = await newBuyer();
     const session = await buyer.checkOut();
     await payLate(session, () => operator.releaseHold(buyer.id));
     await assertEnds(buyer, session, "paid", [session]);
   });
 
-  await t.test("it is refunded if the pair is gone, and buys none that comes back later", async () => {
+  await t.test("a late payment is refunded if the goods are sold out, even if stock returns later", async () => {
     const buyer = await newBuyer();
     const session = await buyer.checkOut();
     await payLate(session, async () => {
@@ -200,7 +200,7 @@ test("the example shop turns every payment into one order or one refund", async 
     await assertEnds(buyer, session, "refunded", []);
   });
 
-  await t.test("a payment page expires with its hold, which takes one request", async (part) => {
+  await t.test("a payment page is expired with a single request when its hold ends", async (part) => {
     const [buyer, other, browsing] = [await newBuyer(), await newBuyer(), await newBuyer()];
     const [session, kept] = [await buyer.checkOut(), await other.checkOut()];
     await caughtUp();
@@ -214,7 +214,7 @@ test("the example shop turns every payment into one order or one refund", async 
     );
   });
 
-  await t.test("a 429 for a payment page holds up no refund", async () => {
+  await t.test("a 429 for a payment page does not delay refunds", async () => {
     const [{ session, number }, buyer] = [await buy(), await newBuyer()];
     const page = await buyer.checkOut();
     standIn.isThrottled = (request) => request.includes("/checkout/sessions");
@@ -268,7 +268,7 @@ test("the example shop turns every payment into one order or one refund", async 
   });
 
   await t.test(
-    "an exchange refunds only its difference, and an unpaid one is deducted from a return",
+    "an exchange refunds only the price difference, and an unpaid difference is deducted from a later return",
     async () => {
       const { session, number } = await buy();
       const cheaper = await exchange(number, 12_000);
@@ -278,7 +278,7 @@ test("the example shop turns every payment into one order or one refund", async 
     },
   );
 
-  await t.test("a dearer exchange is paid once, and its return is refunded from both payments", async () => {
+  await t.test("an exchange for a more expensive item is charged once, and a return refunds both payments", async () => {
     const { buyer, session, number } = await buy();
     const dearer = await exchange(number, 16_900);
     await shop.says(new RegExp(`please pay \\$20 at \\S+order=${dearer}$`, "m"));
@@ -291,7 +291,7 @@ test("the example shop turns every payment into one order or one refund", async 
     assert.equal(balanceOf([session, ...tabs]), 490);
   });
 
-  await t.test("a difference below Stripe's minimum is not asked for, until another adds to it", async () => {
+  await t.test("a price difference below Stripe's minimum is not charged until another difference adds to it", async () => {
     const { buyer, number } = await buy();
     const dearer = await exchange(number, 14_930);
     await shop.says(new RegExp(`thank you for order ${dearer}$`, "m"));
@@ -299,7 +299,7 @@ test("the example shop turns every payment into one order or one refund", async 
     await shop.says(new RegExp(`please pay \\$0.60 at \\S+order=${await exchange(dearer, 14_960)}$`, "m"));
   });
 
-  await t.test("a difference that is being debited can be paid again only if the debit fails", async () => {
+  await t.test("a price difference that is being debited can be paid again only if the debit fails", async () => {
     const { buyer, session, number } = await buy();
     const dearer = await exchange(number, 16_900);
     const [debit, otherTab] = [await buyer.openDifference(dearer), await buyer.openDifference(dearer)];
@@ -324,7 +324,7 @@ test("the example shop turns every payment into one order or one refund", async 
     assert.deepEqual([changed.kind, await refunded(own.session), other.session.refunds], ["changed", [], []]);
   });
 
-  await t.test("a bank debit keeps its pair for days, and buys it when the money arrives", async () => {
+  await t.test("a pending bank debit holds the goods for days, and buys them when the money arrives", async () => {
     const buyer = await newBuyer();
     const session = await buyer.checkOut();
     await pay(session, "debit");
@@ -334,7 +334,7 @@ test("the example shop turns every payment into one order or one refund", async 
     await assertEnds(buyer, session, "paid", [session]);
   });
 
-  await t.test("a bank debit that fails frees its pair", async () => {
+  await t.test("a failed bank debit releases the held goods", async () => {
     const buyer = await newBuyer();
     const session = await buyer.checkOut();
     await pay(session, "debit");
@@ -343,7 +343,7 @@ test("the example shop turns every payment into one order or one refund", async 
     assert.equal((await buyer.hold()).status, "released");
   });
 
-  await t.test("a callback that cannot be decided refunds nothing, and comes again", async () => {
+  await t.test("a payment callback with an undecided outcome refunds nothing, and is retried", async () => {
     const buyer = await newBuyer();
     const session = await buyer.checkOut();
     Object.assign(session.metadata, { hold: "0".repeat(32) });
@@ -431,7 +431,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "a pending, failed or refused refund is not called done, and holds up no other change",
+    "a pending, failed or refused refund is not reported as done, and does not block other changes",
     async () => {
       const cancelled = async (nextRefund: Session["nextRefund"]) => {
         const { session, number } = await buy();

@@ -58,7 +58,7 @@ test("the guide has the example's flags, variables and code", () => {
   for (const file of matches(guide, /`((?:shop|page|demo)\/[\w.]+)`/g)) read(`examples/drop/${file}`);
 });
 
-test("the example keeps a directory that exists, and names a flag that is wrong", async (t) => {
+test("the example does not overwrite an existing directory, and reports an invalid flag", async (t) => {
   const directory = temporaryDirectory(t);
   for (const [words, message] of [
     [[], /exists, but each start needs a new market/],
@@ -112,7 +112,7 @@ async function startDrop(t: TestContext, opensIn: number) {
   return { drop, data, browser, marketUrl, standInUrl, token, operator, wrong, openTab, newBuyer };
 }
 
-test("two buyers fight for the last pair, and every payment ends as one order or one refund", {
+test("two buyers compete for the last unit, and every payment ends as one order or one refund", {
   skip: withoutChromium,
 }, async (t) => {
   const { drop, data, standInUrl, operator, wrong, openTab, newBuyer } = await startDrop(t, 3_000);
@@ -241,7 +241,7 @@ test("two buyers fight for the last pair, and every payment ends as one order or
 
 // office.test.ts uses these screens, and drop-payments.test.ts has the shop's refunds.
 if (isFullDepth) {
-  test("from payment to parcel, exchange and return, the stock equals the shelf and the report the balance", {
+  test("after payment, shipping, exchange and return, the stock matches the shelf and the report matches the balance", {
     skip: withoutChromium,
   }, async (t) => {
     const { drop, data, browser, marketUrl, standInUrl, token, operator, wrong, openTab, newBuyer } =

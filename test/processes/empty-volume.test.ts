@@ -50,7 +50,7 @@ test("a market whose data is lost is not created again", async (t) => {
   assert.doesNotMatch(market.said, /was not checked/);
   await caughtUp(market);
 
-  await t.test("a market that has sold nothing does not count, but one with a hold does", async () => {
+  await t.test("an archived market blocks a fresh start if it has a hold, but not if it has sold nothing", async () => {
     await guard(emptyStart());
     dataOf(await call(`${market.url}/holds`, { body: { name: "FishCo", quantity: 1 } }));
     await caughtUp(market);
@@ -75,7 +75,7 @@ test("a market whose data is lost is not created again", async (t) => {
   rmSync(market.data, { recursive: true });
   backdateArchive(archive);
 
-  await t.test("the same flags are refused, with the ways to go on", async () => {
+  await t.test("a start with unchanged flags is refused, and the error lists the ways to recover", async () => {
     await assert.rejects(market.up(), /exited with 2/);
     await market.stop();
     assert.match(market.said, new RegExp(`${id}  "stocks", ${orders} orders? .*until 2.*Z, created new`));
@@ -87,7 +87,7 @@ test("a market whose data is lost is not created again", async (t) => {
     await assert.rejects(guard(emptyStart(join(archive, id))), /none was created/);
   });
 
-  await t.test("a damaged archive neither counts as empty, nor is it restored in part", async () => {
+  await t.test("a damaged archive is neither treated as empty nor partly restored", async () => {
     for (const [pattern, refusal] of [
       ["log/*/*/*", /cannot be restored beyond/],
       ["copies/*/part-*", /no full copy/],
@@ -108,7 +108,7 @@ test("a market whose data is lost is not created again", async (t) => {
     await assert.rejects(restore(start), /interrupted/);
   });
 
-  await t.test("a market behind an empty mount point is reported once when it appears", async () => {
+  await t.test("an archived market that was hidden by a missing mount is reported once when it appears", async () => {
     const start = emptyStart(temporaryDirectory(t));
     const notes = notesIn(start.data);
     const acknowledged = async (): Promise<number> => {
@@ -137,7 +137,7 @@ test("a market whose data is lost is not created again", async (t) => {
   }
 
   await t.test(
-    "the host of --create-on refuses and restores too",
+    "the --create-on host also refuses to start empty, and can restore from the archive",
     { skip: !hasEtcd && "etcd is not installed" },
     async (t) => {
       const etcd = await EtcdCluster.start(1);

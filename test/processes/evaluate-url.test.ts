@@ -66,7 +66,7 @@ test("the guide's commands plot two markets of another network namespace", {
   assert.equal(page.includes("its figures are rough"), !isFullDepth);
 });
 
-test("a market with a dialect, keys and little stock gets exactly the announced orders", async (t) => {
+test("evaluating a market with a dialect, keys and little stock places exactly the announced orders", async (t) => {
   const market = await startMarket(t, { words: ["--standalone", "--dialect", "flask", "--access", "shop"] });
   const { stdout } = await market.run("key", "add", "clients", "--scope", "checkout");
   const token = /bzk_[\w-]+/.exec(stdout)?.[0] ?? "";

@@ -31,7 +31,7 @@ function remains(markets: string): readonly string[] {
 
 const count = (text: string, part: string): number => text.split(part).length - 1;
 
-test("each experiment has its plots, each victim had its role, and the orders add up", async (t) => {
+test("each experiment has its plots, each killed replica had the intended role, and the order counts add up", async (t) => {
   const evaluation = await evaluate({ quick: true, signal: t.signal }, () => {}, { orders: 1, catalogs: 0 });
   const { faults, latency } = evaluation;
   assert.ok(isSound(evaluation), JSON.stringify(evaluation));
@@ -74,7 +74,7 @@ test("each experiment has its plots, each victim had its role, and the orders ad
 });
 
 // The command starts three whole markets, which only `npm run prove` can afford.
-fullTest("the short form writes a complete page beside other files, and leaves no process", async (t) => {
+fullTest("a short evaluation writes a complete page beside other files, and leaves no process", async (t) => {
   const directory = temporaryDirectory(t);
   const report = join(directory, "report");
   mkdirSync(report);
@@ -96,7 +96,7 @@ fullTest("the short form writes a complete page beside other files, and leaves n
   assert.match(page, /<dt>Command<\/dt><dd>bazaar evaluate --quick --json<\/dd>/);
   assert.deepEqual(remains(markets), []);
 
-  await t.test("a browser shows it without an error", { skip: withoutChromium }, async (t) => {
+  await t.test("a browser shows the report without an error", { skip: withoutChromium }, async (t) => {
     const browser = await launchChromium();
     t.after(() => browser.close());
     const address = pathToFileURL(join(report, "index.html")).href;

@@ -36,7 +36,7 @@ async function exportPartly(
   }
 }
 
-test("behind nginx an export is complete, or it has an error's status", { skip }, async (t) => {
+test("behind nginx an export is complete, or fails with an error status", { skip }, async (t) => {
   const world = await worldFor(t);
   await world.post("/orders/batch", {
     orders: Array(orders).fill({ name: "FishCo", quantity: 1, type: "sell" }),

@@ -46,7 +46,7 @@ test("items are exported, edited as a spreadsheet saves them, and imported again
   assert.match(wrong.stderr, /Nothing was imported\.\n +line 3: The price "x" is not a number\./);
 });
 
-test("columns are named by the subcommand and by the client, and both report what was read", async (t) => {
+test("the subcommand and the client can both map an import's columns, and report what they read", async (t) => {
   const text = "Ware,Offer,unit,available from\nTea,4.50,kg,2027-03-01 09:00:00+0100\n";
   const named = ["--column", "name=Ware", "--column", "price=Offer"];
   assert.deepEqual((await run("import", fileWith("named.csv", text), "--dry-run", ...named)).split("\n"), [
@@ -65,7 +65,7 @@ test("columns are named by the subcommand and by the client, and both report wha
   assert.match(result.warnings[0]?.warning ?? "", /^1 new item starts with a stock of 0/);
 });
 
-test("an import is carried out wholly or not at all, whichever processes are killed", async () => {
+test("an import is atomic, whichever processes are killed", async () => {
   const market = theMarket();
   const rows = isFullDepth ? 8_000 : 3_000;
   const victims = ["leader", "frontend-1", ...(isFullDepth ? ["leader"] : [])];

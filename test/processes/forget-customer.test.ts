@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
 import { startMarket } from "./market.test-support.ts";
 
-test("an erased customer is gone from every replica, also from one that was away", async (t) => {
+test("an erased customer is gone from every replica, even one that was down during the erasure", async (t) => {
   const market = await startMarket(t, { catalogs: 0 });
   const buy = async (customer: string): Promise<void> => {
     const order = { name: "FishCo", quantity: 1, type: "sell", customer, reference: `parcel of ${customer}` };

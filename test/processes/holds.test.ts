@@ -92,7 +92,7 @@ test("a hold that expires while the leader is killed returns its unit, once", as
   assert.equal(await theMarket().differences("--deep"), "");
 });
 
-test("holds are limited as the market was started, also after a front-end was restarted", async (t) => {
+test("hold limits set at startup still apply after a front-end restarts", async (t) => {
   const { buyer, operator } = clientsFor(t);
   const one = { name: "Stalls", quantity: 1 };
   const tooLong = async (client: BazaarClient, expiresIn: number): Promise<unknown> => {

@@ -44,7 +44,7 @@ test("three hosts on etcd", { skip: (!hasEtcd && "etcd is not installed") || can
     );
 
   await t.test(
-    "a host whose clock is a year ahead stops leading, is named, and spoils no sale date",
+    "a host whose clock is a year ahead stops leading, is reported, and does not affect sale dates",
     async () => {
       const tomorrow = new Date(Date.now() + daySeconds * 1_000).toISOString();
       for (const [name, field] of [
@@ -92,7 +92,7 @@ test("three hosts on etcd", { skip: (!hasEtcd && "etcd is not installed") || can
     await succeed(b, "heal");
   });
 
-  await t.test("an engine that is down is named in its own words, once, and no host is blamed", async () => {
+  await t.test("an etcd outage is reported once with etcd's own error, and no host is blamed", async () => {
     const member = present(etcd.members[0], "a member");
     const warnings = (): number =>
       readFileSync(join(b.data, "logs", "order-11.log"), "utf8").split("the engine that keeps").length;

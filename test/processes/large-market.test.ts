@@ -13,7 +13,7 @@ const items = Array.from({ length: count }, (_, i) => ({
   quantity: 10,
 }));
 
-test("a market of many items is created completely, and started again only with its own file", async (t) => {
+test("a market of many items is created completely, and restarts only with the same market file", async (t) => {
   const definition = { name: "large", resource: "goods", items };
   const market = await startMarket(t, { orders: 1, catalogs: 1, definition });
   const last = dataOf(await call(`${market.url}/goods/${count}`));

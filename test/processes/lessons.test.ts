@@ -109,7 +109,7 @@ for (const page of pages) {
   });
 }
 
-test("the overview has every lesson with the title of its page, and says that all were seen", async () => {
+test("the overview lists every lesson by its page title, and marks all lessons as seen", async () => {
   const shown = await terminal.run(readPage("README.md").blocks.at(-1)?.lines[0]);
   for (const page of pages) {
     const line = shown.split("\n").find((each) => each.includes(page));

@@ -54,7 +54,7 @@ async function orderMs(): Promise<number> {
   return present(took.sort((a, b) => a - b)[5], "the median");
 }
 
-test("a slow follower costs orders nothing, and a slow leader costs each of them its delay", async (t) => {
+test("a slow follower does not delay orders, but a slow leader delays every order", async (t) => {
   const market = await undisturbed();
   const calmMs = await orderMs();
   await succeed(market, "slow", followers[0], "400", "--loss", "0.01");
@@ -75,7 +75,7 @@ test("a slow follower costs orders nothing, and a slow leader costs each of them
 });
 
 // The Raft scenario partitioned-replica-does-not-disturb.txt shows this, and lessons.test.ts cuts one direction.
-fullTest("a follower that does not hear the leader deposes nobody, though it is heard", async () => {
+fullTest("a follower that can send but not receive does not depose the leader", async () => {
   const market = await undisturbed();
   const timeline = await market.watch();
   const [deaf] = followers;
@@ -93,7 +93,7 @@ fullTest("a follower that does not hear the leader deposes nobody, though it is 
 });
 
 // The test below makes a leader step down too.
-fullTest("a leader that its followers do not reach steps down, though they hear it", async () => {
+fullTest("a leader that can send to its followers but not receive from them steps down", async () => {
   const market = await undisturbed();
   for (const follower of followers) await succeed(market, "cut", follower, leader, "--one-way");
   await market.leaderAfter(leader);
@@ -144,7 +144,7 @@ const partitions = [
 ] as const;
 
 for (const [what, ...words] of partitions.slice(0, isFullDepth ? 3 : 1)) {
-  test(`a front-end ${what} shows nothing old, and recovers`, async (t) => {
+  test(`a front-end ${what} serves no stale data, and recovers`, async (t) => {
     const market = await undisturbed();
     const [near = "", far = ""] = await market.frontendUrls();
     const path = `/stocks/${item}`;

@@ -13,7 +13,7 @@ const buy = async (url: string, name: string) =>
   dataOf(await call(`${url}/orders`, { body: { name, quantity: 1 } }));
 
 describe("live stock", { concurrency: true, timeout: 200_000 }, () => {
-  test("outlasts a leader, and says when its figures are stale", async (t) => {
+  test("survives a leader's crash, and marks stale figures", async (t) => {
     const market = await startMarket(t, { catalogs: 1 });
     const { url } = market;
     const page = await openPage(`${url}/live?name=FishCo`);

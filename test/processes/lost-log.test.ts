@@ -133,7 +133,7 @@ test("after PostgreSQL was restored from a dump, no replica leads on the older l
   if (isFullDepth) await rescue(t, a, "order-1", urlOf("second"));
 });
 
-test("a host that has continued alone on an older log stops when one returns that knows the lost entries", {
+test("a host that has continued alone on an older log stops when a host with the lost entries returns", {
   skip: skipWithoutPostgres,
 }, async (t) => {
   const postgres = await PostgresCluster.start("single");
@@ -161,7 +161,7 @@ test("a host that has continued alone on an older log stops when one returns tha
   await assertSellsNothing(b);
 });
 
-test("an older copy of the only replica's directory is refused, and a lost log leaves its database to be saved", async (t) => {
+test("an outdated copy of the only replica's directory is refused, and its database survives a lost log", async (t) => {
   const market = await startMarket(t, { orders: 1, catalogs: 0 });
   const directory = market.replicaDirectory("order-1");
   const replaceBy = async (copy: string): Promise<void> => {

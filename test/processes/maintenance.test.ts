@@ -39,7 +39,7 @@ async function startEngine(t: TestContext): Promise<string> {
   return `etcd://${endpoint?.host}:${endpoint?.port}`;
 }
 
-test("of three hosts under load, the leader's is drained and stopped, and no order fails", {
+test("no order fails when the leader's host, one of three under load, is drained and stopped", {
   skip,
 }, async (t) => {
   const url = await startEngine(t);
@@ -95,7 +95,7 @@ test("of three hosts under load, the leader's is drained and stopped, and no ord
 });
 
 if (isFullDepth) {
-  test("a draining host is not ready, serves what arrives, and leads only while no other host can", {
+  test("a draining host reports not ready, still serves requests, and leads only while no other host can", {
     skip,
   }, async (t) => {
     const url = await startEngine(t);
@@ -121,7 +121,7 @@ if (isFullDepth) {
   });
 }
 
-test("a market on one machine drains, and `doctor` finds that among its faults", async (t) => {
+test("a market on one machine can be drained, and `doctor` reports the drain among its problems", async (t) => {
   const market = await startMarket(t, { orders: 1, catalogs: 0, openFilesMax: 1_024 });
   assert.match(await drain(market), /drained: .* order-1 still leads/);
   const { code, stdout } = await market.run("doctor", "--json");

@@ -22,7 +22,7 @@ async function members(): Promise<string> {
   return said.map(({ id, role }) => (role === "voter" ? `${id}` : `(${id})`)).join(" ");
 }
 
-test("with one replica down only that one can be removed; lost for good, it is replaced while orders continue", async () => {
+test("while a replica is down, no other can be removed, and it can be replaced while orders continue", async () => {
   const { market, ledger } = scene();
   await ledger.place(200);
   await market.hold("order-1");
@@ -74,7 +74,7 @@ if (isFullDepth) {
 
 // replica-changes.test.ts continues the change of an earlier supervisor.
 fullTest(
-  "a supervisor that is killed while a replica is added leaves nothing that the next one does not finish",
+  "if the supervisor is killed while adding a replica, the next supervisor finishes the change",
   async () => {
     const { market, ledger } = scene();
     const adding = market.run("member", "add");

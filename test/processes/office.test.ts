@@ -19,7 +19,7 @@ runner,,,42,R-42,shopify,4,139.00,
 evil,${evil},Title,Default Title,E-1,shopify,9,0.35,active
 `;
 
-test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, async (t) => {
+test("a shopkeeper's daily tasks in the back office", { skip: withoutChromium || skipWithoutOpenssl }, async (t) => {
   const { cert, key } = makeCertificate(t);
   const market = await startMarket(t, {
     ...{
@@ -76,7 +76,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
       .getByLabel("File of items")
       .setInputFiles({ name: "items.csv", mimeType: "text/csv", buffer: Buffer.from(text) });
 
-  await t.test("sign in, and arrive at the bookmark", async () => {
+  await t.test("signing in leads to the bookmarked screen", async () => {
     await page.goto(`${market.url}/office#/import`);
     await signIn(`${admin}x`);
     await page.getByRole("alert").getByText("does not accept this key").waitFor();
@@ -85,7 +85,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await page.getByRole("heading", { name: "Import" }).waitFor();
   });
 
-  await t.test("import a Shopify file, and a file whose columns must be assigned", async () => {
+  await t.test("the shopkeeper can import a Shopify file, and a file whose columns must be assigned", async () => {
     await importFile(shopify);
     await row(/Runner.*41.*€129\.00 30/).waitFor();
     await looksRight("import");
@@ -103,7 +103,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await looksRight("items");
   });
 
-  await t.test("edit an item without undoing another's edit, count it, and transfer units", async () => {
+  await t.test("the shopkeeper can edit an item without undoing a concurrent edit, count it and transfer units", async () => {
     await show("Locations");
     await click("Add a location");
     await dialog.getByLabel("Name").fill("north");
@@ -132,7 +132,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await looksRight("an item");
   });
 
-  await t.test("open a sale, see a buyer admitted, and pause it", async () => {
+  await t.test("the shopkeeper can open a sale, see a buyer admitted and pause the sale", async () => {
     await show("Items");
     await follow("Runner");
     await click("Open a sale");
@@ -156,7 +156,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await looksRight("a sale");
   });
 
-  await t.test("find a customer's order, and return one unit", async () => {
+  await t.test("the shopkeeper can find a customer's order, and return one unit", async () => {
     const lines = [
       { sku: "R-41", quantity: 2 },
       { sku: "E-1", quantity: 3 },
@@ -187,7 +187,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await looksRight("an order");
   });
 
-  await t.test("cancel an order, and erase its customer", async () => {
+  await t.test("the shopkeeper can cancel an order, and erase its customer", async () => {
     await show("Orders");
     await page.getByLabel("Number").fill("2");
     await click("Search");
@@ -204,7 +204,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     assert.deepEqual([status, customer], ["cancelled", undefined]);
   });
 
-  await t.test("release a hoarder's holds", async () => {
+  await t.test("the shopkeeper can release a hoarder's holds", async () => {
     for (const customer of ["dora", "hoarder", "hoarder", "hoarder"])
       await api("POST", "holds", { name: "Wax", quantity: 2, customer });
     await show("Holds");
@@ -232,7 +232,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await looksRight("overview");
   });
 
-  await t.test("a busy variant shows its newest movements, and its options can be edited", async () => {
+  await t.test("a variant with many stock movements shows the newest, and its options can be edited", async () => {
     await api("PATCH", "shoes/1", { delta: 1_100 });
     const placed = await api("POST", "orders/batch", {
       orders: Array(1_100).fill({ sku: "R-41", quantity: 1 }),
@@ -246,7 +246,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     assert.deepEqual((await api("GET", "shoes/1")).options, { Size: "40" });
   });
 
-  await t.test("rotate a key", async () => {
+  await t.test("the shopkeeper can rotate an API key", async () => {
     const old = (await api("POST", "keys", { name: "web", scopes: ["checkout"] })).secret;
     await show("Keys");
     await click("Rotate", row(/^web/));
@@ -285,7 +285,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await main.getByText("Nobody waits.").waitFor();
   });
 
-  await t.test("postpone a presale, rename and hide its product, and hide sales figures", async () => {
+  await t.test("the shopkeeper can postpone a presale, rename and hide its product, and hide sales figures", async () => {
     await api("POST", "shoes", {
       name: "Boot 40",
       product: "Bot",
@@ -354,7 +354,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await row(/^Runner.*42 product: Racer/).waitFor();
   });
 
-  await t.test("write off a held and a sold unit, pause offers, and clear a waiting list", async () => {
+  await t.test("the shopkeeper can write off a held and a sold unit, pause offers, and clear a waiting list", async () => {
     const vase = { name: "Vase", quantity: 1 };
     await api("POST", "shoes", { ...vase, priceMinor: 1, quantity: 2 });
     const { number } = await api("POST", "orders", vase);
@@ -387,7 +387,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     assert.deepEqual(await api("GET", "waiting-list"), []);
   });
 
-  await t.test("create an order, ship it, find it, refund a part, and exchange a size", async () => {
+  await t.test("the shopkeeper can create an order, ship it, find it, refund a part, and exchange a size", async () => {
     for (const name of ["Hoodie M", "Hoodie L"])
       await api("POST", "shoes", {
         name,
@@ -485,7 +485,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
   });
 
   await t.test(
-    "the overview has the included tax, less what a refund of the shipping gave back",
+    "the overview shows the included tax, minus the tax on refunded shipping",
     async () => {
       const vat = { kind: "tax", label: "VAT 19%", included: true };
       const adjustments = [
@@ -511,7 +511,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
   );
 
   await t.test(
-    "turning shipping on names the missed orders, and a packer ships the later ones by table",
+    "enabling shipping lists the orders placed without it, and a packer ships later orders from a spreadsheet",
     async () => {
       await api("POST", "shoes", { name: "LP", priceMinor: 2000, quantity: 9 });
       await api("POST", "shoes", { name: "Box", priceMinor: 3000, uses: [{ name: "LP", units: 1 }] });
@@ -554,7 +554,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     },
   );
 
-  await t.test("a key that may only read is offered no change, and the market refuses each", async () => {
+  await t.test("a read-only key sees no editing controls, and the market refuses its writes", async () => {
     await click("Sign out", page.getByRole("banner"));
     await signIn(reader);
     await page.getByRole("banner").getByText("auditor").waitFor();
@@ -598,7 +598,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
       );
   });
 
-  await t.test("while the market is down, people are told so in their words", async () => {
+  await t.test("while the market is down, the page says so in plain language", async () => {
     await market.hold("order-1");
     await click("Menu", page.getByRole("banner"));
     await show("Holds");

@@ -52,7 +52,7 @@ test("a market does not start from outdated data", async (t) => {
   const market = await startMarket(t, options);
   await sellAfterSnapshot(market);
 
-  await t.test("a snapshot is refused, and the printed restore continues after the last order", async () => {
+  await t.test("an outdated snapshot is refused, and the suggested restore command recovers every order", async () => {
     renameSync(market.data, market.file("old"));
     renameSync(market.file("snapshot"), market.data);
     const said = await refused(market);
@@ -67,7 +67,7 @@ test("a market does not start from outdated data", async (t) => {
   });
 
   await t.test(
-    "the old directory is refused after its successor has sold, until the operator overrides that",
+    "the old data directory is refused once the restored market has sold, unless the operator overrides the check",
     async () => {
       const successor = market.cluster;
       replace(market.data, market.file("old"));
@@ -80,7 +80,7 @@ test("a market does not start from outdated data", async (t) => {
   );
 });
 
-test("an unreadable folder is a warning in status, doctor and the metrics until it is checked", async (t) => {
+test("an unreadable archive folder causes a warning in status, doctor and the metrics until it is checked", async (t) => {
   const archive = temporaryDirectory(t);
   const unreadable = join(archive, "a".repeat(32), "market.json");
   mkdirSync(join(unreadable, ".."));
@@ -112,7 +112,7 @@ test("replicas that will catch up from a peer are not outdated", async (t) => {
   assert.match(`${await refusalOf(market.data, archive)}`, /\d orders? until/);
 });
 
-test("on an engine, an old host is not outdated unless the engine was put back too", {
+test("with an external log, a host with old data is outdated only if the log was rolled back too", {
   skip: skipWithoutPostgres,
 }, async (t) => {
   const postgres = await PostgresCluster.start("single");

@@ -40,7 +40,7 @@ test("the playground", { skip: withoutChromium }, async (t) => {
 
   await t.test("is less than 1 MB gzipped", () => assert(gzipSync(readFileSync(file)).length < 1_000_000));
 
-  await t.test("gives a story's verdicts, and points at the order, at the width of a phone", async () => {
+  await t.test("shows a story's check results and highlights the affected order on a phone-sized screen", async () => {
     await playStory(`${address}#story=leader-dies`);
     assert.deepEqual(await texts(".verdict"), ["✗ Violation.", "✓ Survived."]);
     assert.match((await texts(".requests .blamed")).join(), /Buy/);
@@ -56,7 +56,7 @@ test("the playground", { skip: withoutChromium }, async (t) => {
     assert.equal(await page.locator("img").count(), 0);
   });
 
-  await t.test("steps by one message, which does not move with reduced motion", async () => {
+  await t.test("advances one message per step, without animation if reduced motion is set", async () => {
     await page.setViewportSize({ width: 1280, height: 800 });
     await page.emulateMedia({ colorScheme: "dark" });
     await press("Stop");
@@ -90,7 +90,7 @@ test("the playground", { skip: withoutChromium }, async (t) => {
     assert.deepEqual(await texts(state), original);
   });
 
-  await t.test("has the same hashes as a replay of that link in Node", async (t) => {
+  await t.test("computes the same hashes as a replay of the shared link in Node", async (t) => {
     const link = new URL(page.url()).hash.slice(1);
     const version = new URLSearchParams(link).get("v") ?? "";
     const { published, bazaar } = await openPlayground(t, { version }).replay({ link });

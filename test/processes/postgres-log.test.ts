@@ -42,7 +42,7 @@ test("a market with its log on PostgreSQL keeps every order when the primary die
   );
 });
 
-test("a PostgreSQL server without a standby is refused with what to do", { skip }, async (t) => {
+test("a PostgreSQL server without a standby is refused with instructions", { skip }, async (t) => {
   const postgres = await PostgresCluster.start("single");
   cleanUp(t, () => postgres.close());
   const single = { orders: 1, catalogs: 0 };

@@ -156,7 +156,7 @@ fullTest("--auto-restore rebuilds a damaged database in the same start", async (
 });
 
 fullTest(
-  "damage that a running market finds ends it, and `check` and `doctor` print the commands",
+  "a running market stops when it finds damage, and `check` and `doctor` print the recovery commands",
   async (t) => {
     const operator = await Operator.of(t, single);
     await operator.up(standalone);
@@ -169,7 +169,7 @@ fullTest(
   },
 );
 
-fullTest("`check --deep` does not pass if a bad page ends one of three replicas", async (t) => {
+fullTest("`check --deep` fails if a corrupt database page crashes one of three replicas", async (t) => {
   const operator = await Operator.of(t, { copies: 3, isCompacted: true });
   await operator.up("");
   await operator.assertWorks();
@@ -180,7 +180,7 @@ fullTest("`check --deep` does not pass if a bad page ends one of three replicas"
   await operator.assertWorks();
 });
 
-fullTest("`doctor` blames the database for a full copy that fails on it", async (t) => {
+fullTest("`doctor` blames the damaged database when the archive's full copy fails because of it", async (t) => {
   const operator = await Operator.of(t, single);
   damages["an altered row"](replicaOf(operator));
   await operator.up(`--standalone --archive ${temporaryDirectory(t)}`);
@@ -233,7 +233,7 @@ fullTest("a restored market is rebuilt from the file that it was restored from",
   await operator.assertWorks();
 });
 
-fullTest("a source that the log does not continue changes nothing", async (t) => {
+fullTest("a rebuild changes nothing if the log does not continue from its source", async (t) => {
   const operator = await Operator.of(t, single);
   const [snapshot, ofFork] = [
     join(temporaryDirectory(t), "data"),

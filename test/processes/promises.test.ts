@@ -76,12 +76,12 @@ const scenarios: Readonly<Record<string, LoadScenario>> = isFullDepth
   : { "while processes are killed and paused": together };
 
 for (const [name, scenario] of Object.entries(scenarios)) {
-  test(`clients see no error, nothing old, and every acknowledged order, ${name}`, async () => {
+  test(`clients see no error, no stale read and no lost order, ${name}`, async () => {
     await prove((market, findings) => proveUnderLoad(market, scenario, findings));
   });
 }
 
-test("`bazaar shop` ends well in every mode though leaders are killed", async (t) => {
+test("`bazaar shop` succeeds in every mode although leaders are killed", async (t) => {
   const market = theMarket();
   const modes = ["session", "mixed", "search", "lookup", "order", "query"];
   // Paced, so that verifying every order at the end does not take longer than the test.
@@ -97,7 +97,7 @@ test("`bazaar shop` ends well in every mode though leaders are killed", async (t
 
 // Lesson 2 and session.test.ts repeat a key across a failover and a restart.
 fullTest(
-  "one key sent many times, across a leader's death and a restart, makes one order and one answer",
+  "retries with one idempotency key across a leader crash and a restart give one order and one answer",
   async () => {
     await prove((market, findings) => proveOneKey(market, { copies: 50, rounds: 2 }, findings));
   },
@@ -105,7 +105,7 @@ fullTest(
 
 // Lesson 7 and recovery.test.ts lose the majority too.
 fullTest(
-  "without a majority orders are refused or unknown, and every unknown one can be repeated under its key",
+  "without a majority, orders are refused or have an unknown outcome, which a retry with the same key resolves",
   async () => {
     await prove((market, findings) => proveMajorityLost(market, { orders: 20 }, findings));
   },

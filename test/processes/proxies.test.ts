@@ -82,7 +82,7 @@ async function limitAddresses(requestsPerAddress: number): Promise<void> {
 }
 
 for (const name of ["nginx", "caddy"] as const) {
-  test(`behind ${name}`, { skip: without(name) || skipWithoutOpenssl }, async (t) => {
+  test(`a market behind ${name}`, { skip: without(name) || skipWithoutOpenssl }, async (t) => {
     const files = makeCertificate(t, shopName);
     const [port, relay] = [await choosePort(), await countingRelay(t)];
     await startProxy(t, name, port, siteOf(name, port, relay.port, files));
@@ -105,7 +105,7 @@ for (const name of ["nginx", "caddy"] as const) {
     });
 
     await t.test(
-      "under the prefix, strangers only read items, and paths and hosts arrive unchanged",
+      "under the path prefix, anonymous callers can only read items, and paths and hosts arrive unchanged",
       async () => {
         const item = `${name} 1/2%?`;
         parsed(await asShop("/stocks", JSON.stringify({ name: item, priceMinor: 5, quantity: 1 })));
@@ -132,7 +132,7 @@ for (const name of ["nginx", "caddy"] as const) {
       assert.match(largest.body, /^\{"error"/, "the market itself judges a file of the largest size");
     });
 
-    await t.test("a long poll ends with its time, or with the next change", async () => {
+    await t.test("a long poll ends at its timeout, or with the next change", async () => {
       const after = (await asShop("/orders", order)).headers["bazaar-position"];
       const waiting = asShop(`/changes?after=${after}&wait=30`);
       assert.deepEqual(parsed(await asShop(`/changes?after=${after}&wait=1`)).data, []);
@@ -156,7 +156,7 @@ for (const name of ["nginx", "caddy"] as const) {
     });
 
     await t.test(
-      "the reference sends its examples under the prefix",
+      "the API reference sends its example requests under the proxy's path prefix",
       { skip: withoutChromium },
       async (t) => {
         const browser = await launchChromium();
@@ -199,7 +199,7 @@ for (const name of ["nginx", "caddy"] as const) {
       },
     );
 
-    await t.test("each client has its own limit, whatever its X-Forwarded-For says", async (t) => {
+    await t.test("each client has its own rate limit, whatever its X-Forwarded-For says", async (t) => {
       await limitAddresses(1);
       t.after(() => limitAddresses(100));
       const statuses = async (from: (i: number) => string, forged: (i: number) => string) => {

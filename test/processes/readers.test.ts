@@ -175,11 +175,11 @@ test(`a history with every kind of change (seed ${testSeed})`, async (t) => {
     }
   };
 
-  await t.test("each change gets its first answer again, after all later changes", () =>
+  await t.test("each retried write gets its original reply, even after all later writes", () =>
     assertRepeated(JSON.parse),
   );
 
-  await t.test("and without the customer, in any spelling, after an erasure", async () => {
+  await t.test("after an erasure, replayed replies omit the customer in any spelling", async () => {
     assert.ok(sent.some(({ first }) => first.body.includes("Erased@")));
     await succeed(market, "forget-customer", erased);
     await assertRepeated(withoutErased);

@@ -85,7 +85,7 @@ test("the README's quick start does what it says", async (t) => {
   assert.ok(existsSync(join(terminal.data, "cluster.json")), "the data stays");
 });
 
-longTest("a taken port suggests a flag that npm lets through, and one that npm kept is missed", async (t) => {
+longTest("the error for a port in use suggests a flag that npm passes on, and a flag that npm swallowed is reported", async (t) => {
   const terminal = new Terminal();
   t.after(() => terminal.close());
   const server = createServer().listen(0, "127.0.0.1");

@@ -21,7 +21,7 @@ const vat = (rate: number, amountMinor: number, line?: number) => ({
   ...(line === undefined ? { of: "shipping" } : { line }),
 });
 
-test("a record label's drop", { skip: withoutChromium || cannotSetClock }, async (t) => {
+test("a record label's limited release", { skip: withoutChromium || cannotSetClock }, async (t) => {
   const terminal = new Terminal("project", "label/data");
   t.after(() => terminal.close());
   const browser = await launchChromium();
@@ -142,7 +142,7 @@ test("a record label's drop", { skip: withoutChromium || cannotSetClock }, async
     await click("Close");
   });
 
-  await t.test("a manual order has two rates, and taxes nothing twice", async () => {
+  await t.test("a manual order has two tax rates, and taxes nothing twice", async () => {
     await enter("Create order", {
       Items: "2 x Book\nShirt M",
       "Discount amount": "10%",
@@ -190,7 +190,7 @@ test("a record label's drop", { skip: withoutChromium || cannotSetClock }, async
     },
   );
 
-  await t.test("another size costs nothing, with a discount or in a bundle at the limit", async () => {
+  await t.test("exchanging for another size is free, even with a discount or in a bundle at the customer's limit", async () => {
     for (const [order, goods] of Object.entries({ "#2": "Shirt", "#0": "Bundle" })) {
       await show("Orders", order);
       await enter("Exchange", { [`${goods} M`]: "1", "New items": `${goods} L` });
@@ -201,7 +201,7 @@ test("a record label's drop", { skip: withoutChromium || cannotSetClock }, async
     await sees("1 × LP; 1 × Book; 1 × Shirt L");
   });
 
-  await t.test("a mistyped refund is reversed, and a book comes back", async () => {
+  await t.test("a mistyped refund is reversed, and a book is returned", async () => {
     const refund = async (amount: string): Promise<void> => {
       await enter("Refund", { "Refund amount": amount });
       await dialog.getByLabel("Applies to").selectOption({ label: "LP" });
@@ -220,7 +220,7 @@ test("a record label's drop", { skip: withoutChromium || cannotSetClock }, async
     await sees("Refund €13.41");
   });
 
-  await t.test("a true count leaves five of eight records for sale", async () => {
+  await t.test("a correct stocktake of eight records leaves the five unsold ones for sale", async () => {
     await show("Items", "LP");
     // Two records were shipped, and one of them came back in its bundle.
     await enter("Count", { "Units counted": "7" });

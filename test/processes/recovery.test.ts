@@ -32,7 +32,7 @@ const follower = async (market: Market): Promise<string> =>
   present((await market.followers())[0], "a follower");
 
 // In the tests below, replicas catch up with fewer orders.
-fullTest("a replica that was down while thousands of orders were placed comes back by the log", async (t) => {
+fullTest("a replica that was down while thousands of orders were placed catches up from the log", async (t) => {
   const { market, ledger } = scene();
   const findings = new Findings(t.name);
   await proveCatchUp(market, { orders: isFullDepth ? 5_000 : 2_000, by: "log" }, findings, ledger);
@@ -72,7 +72,7 @@ const tornEnds: readonly TornEnd[] = [
 ];
 
 for (const { name, inflict } of isFullDepth ? tornEnds : tornEnds.slice(0, 1)) {
-  test(`a log that ends in something torn is cut there: ${name}`, async () => {
+  test(`a torn write at the end of the log is truncated: ${name}`, async () => {
     const { market, ledger } = scene();
     const timeline = await market.watch();
     await ledger.place(5);
@@ -122,7 +122,7 @@ for (const { name, who, files } of isFullDepth ? syncs : syncs.slice(0, 1)) {
   });
 }
 
-test("check --deep names a replica with an altered order, and repair lets it build another database", async () => {
+test("check --deep identifies a replica with an altered order, and repair rebuilds its database", async () => {
   const { market, ledger } = scene();
   await ledger.place(100);
   await market.untilHealthy();
@@ -154,14 +154,14 @@ test("check --deep names a replica with an altered order, and repair lets it bui
 });
 
 for (const damage of isFullDepth ? databaseDamages : databaseDamages.slice(0, 1)) {
-  test(`a replica builds another database from its log after: ${damage.name}`, async () => {
+  test(`a replica rebuilds its database from its log after: ${damage.name}`, async () => {
     await surviveDatabaseDamage(damage, scene(), 0);
   });
 }
 
 // refill-note.test.ts restarts a store in this state.
 fullTest(
-  "a replica that dies while it builds another database still reports it after the restart",
+  "a replica that dies while rebuilding its database still reports the rebuild after the restart",
   async () => {
     const { market, ledger } = scene();
     const timeline = await market.watch();
@@ -206,7 +206,7 @@ fullTest(
   },
 );
 
-test("a replica whose state differs from the majority's builds another database by itself", async () => {
+test("a replica whose state differs from the majority's rebuilds its database automatically", async () => {
   const { market, ledger } = scene();
   const timeline = await market.watch();
   await ledger.place(100);
@@ -244,7 +244,7 @@ for (const [name, index] of [
   ["in an earlier segment", -2],
 ] as const) {
   if (index === -2 && !isFullDepth) continue;
-  test(`a log with a flipped bit ${name} is set aside, and the replica recovers from the others`, async () => {
+  test(`a log with a flipped bit ${name} is quarantined, and the replica recovers from the others`, async () => {
     const { market, ledger } = scene();
     const timeline = await market.watch();
     for (let i = 0; i < 6; i++) await ledger.place(100, { wide: true });
@@ -280,7 +280,7 @@ for (const [name, directoryOf] of [
   ["log alone", (market: Market, victim: string) => join(market.replicaDirectory(victim), "log")],
 ] as const) {
   if (name === "log alone" && !isFullDepth) continue;
-  test(`a replica whose ${name} was emptied counts nowhere until all others have answered, and then again`, async () => {
+  test(`a replica whose ${name} was emptied counts in no quorum until all other replicas have answered it`, async () => {
     const { market, ledger } = scene();
     await ledger.place(200);
     await market.untilHealthy();

@@ -40,7 +40,7 @@ const misspelt: readonly (readonly [words: string, expected: RegExp])[] = [
   ["kill", /kill needs NAME/],
 ];
 
-test("flags that are misspelt, out of range or unknown are refused with what is right", async () => {
+test("flags that are misspelt, out of range or unknown are refused with the correct usage", async () => {
   await Promise.all(
     misspelt.map(async ([words, expected]) => assertRefused(await bazaar(...words.split(" ")), expected)),
   );
@@ -58,7 +58,7 @@ test("subcommands without a running market exit with 4 and say how to start one"
   );
 });
 
-test("directories that cannot be made are refused, and not tried for ever", async () => {
+test("a directory that cannot be created causes an error instead of endless retries", async () => {
   assertRefused(await bazaar("up", "--data", "/proc/none"), "/proc/none cannot be used", "Choose another");
   const env = { ...process.env, XDG_CACHE_HOME: "/proc/none" };
   assert.equal(spawnSync(process.execPath, [entry, "--version"], { env, timeout: 30_000 }).status, 0);
@@ -77,7 +77,7 @@ test("a subcommand gives up on a supervisor that does not answer, and names its 
   });
 });
 
-test("a taken port is refused before anything is created, and so is a market that differs from the data", async (t) => {
+test("a port in use, or a market that does not match the stored data, is refused before anything is created", async (t) => {
   const item = { name: "Rose", price: 4.5, quantity: 100 };
   const garden = { name: "garden", resource: "plants", items: [item] };
   const market = await startMarket(t, { ...single, definition: garden });
@@ -108,7 +108,7 @@ test("a taken port is refused before anything is created, and so is a market tha
   assert.equal((await market.status()).market, "garden");
 });
 
-test("a market that cannot serve a dialect is refused, and one that lacks its items is named at the start", async (t) => {
+test("a market that cannot serve a dialect is refused, and missing dialect items are reported at startup", async (t) => {
   const fresh = join(temporaryDirectory(t), "data");
   const asked = await bazaar("up", "--data", fresh, "--dialect", "asterix", "--market", "toys");
   assertRefused(asked, 'needs a market that has stocks and takes orders to buy and sell; "toys" has');
@@ -142,7 +142,7 @@ test("a broken market file is refused with every problem and its path", async (t
   assert.equal(existsSync(data), false);
 });
 
-test("a directory that holds something else, or half of a market, is refused and left alone", async (t) => {
+test("a directory with unrelated files or an incomplete market is refused and left unchanged", async (t) => {
   const cases: readonly (readonly [name: string, content: string | undefined, expected: string[]])[] = [
     ["thesis.txt", "dear", ["thesis\\.txt"]],
     ["order-1", undefined, ["no cluster\\.json"]],
@@ -178,7 +178,7 @@ test("a start that fails leaves nothing behind that mentions a supervisor", asyn
   assert.deepEqual(readdirSync(temporary), []);
 });
 
-test("a market whose creation was interrupted is created again, but not as another one without a word", async (t) => {
+test("an interrupted market creation is repeated, but never silently with a different market", async (t) => {
   const toys = present(builtinMarkets.get("toys"), "a market that is not the default");
   const market = await startMarket(t, {
     ...single,

@@ -50,7 +50,7 @@ test("a sale is created, shown, paused, resumed, ended and listed", async () => 
   assert.match(await sale("list"), /^STATUS .* NAME\nended .* laces\/2\n$/);
 });
 
-test("wrong words are refused with what to do", async (t) => {
+test("invalid arguments are refused with instructions", async (t) => {
   const cases = [
     [["sale", "create", "drop"], 2, /--item NAME or --product NAME/],
     [["sale", "create", "drop", "--item", "Laces", "--opens-at", "9:00"], 2, /offset from UTC/],

@@ -71,7 +71,7 @@ async function useLaterFeatures(market: Market): Promise<void> {
   assert.partialDeepStrictEqual(newest, [{ name: "BoarCo", quantity: 1 }]);
 }
 
-test("what the first release wrote is opened whole, and answers as it did", async (t) => {
+test("data of the first release opens completely and gives its recorded replies", async (t) => {
   const held = { release: (): void => undefined };
   const market = await startMarket(t, {
     ...shortLog,
@@ -84,13 +84,13 @@ test("what the first release wrote is opened whole, and answers as it did", asyn
   });
   const timeline = await market.watch();
 
-  await t.test("under the rules of that version", async () => {
+  await t.test("the replies match under the first release's rules", async () => {
     assert.deepEqual(await rulesOf(market), [1, 1]);
     await answersAsReleased(market, 1);
     assert.deepEqual(await rulesOf(market), [1, 1]);
   });
 
-  await t.test("once it has adopted the newest rules", async () => {
+  await t.test("the replies match after the market adopts the newest rules", async () => {
     held.release();
     await market.start("order-1");
     await adoptsNewestRules(market);
@@ -99,7 +99,7 @@ test("what the first release wrote is opened whole, and answers as it did", asyn
     await agree(market);
   });
 
-  await t.test("by a replica that replayed the log, from the first rules on", async () => {
+  await t.test("the replies match on a replica that replayed the whole log", async () => {
     await market.hold("order-2");
     const directory = market.replicaDirectory("order-2");
     for (const name of readdirSync(directory)) {
@@ -111,7 +111,7 @@ test("what the first release wrote is opened whole, and answers as it did", asyn
     await exportsAsReleased(market, "order-2");
   });
 
-  await t.test("by a replica that lost everything, and copied another's state", async () => {
+  await t.test("the replies match on a replica that lost all data and copied another replica's state", async () => {
     await market.hold("order-2");
     await outgrow(market);
     empty(market.replicaDirectory("order-2"));
@@ -121,14 +121,14 @@ test("what the first release wrote is opened whole, and answers as it did", asyn
     await exportsAsReleased(market, "order-2");
   });
 
-  await t.test("after a restart", async () => {
+  await t.test("the replies match after a restart", async () => {
     await market.stop();
     await market.up();
     await answersAsReleased(market, 1);
     await agree(market);
   });
 
-  await t.test("with everything that came later", async () => {
+  await t.test("features of later releases work on the upgraded data", async () => {
     await useLaterFeatures(market);
     await agree(market);
     const { stdout } = await market.run("export", "order-1");

@@ -45,12 +45,12 @@ async function opensWhole(t: TestContext, format: Format, rules: number): Promis
     },
   });
 
-  await t.test("under the rules of that version", async () => {
+  await t.test("the recorded replies match under the release's own rules", async () => {
     await answersAsReleased(market, format);
     assert.deepEqual(await rulesOf(market), [rules, rules]);
   });
 
-  await t.test("once it has adopted the newest rules, also by a replica that lost its database", async () => {
+  await t.test("the recorded replies match under the newest rules, even on a replica that lost its database", async () => {
     rmSync(join(market.replicaDirectory("order-1"), "orders.sqlite"));
     held.release();
     await market.start("order-1");
@@ -61,13 +61,13 @@ async function opensWhole(t: TestContext, format: Format, rules: number): Promis
   });
 
   if (format === 7)
-    await t.test("with the tax that its returns, refunds and cancellations gave back", async () => {
+    await t.test("the release's returns, refunds and cancellations show their refunded tax", async () => {
       const { body } = await call(`${market.url}/reports/sales?from=2026-12-27&to=2026-12-27`);
       const taxes = [{ included: true, collectedMinor: 638, refundedMinor: 513, netMinor: 125 }];
       assert.deepEqual(JSON.parse(body).data?.total.taxes, taxes, body);
     });
 
-  await t.test("with all of its routes, subcommands, flags, metrics and methods of the client", async () => {
+  await t.test("all of the release's routes, subcommands, flags, metrics and client methods still exist", async () => {
     const surface = JSON.parse(readFileSync(releasedFile(format, "surface.json"), "utf8"));
     const { paths } = JSON.parse((await call(`${market.url}/openapi.json`)).body);
     const example = new client.BazaarClient({ url: market.url });
@@ -98,13 +98,13 @@ for (const { format, rules } of [
 ] as const) {
   // The standard depth opens the other directory of format 7, and the archive of this one.
   if (format === "7-stocks" && !isFullDepth) continue;
-  test(`a data directory of format ${format} is opened whole, and answers as it did`, (t) =>
+  test(`a data directory of format ${format} opens completely and gives its recorded replies`, (t) =>
     opensWhole(t, format, rules));
 }
 
 // The standard depth restores one market of each format. An archive begins with a backup.
 for (const format of isFullDepth ? ([2, 6, 7, "7-stocks"] as const) : [2]) {
-  test(`a backup of format ${format} is restored whole`, async (t) => {
+  test(`a backup of format ${format} is restored completely`, async (t) => {
     const backup = join(temporaryDirectory(t), "market.backup");
     writeFileSync(backup, gunzipSync(readFileSync(releasedFile(format, "market.backup.gz"))));
     const market = await restored(t, backup);
@@ -114,7 +114,7 @@ for (const format of isFullDepth ? ([2, 6, 7, "7-stocks"] as const) : [2]) {
 }
 
 for (const format of isFullDepth ? ([6, 7, "7-stocks"] as const) : ([6, "7-stocks"] as const)) {
-  test(`an archive of format ${format} is restored whole`, async (t) => {
+  test(`an archive of format ${format} is restored completely`, async (t) => {
     const archive = join(temporaryDirectory(t), "archive");
     unpack(format, archive, "archive.tar.gz");
     const market = await restored(t, archive);

@@ -14,7 +14,7 @@ function errorOf({ body }: Pick<Answer, "body">): Readonly<Record<string, unknow
   return (JSON.parse(body) as { error: Readonly<Record<string, unknown>> }).error;
 }
 
-test("look up, order, ask for the order; an unknown item is 404, too little stock 409", async () => {
+test("lookups, orders and order queries work; an unknown item gives 404, and too little stock 409", async () => {
   const { url } = theMarket();
   const fish = await call(`${url}/stocks/FishCo`);
   const { id, quantity, volume, unitsSold, ...facts } = dataOf(fish);
@@ -109,7 +109,7 @@ test("npx writes the output of a subcommand and nothing else", async () => {
   assert.match(raw.at(-2) ?? "", /,Käse,=1\+1$/);
 });
 
-test("a restart keeps stock, orders and answers, and numbers go on", async () => {
+test("a restart keeps stock, orders and stored replies, and order numbers continue", async () => {
   const market = theMarket();
   const { url } = market;
   const first = await call(`${url}/orders`, { body: { name: "BoarCo", quantity: 2 }, key: "kept" });

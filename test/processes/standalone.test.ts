@@ -68,7 +68,7 @@ test("a standalone market keeps its orders through kill -9, grows to three repli
   assert.equal(await sold(), keys.length + 1);
 });
 
-test("a standalone market speaks TLS, serves subcommands, and returns from its archive", {
+test("a standalone market speaks TLS, serves subcommands, and is restored from its archive", {
   skip,
 }, async (t) => {
   const { cert, key } = makeCertificate(t, shopName);
@@ -97,7 +97,7 @@ test("a standalone market speaks TLS, serves subcommands, and returns from its a
   assert.equal(dataOf(await call(`${restored.url}/items/Mug`)).quantity, stock - 1);
 });
 
-test("after two crashes at one entry a standalone market gives advice, and a fixed version continues", async (t) => {
+test("after two crashes at the same log entry, a standalone market gives advice, and a fixed version continues", async (t) => {
   const bug = { NODE_OPTIONS: `--import ${new URL("throwing-order.test-support.ts", import.meta.url)}` };
   const market = await startMarket(t, { definition, words, environment: bug });
   const poison = { body: { ...mug, reference: "poison" }, key: "poison" };

@@ -67,7 +67,7 @@ function leftAfter(sold: Readonly<Record<Ticket, number>>): Readonly<Record<stri
   return { Hall: seats, Early: early, Regular: seats, Family: Math.floor(seats / seatsOf.Family) };
 }
 
-test("buyers get exactly the hall through three kinds of ticket while the leader is killed twice, and no read is stale", async (t) => {
+test("three ticket types sell exactly their shared capacity through two leader crashes, without a stale read", async (t) => {
   const clients = (await market().frontendUrls()).map((url) => connect(t, url));
   const clientOf = (i: number): BazaarClient => present(clients[i % 2], "a front-end");
   /** Acknowledged orders and holds. No unit returns, so a later read must not show more than they leave. */
@@ -153,7 +153,7 @@ test("buyers get exactly the hall through three kinds of ticket while the leader
   assert.deepEqual(await market().unexpectedEnds(), []);
 });
 
-test("the typed client has products, locations, bundles and baskets, and their changes", async (t) => {
+test("the typed client reads and changes products, locations, bundles and baskets", async (t) => {
   const client = connect(t, market().url);
   const is = assert.partialDeepStrictEqual;
   const location = { name: "incoming", sells: false };
@@ -228,7 +228,7 @@ test("the typed client has products, locations, bundles and baskets, and their c
   assert.deepEqual((await client.holds({ name: "Cap" })).holds, holds.slice(2));
 });
 
-test("a restart with the same file, and a restored backup, keep products with their counts, uses, locations and a changed hold", async (t) => {
+test("a restart and a restore both keep products, purchase counts, bundles, locations and a changed hold", async (t) => {
   const first = connect(t, market().url);
   const ada = { quantity: 1, customer: "ada" };
   assert.equal((await first.order({ name: "Air 42", ...ada, from: ["south"] })).kind, "placed");
@@ -289,7 +289,7 @@ test("a restart with the same file, and a restored backup, keep products with th
   );
 });
 
-test("the manual's market file with all these fields bootstraps a market and starts it again, and shoppers judge it rightly", async (t) => {
+test("the manual's market file for stock bootstraps and restarts a market, which passes the shoppers' checks", async (t) => {
   const page = readFileSync(new URL("../../docs/market-files.md", import.meta.url), "utf8");
   const [, text] = /^## Products, uses and locations$.*?^```json\n(.*?)^```/ms.exec(page) ?? [];
   const definition = JSON.parse(present(text, "the example")) as object;

@@ -99,7 +99,7 @@ const ways: readonly (readonly [name: string, isTerminal: boolean, tell: (starte
 for (const [i, [name, isTerminal, tell]] of ways.entries()) {
   // The short form tries every way, each under one shell.
   for (const shell of isFullDepth ? shells : shells.slice(i % shells.length).slice(0, 1)) {
-    test(`${name}, under ${shell}`, { skip: isTerminal && skip }, async (t) => {
+    test(`the market stops on ${name}, under ${shell}`, { skip: isTerminal && skip }, async (t) => {
       const start = `exec npm start --script-shell=${shell} -- --port 0 --orders 1 --catalogs 1`;
       const running = await started(t, isTerminal ? inTerminal(start) : start);
       const all = descendants(running.up.child);
@@ -109,7 +109,7 @@ for (const [i, [name, isTerminal, tell]] of ways.entries()) {
   }
 }
 
-test("SIGTERM to npx alone", async (t) => {
+test("the market stops when only npx receives SIGTERM", async (t) => {
   const running = await started(t, "exec npx --no-install bazaar up --port 0 --orders 1 --catalogs 1");
   const all = descendants(running.up.child);
   running.up.child.kill("SIGTERM");
@@ -117,7 +117,7 @@ test("SIGTERM to npx alone", async (t) => {
   endedInOrder(running);
 });
 
-test("a terminal that is closed", { skip }, async (t) => {
+test("the market stops when its terminal is closed", { skip }, async (t) => {
   const running = await started(t, inTerminal("exec npm start -- --port 0 --orders 1 --catalogs 1"));
   const all = descendants(running.up.child);
   running.up.child.kill("SIGKILL");
@@ -125,7 +125,7 @@ test("a terminal that is closed", { skip }, async (t) => {
   endedInOrder(running);
 });
 
-test("a second Ctrl-C kills what has not ended, and the same one twice does not", async (t) => {
+test("a second Ctrl-C kills the remaining processes, but a duplicate of the first signal does not", async (t) => {
   const market = await startMarket(t, { catalogs: 0 });
   for (const name of await market.followers()) await market.hold(name);
   // The front-end waits for its answer, for a limited time.
@@ -141,7 +141,7 @@ test("a second Ctrl-C kills what has not ended, and the same one twice does not"
   assert.deepEqual(market.pidsSeen.filter(isAlive), []);
 });
 
-test("a market whose data is deleted says so and ends, instead of confirming what nobody will find", async (t) => {
+test("a market whose data is deleted reports it and exits, instead of confirming orders that would be lost", async (t) => {
   const market = await startMarket(t, { orders: 1, catalogs: 0 });
   rmSync(market.data, { recursive: true, maxRetries: 5, retryDelay: 50 });
   assert.equal(await market.exited, 1);

@@ -25,7 +25,7 @@ async function becomes(name: string, life: ProcessRow["life"], otherThan?: Proce
   });
 }
 
-test("up prints where the market is, and status shows every process", async () => {
+test("up prints the market's address, and status shows every process", async () => {
   const market = theMarket();
   assert.match(market.said, /ready in \d+\.\d s: http:\/\/127\.0\.0\.1:\d+\n/);
   assert.match(market.said, /catalogs +catalog-1 \d+/);
@@ -143,7 +143,7 @@ test("watch shows an election in the order in which it happened, without colours
   assert.doesNotMatch(output.stdout, /connect|committed|lease/, "nothing but what was asked for");
 });
 
-test("a killed process is restarted, one killed with --stay-down only by start", async () => {
+test("a killed process is restarted automatically, but after --stay-down only by `start`", async () => {
   const market = theMarket();
   await market.untilHealthy();
   const before = await market.process("order-1");
@@ -158,14 +158,14 @@ test("a killed process is restarted, one killed with --stay-down only by start",
   assert.equal((await market.run("start", "order-2")).code, 1);
 });
 
-test("a subcommand that names the leader right after that was killed waits for the next one", async () => {
+test("a subcommand aimed at the leader waits for a new leader if the old one was just killed", async () => {
   const market = theMarket();
   await market.untilHealthy();
   await succeed(market, "kill", "leader");
   await succeed(market, "log", "show", "leader", "--last", "1");
 });
 
-test("a process that receives SIGTERM ends in order, and is started again", async () => {
+test("a process that receives SIGTERM exits gracefully, and is restarted", async () => {
   const market = theMarket();
   await market.untilHealthy();
   const before = await market.process("order-1");
@@ -196,7 +196,7 @@ test("a paused process is shown as paused until it is resumed, whoever paused it
   await becomes("catalog-1", "ready");
 });
 
-test("a subcommand does to followers, frontends or all what it does to one, and a cut separates each of them", async () => {
+test("the targets `followers`, `frontends` and `all` apply a subcommand or a cut to each of their processes", async () => {
   const market = theMarket();
   await market.untilHealthy();
   const leader = /^order-\d/.exec(await succeed(market, "cut", "leader", "followers"))?.[0];
@@ -267,7 +267,7 @@ const refusals: readonly (readonly [code: number, said: RegExp, ...words: string
   [0, /no link was cut or slowed/, "heal"],
 ];
 
-test("what cannot be done is refused with the reason", async () => {
+test("a subcommand that cannot be carried out is refused with the reason", async () => {
   await Promise.all(
     refusals.map(async ([code, said, subcommand = "", ...words]) => {
       const ran = await theMarket().run(subcommand, ...words);
@@ -287,7 +287,7 @@ test("nothing outlives a SIGKILL of the supervisor, and up works at once afterwa
   assert.ok((await market.status()).processes.every(({ up }) => up));
 });
 
-test("Ctrl-C ends everything in order, also paused processes; a watcher ends too, and the log can still be read", async () => {
+test("Ctrl-C gracefully stops all processes, including paused ones and `watch`, and the log stays readable", async () => {
   const market = theMarket();
   const watcher = spawn(process.execPath, [entry, "watch", "--json", "--data", market.data]);
   const watched = outputOf(watcher);
@@ -319,7 +319,7 @@ test("Ctrl-C ends everything in order, also paused processes; a watcher ends too
   assert.deepEqual([index, committed], [2, true]);
 });
 
-test("a copy of a data directory starts beside the original, which loses nothing by it", async (t) => {
+test("a copy of a data directory runs beside the original without affecting it", async (t) => {
   const small = { orders: 1, catalogs: 0 };
   const original = await startMarket(t, { ...small, directory: temporaryDirectory(t) });
   original.supervisor.kill("SIGKILL");

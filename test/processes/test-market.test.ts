@@ -20,7 +20,7 @@ after(() => rmSync(directory, { recursive: true }));
 const hourMs = 3_600_000;
 const mug = { name: "Mug", priceMinor: 1200, quantity: 2_000 };
 
-test("advanceTime expires all due holds and opens dated items, and buyers' tokens stay valid", async (t) => {
+test("advanceTime expires all due holds and reaches items' sale dates, and buyers' tokens stay valid", async (t) => {
   const availableFrom = new Date(Date.now() + 24 * hourMs).toISOString();
   const cups = Array.from({ length: 50 }, (_, i) => ({ ...mug, name: `Cup ${i}` }));
   await using market = await startMarket({

@@ -12,7 +12,7 @@ const bug = { NODE_OPTIONS: `--import ${new URL("throwing-order.test-support.ts"
 const fish = { name: "FishCo", quantity: 1 };
 const poison = { body: { ...fish, reference: "poison" }, key: "poison" };
 
-test("after repeated crashes at one entry, up, status and doctor show it, and every way back works", async (t) => {
+test("up, status and doctor report repeated crashes at one log entry, and every recovery procedure works", async (t) => {
   const terminal = new Terminal("empty");
   cleanUp(t, () => terminal.close());
   const typed = (line: string): string => `bazaar() { exec '${process.execPath}' '${entry}' "$@"; }; ${line}`;

@@ -13,7 +13,7 @@ import { isFullDepth, startMarket, succeed, temporaryDirectory } from "./market.
 
 // In standalone.test.ts a single front-end speaks TLS.
 for (const frontends of isFullDepth ? [1, 2] : [2]) {
-  test(`a market with ${frontends} of its front-ends speaks TLS, and follows its files`, {
+  test(`a market with ${frontends} front-end(s) serves TLS, and reloads changed certificate files`, {
     skip,
   }, async (t) => {
     const [files, renewed] = [makeCertificate(t, shopName), makeCertificate(t, shopName)];
@@ -69,7 +69,7 @@ for (const frontends of isFullDepth ? [1, 2] : [2]) {
   });
 }
 
-test("`up` refuses files that it cannot use, before it creates anything", { skip }, async (t) => {
+test("`up` refuses unusable TLS files before it creates anything", { skip }, async (t) => {
   const [{ cert, key }, other] = [makeCertificate(t), makeCertificate(t)];
   const data = join(temporaryDirectory(t), "data");
   for (const [words, message] of [

@@ -11,7 +11,7 @@ import { isFullDepth } from "./market.test-support.ts";
 const short = ["--seed", "3", "--seconds", "15", "--clients", "8", "--rate", "60"];
 const words = isFullDepth ? ["--seconds", "60"] : short;
 
-test("faults of all kinds break no promise, and those that are impossible here are named", async (t) => {
+test("no kind of fault violates a guarantee, and faults that this machine cannot inject are listed", async (t) => {
   const child = spawn(process.execPath, [entry, "torture", ...words, "--faults", "all", "--json"]);
   const ended = exitOf(child);
   t.after(async () => {
@@ -32,7 +32,7 @@ test("faults of all kinds break no promise, and those that are impossible here a
   t.diagnostic(`seed ${seed}: ${struck} faults, ${operations.judged} operations judged`);
 });
 
-test("an unknown fault is refused, with the way to their names", async () => {
+test("an unknown fault name is refused, and the error says how to list the valid names", async () => {
   const { code, stderr } = await bazaar("torture", "--faults", "kill,flood");
   assert.equal(code, 2);
   assert.match(stderr, /There is no fault flood/);

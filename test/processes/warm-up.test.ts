@@ -93,7 +93,7 @@ test("a replica that is paused while the warm-up ends closes its scratch files w
   assert.equal((await market.process("order-1")).pid, pid);
 });
 
-test("scratch roles that still wait for their replicas can be stopped", async () => {
+test("a warm-up can be stopped while its components still wait for their replicas", async () => {
   const address = async () => ({ host: "127.0.0.1", port: await choosePort() });
   const common = {
     id: 1,

@@ -15,7 +15,7 @@ import {
 import { isRequestEvent } from "../../src/protocol/request-events.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-test("watch --requests shows each request's steps without the client's texts, and nobody else gets them", async (t) => {
+test("watch --requests shows each request's steps without client-supplied text, and other watchers get no steps", async (t) => {
   const market = await startMarket(t, { words: ["--standalone", "--dialect", "asterix"] });
   const timeline = await market.watch();
   const watcher = spawn(process.execPath, [entry, "watch", "--requests", "--data", market.data]);

@@ -28,7 +28,7 @@ async function changesAfter(url: string, position: string): Promise<readonly str
 
 const theMarket = shareMarket({ frontends: 2, catalogs: 0, words: ["--allow-private-webhooks"] });
 
-test("after an erasure, no attempt names the customer: of an order, a cancellation or a hold", async (t) => {
+test("after an erasure, no webhook delivery of an order, a cancellation or a hold names the customer", async (t) => {
   const { url } = theMarket();
   const port = await choosePort();
   const { id } = dataOf(await call(`${url}/webhooks`, { body: { url: `http://127.0.0.1:${port}/` } }));

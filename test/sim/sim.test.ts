@@ -8,7 +8,7 @@ import keptSeeds from "./kept-seeds.json" with { type: "json" };
 /** The long histories take a minute together. */
 const secondsMax = byDepth(30, 30, Number.POSITIVE_INFINITY);
 
-longTest("seeds that once broke a promise keep it", async () => {
+longTest("seeds that once violated a guarantee now pass", async () => {
   const broken: string[] = [];
   const tasks = keptSeeds
     .filter(({ seconds }) => seconds <= secondsMax)

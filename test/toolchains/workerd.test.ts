@@ -42,7 +42,7 @@ const config :Workerd.Config = (
 );
 `;
 
-test("a worker orders, signs a buyer's token, and calls no lost reply definite", async (t) => {
+test("a worker orders, signs a buyer's token, and never reports a lost reply as a definite failure", async (t) => {
   const project = await projectWith(t, "workerd@1.20261211.1", clientPackage);
   writeFiles(project, { "worker.js": worker });
   await project.run(`'${root}node_modules/.bin/esbuild' worker.js --bundle --format=esm --outfile=bundle.js`);
@@ -56,7 +56,7 @@ test("a worker orders, signs a buyer's token, and calls no lost reply definite",
 
   for (const date of ["2024-09-23", "2026-01-01", "2026-12-01"])
     for (const flag of ["nodejs_compat", "no_nodejs_compat"])
-      await t.test(`${date}, ${flag}`, async () => {
+      await t.test(`the client works with compatibility date ${date} and ${flag}`, async () => {
         writeFiles(project, { "shop.capnp": configuration(date, [flag]) });
         const { child, said } = project.type("node_modules/.bin/workerd serve shop.capnp --control-fd 1");
         const port = await eventually("workerd's port", () => {

@@ -46,7 +46,7 @@ function closedShop(limits: object = {}) {
 
 const place = { kind: "place", side: "buy", shape: "single", lines: [named(item, 1)] };
 
-test("a closed market executes no stranger's change, and none of a revoked key, even a repeated one", () => {
+test("a market that requires keys refuses writes without a key or with a revoked key, even retries", () => {
   const { shop, key, run } = closedShop();
   const keyed = { ...place, id: { kind: "client", key: [9, 9, 9, 9], earlier: [] } };
   assert.equal(outcome(run(keyed, null)), "unauthorized");
@@ -61,7 +61,7 @@ test("a closed market executes no stranger's change, and none of a revoked key, 
   assert.equal(outcome(run(place, { key })), "unauthorized");
 });
 
-test("a command with an actor needs the new rules, and its note and buyer are part of the request", () => {
+test("a command with an actor needs newer rules, and a retry must have the same note and buyer", () => {
   const { key, run } = closedShop();
   const again = { ...place, id: inSession(500) };
   assert.equal(requiredRules({ ...again, by: operator }), 6);
@@ -71,7 +71,7 @@ test("a command with an actor needs the new rules, and its note and buyer are pa
   assert.equal(outcome(run(again, { key, note: "a", buyer: "ann" })), "key-reused");
 });
 
-test("the number of keys is bounded, and a revoked one makes room", () => {
+test("the number of keys is limited, and revoking a key frees a slot", () => {
   const { shop, key, run, addKey } = closedShop();
   for (let i = 1; i < keysMax; i++) addKey();
   assert.equal(outcome(addKey()), "too-many-keys");
@@ -81,7 +81,7 @@ test("the number of keys is bounded, and a revoked one makes room", () => {
   assert.equal(outcome(run({ kind: "change-key", key: key.id, status: "revoked" })), "key-not-found");
 });
 
-test("the flag of one run of `up` is applied once", () => {
+test("the access flag is applied only once for each run of `up`", () => {
   const { shop, run } = closedShop();
   const start: Command = { kind: "start-access", access: "private", run: 7 };
   shop.run([start]);
@@ -91,7 +91,7 @@ test("the flag of one run of `up` is applied once", () => {
   assert.equal(accessOf(shop.market).kind, "shop");
 });
 
-test("only a hold's own buyer can extend or release it, by the exact name", () => {
+test("only the buyer with exactly the hold's customer name can extend or release it", () => {
   const { run, buyer, hold } = closedShop();
   const { id } = hold("ann@example.org", 60);
   const extension = { kind: "extend-hold", hold: id, ticks: 90, ticksMax: 900 };
@@ -101,7 +101,7 @@ test("only a hold's own buyer can extend or release it, by the exact name", () =
   }
 });
 
-test("a buyer holds so many units at once, and the refusal is not remembered", () => {
+test("a buyer's held units are limited, and the refusal is not stored for retries", () => {
   const { run, buyer, hold, wait } = closedShop({ unitsPerBuyer: 3 });
   hold("ann", 20, [named(item, 1), named(other, 1)]);
   const more = {
@@ -122,7 +122,7 @@ test("a buyer holds so many units at once, and the refusal is not remembered", (
   assert.equal(outcome(run(more, buyer("ann"))), "hold");
 });
 
-test("a buyer keeps an item for so long in all, and then waits as long", () => {
+test("a buyer who has held an item for the time limit must wait equally long to hold it again", () => {
   const { run, buyer, hold, wait } = closedShop({ secondsPerItem: 100 });
   assert.equal(hold("ann", 60).seconds, 60);
   wait(61);
@@ -141,7 +141,7 @@ test("a buyer keeps an item for so long in all, and then waits as long", () => {
   assert.equal(hold("ann", 900).seconds, 100);
 });
 
-test("time that a hold did not use is given back, but holding anew within each tick is not free", () => {
+test("a released hold's unused time is credited to the buyer, except for the current tick", () => {
   const { shop, key, run, buyer, hold, wait } = closedShop({ secondsPerItem: 10 });
   for (let i = 0; i < 3; i++) {
     assert.equal(outcome(run({ kind: "confirm-hold", hold: hold("ann", 900).id }, { key })), "placed");
@@ -159,7 +159,7 @@ test("time that a hold did not use is given back, but holding anew within each t
   assert.equal(rowsOf(shop.market, buyersTable).size, 0);
 });
 
-test("a buyer cannot end an item's count by holding many others", () => {
+test("a buyer cannot reset an item's time limit by holding many other items", () => {
   const { run, buyer, hold, wait } = closedShop({ secondsPerItem: 20 });
   hold("ann", 20);
   wait(21);
@@ -174,7 +174,7 @@ test("a buyer cannot end an item's count by holding many others", () => {
   assert.partialDeepStrictEqual(hold("ann", 1).reply, { refusal: { limit: "seconds" } });
 });
 
-test("a closed market executes no stranger's erasure", () => {
+test("a market that requires keys refuses an anonymous request to erase a customer", () => {
   const { shop } = closedShop();
   const erasure = { kind: "forget-customer", customer: "ann", orders: [], changes: [] } as const;
   assert.deepEqual(shop.run([erasure, { ...erasure, by: operator }]).replies.map(outcome), [
@@ -214,7 +214,7 @@ test("a restored key is suspended, and a revoked one stays revoked", () => {
   assert.deepEqual([restored("active"), restored("revoked")], ["suspended", "revoked"]);
 });
 
-test("a restore to an earlier moment keeps the newest choice about sales figures", () => {
+test("a point-in-time restore keeps the latest setting for hiding sales figures", () => {
   for (const hideSalesFigures of [true, false]) {
     const [earlier, newest] = [
       closedShop({ hideSalesFigures: !hideSalesFigures }),

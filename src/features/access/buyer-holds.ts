@@ -1,6 +1,6 @@
 /**
- * Tracks how long each buyer has kept each item in holds. A buyer may keep an item for `secondsPerItem` in all, however many
- * holds that takes. The count begins anew after as long without a hold of the item.
+ * Tracks how long each buyer has kept each item in holds. A buyer may keep an item for `secondsPerItem` in all, however
+ * many holds that takes. The count resets once the buyer has not held the item for the same period.
  */
 import { type Described, list, record, varint } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
@@ -11,15 +11,15 @@ import { commandPosition, existingItemId, orderFields } from "../../market/value
 import { accessSince } from "../../market/versions.ts";
 import { accessOf } from "./tables.ts";
 
-/** When it is reached, the buyer is forgotten whose last hold is the oldest. */
+/** At this limit, the buyer whose last hold is the oldest is evicted. */
 const buyersMax = 200_000;
-/** Further items are refused. If counts were dropped instead, a buyer could end one by holding other items. */
+/** Holds of further items are refused. If counts were evicted instead, a buyer could reset one by holding other items. */
 export const itemsPerBuyerMax = 200;
 const forgottenPerTick = 2_000;
 
 const keptItem = record("a kept item", {
   id: existingItemId,
-  /** The ticks that count, up to `until`. */
+  /** The ticks charged to the buyer for this item, up to `until`. */
   used: varint(),
   /** When the last hold of the item ends or has ended. */
   until: varint(),
@@ -36,7 +36,7 @@ type BuyerRow = Described<typeof buyerRow>;
 
 class BuyerIndex implements TableIndex<BuyerRow> {
   readonly byCustomer = new Map<string, BuyerRow>();
-  /** Ascending, because a changed row gets the newest position. */
+  /** The map stays sorted by position, because a changed row is reinserted with the newest position. */
   readonly byPosition = new Map<number, BuyerRow>();
 
   constructor(rows: readonly BuyerRow[]) {
@@ -66,7 +66,7 @@ function stillCounts(market: Market, { until }: KeptItem): boolean {
   return market.ticks < until + accessOf(market).secondsPerItem;
 }
 
-/** The buyer's counts that have not ended, by item. */
+/** Returns the buyer's unexpired hold-time counters, keyed by item. */
 export function keptItems(market: Market, customer: string): Map<ItemId, KeptItem> {
   const { items = [] } = indexOf(market, buyersTable).byCustomer.get(customer) ?? {};
   return new Map(items.filter((item) => stillCounts(market, item)).map((item) => [item.id, item]));

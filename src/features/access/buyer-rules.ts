@@ -1,4 +1,4 @@
-/** What a buyer may do with holds: only with their own, and only within the limits that stop hoarding. */
+/** Policies that restrict buyers to their own holds, and enforce the limits against hoarding. */
 
 import type { ValueOf } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
@@ -28,7 +28,7 @@ type Limited = ValueOf<typeof buyerLimit>;
 const [holdNotFound] = inactiveRefusals;
 const notFound = { reason: "hold-not-found" } as const;
 
-/** The limits are 0 in an open market. */
+/** In an open market the limits are 0, which disables them. */
 function limitsOf(market: Market): { readonly units: number; readonly seconds: number } {
   const { kind, unitsPerBuyer: units, secondsPerItem: seconds } = accessOf(market);
   return kind === "open" ? { units: 0, seconds: 0 } : { units, seconds };
@@ -57,7 +57,10 @@ export function unitsRefusal(market: Market, buyer: string, requested: number): 
   return { reason: "buyer-limit", limit: "units", allowed, available, ticks };
 }
 
-/** How many of the requested ticks the buyer may hold these items from now on. Refuses if that is not beyond `heldUntil`. */
+/**
+ * Returns how many of the requested ticks the buyer may hold these items from now on. Refuses if the hold could not
+ * last beyond `heldUntil`.
+ */
 function allowedTicks(
   market: Market,
   buyer: string,
@@ -95,7 +98,7 @@ function allowedTicks(
   return granted;
 }
 
-/** Used items count too. Otherwise a buyer could keep a shared quota for ever, by holding its users in turn. */
+/** A bundle's components count too. Otherwise a buyer could hold a shared quota for ever by alternating between bundles. */
 const heldItems = ({ lines }: HoldRow): readonly ItemId[] => [...new Set(partsOf(lines).map(({ id }) => id))];
 
 const withUsedItems = ({ id, links }: Item): readonly ItemId[] => [
@@ -108,7 +111,7 @@ function requestedItems(market: Market, { lines }: HoldCommand<"hold" | "change-
   return items.flatMap(withUsedItems);
 }
 
-/** Counts the time for which the hold is active. Time in which another hold has the item counts once. */
+/** Charges the hold's duration to its buyer. Time in which several holds have the same item is charged once. */
 function charge(transaction: Transaction, buyer: string, id: Hash128): void {
   const { market } = transaction;
   const hold = activeHold(market, id);
@@ -123,7 +126,10 @@ function charge(transaction: Transaction, buyer: string, id: Hash128): void {
   storeKeptItems(transaction, buyer, kept);
 }
 
-/** Gives back the time that a hold has not used. The current tick counts, or holding anew within each tick would be free. */
+/**
+ * Credits a hold's unused time to its buyer. The current tick stays charged, or a new hold in every tick would cost
+ * nothing.
+ */
 function refund(transaction: Transaction, hold: HoldRow): void {
   const { market } = transaction;
   const { customer } = hold;
@@ -157,7 +163,7 @@ export const buyerLimits: Policy<HoldCommand<"hold">, typeof buyerLimit> = {
   refusals: [buyerLimit],
   decide(transaction, command, decide) {
     const { market, actor: { buyer } = {} } = transaction;
-    // A hold that is too long is refused as such, and not shortened.
+    // A hold that exceeds the maximum duration is refused by the command, and not shortened.
     if (buyer === undefined || command.ticks > command.ticksMax) return decide(command);
     const items = requestedItems(market, command);
     const ticks =
@@ -191,7 +197,7 @@ export const ownerAndLimitsOnExtension: Policy<
   },
 };
 
-/** Why the buyer may not hold the items for as long as the hold lasts, if so. */
+/** Returns a refusal if the buyer may not hold the items until the hold expires. */
 function timeRefusal(
   market: Market,
   buyer: string,
@@ -203,7 +209,7 @@ function timeRefusal(
   return typeof granted === "number" ? undefined : granted;
 }
 
-/** The change with the time for which the buyer may hold the units that it adds. */
+/** Returns the command, amended with how long the buyer may hold the added units. */
 function withTimeLimit(
   market: Market,
   buyer: string,

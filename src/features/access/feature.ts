@@ -1,4 +1,7 @@
-/** Access: what strangers may do, the keys of the shop's own programs, and the limits of buyers. api/routes/access/gate.ts enforces them. */
+/**
+ * Access: what anonymous callers may do, the keys of the shop's own programs, and the limits of buyers.
+ * api/routes/access/gate.ts enforces them.
+ */
 
 import { boolean, choice, constant, list, optional, type RecordOf, record, varint } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
@@ -185,7 +188,7 @@ const startAccess = command({
   describe: ({ access, isMinimum }) => `start with access ${access}${isMinimum ? " or stricter" : ""}`,
 });
 
-/** Everything that a front-end needs to decide about a request. */
+/** Everything that a front-end needs to authorise a request. */
 export const accessState = record("the access and its keys", {
   access: accessRow,
   keys: list(keyRow, 0, keyRowsMax, "a number of keys"),
@@ -199,7 +202,7 @@ const accessQuery = query({
   run: (market) => [{ access: accessOf(market), keys: rowsOf(market, keysTable).all() }],
 });
 
-/** The newest kind of access and limits stay in force, and so do revocations. */
+/** A point-in-time restore keeps the newest access mode, limits and revocations. */
 function carryOver(market: Market, newest: Market): readonly AnyCommand[] {
   const settingsOf = (of: Market): AccessChange => {
     const { id: _, changed: _changed, runs: _runs, ...settings } = accessOf(of);
@@ -207,7 +210,7 @@ function carryOver(market: Market, newest: Market): readonly AnyCommand[] {
   };
   const changes = settingsOf(newest);
   const isSame = JSON.stringify(changes) === JSON.stringify(settingsOf(market));
-  // Only revoked keys are forgotten.
+  // Only revoked keys are ever deleted, so a missing key counts as revoked.
   const isRevoked = (id: Position): boolean =>
     (rowsOf(newest, keysTable).get(id)?.status ?? "revoked") === "revoked";
   const revoked = rowsOf(market, keysTable).all(({ id, status }) => status !== "revoked" && isRevoked(id));

@@ -1,6 +1,7 @@
 /**
- * For a buyer, a hidden item does not exist. These policies come first, because any other refusal would reveal it. Strangers
- * need none: they can send commands only to an open market. No item is hidden before version 9 of the rules.
+ * For a buyer, a hidden item does not exist. These policies come first, because any other refusal would reveal it.
+ * Anonymous callers need no such policy: they can send commands only to an open market. No item is hidden before
+ * version 9 of the rules.
  */
 import type { ValueOf } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";

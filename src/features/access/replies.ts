@@ -1,4 +1,4 @@
-/** What the commands on keys and access answer, and show in the feed of changes. */
+/** The replies and feed changes of the commands for keys and access. */
 
 import { choice, type RecordOf, record, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
@@ -64,7 +64,7 @@ export const keyNotFound = refusal("key-not-found", 43, {});
 export const keyRevoked = refusal("key-revoked", 44, {});
 export const tooManyKeys = refusal("too-many-keys", 42, {});
 
-/** `allowed`: the limit. `available`: what is left of it. `ticks`: when more of it is left, at the latest. */
+/** `allowed` is the limit, and `available` its unused part. More becomes available after at most `ticks`. */
 export const buyerLimit = transient(
   refusal(
     "buyer-limit",

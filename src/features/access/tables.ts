@@ -20,28 +20,28 @@ import { accessSince } from "../../market/versions.ts";
 export const accessKinds = ["open", "shop", "private"] as const;
 export type AccessKind = (typeof accessKinds)[number];
 
-/** Set in the level of a leadership notice, beside the index of the kind, while sales figures are hidden. */
+/** This bit is set in a leadership notice's access level while sales figures are hidden. The lower bits index `accessKinds`. */
 export const figuresHiddenBit = 64;
 
 export const scopes = ["read", "checkout", "stock", "admin", "fulfill"] as const;
 
-/** Keys that are not revoked. */
+/** Maximum number of keys that are not revoked. */
 export const keysMax = 200;
-/** Beyond this, the oldest revoked key is forgotten. */
+/** Maximum number of stored keys. Beyond it, the oldest revoked key is deleted. */
 export const keyRowsMax = 500;
 export const runsKept = 64;
 export const limitMax = 1_000_000;
 
 const limit = integer(0, limitMax, "a limit");
 
-/** They do not apply to an open market. 0 turns one off. */
+/** These limits do not apply to an open market. The value 0 disables a limit. */
 export const limitFields = {
-  /** Requests a second at one front-end. */
+  /** Maximum requests per second at one front-end. */
   requestsPerBuyer: limit,
   requestsPerAddress: limit,
-  /** Units in all active holds of a buyer. */
+  /** Maximum units in all active holds of a buyer. */
   unitsPerBuyer: limit,
-  /** See buyer-holds.ts. */
+  /** How long a buyer may hold one item in total (buyer-holds.ts). */
   secondsPerItem: limit,
 };
 
@@ -59,8 +59,8 @@ export const accessRow = extendedRecord(firstAccessRow, 1, { hideSalesFigures: o
 export type AccessRow = Described<typeof accessRow>;
 
 /**
- * The access settings of a market that has no row. Its limits are stored with the first change, so later versions may
- * have others.
+ * The access settings of a market that has no row. Its limits are stored with the first change, so later versions can
+ * change the defaults.
  */
 export const defaultAccess: AccessRow = {
   id: 1,
@@ -88,9 +88,9 @@ export const accessOf = (market: Market): AccessRow =>
 
 const keyScopes = list(choice(scopes), 1, scopes.length, "a number of scopes");
 
-/** What anybody who reads the feed may know of a key. */
+/** The fields of a key that the change feed shows. */
 export const keyFacts = {
-  /** The position of the command that added it. */
+  /** The position of the command that added the key. */
   id: commandPosition,
   name: text("a key's name"),
   scopes: keyScopes,
@@ -100,7 +100,7 @@ export const keyFacts = {
 
 export const keyRow = record("a key", {
   ...keyFacts,
-  /** Random. The key's secret follows from it and the market's secret. */
+  /** The key's secret is derived from this random value and the market's secret. */
   nonce: hash,
 });
 export type KeyRow = Described<typeof keyRow>;
@@ -115,6 +115,6 @@ export const keysTable = table({
     rows.length > keyRowsMax || rows.some(({ id }) => id > position)
       ? "too many keys, or one from the future"
       : undefined,
-  // It may have been revoked after the backup was taken.
+  // A restore suspends the key, because it may have been revoked after the backup was taken.
   restored: (key): KeyRow => (key.status === "active" ? { ...key, status: "suspended" } : key),
 });

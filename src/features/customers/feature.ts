@@ -28,12 +28,12 @@ const forget = command({
   body: {
     customer: text("a customer"),
     orders: list(varint<OrderNumber>(), 0, requestLimits.erasedRows, "a number of orders"),
-    /** Positions in the journal. */
+    /** The positions of the journal rows from which to erase the customer. */
     changes: list(varint<Position>(), 0, requestLimits.erasedRows, "a number of changes"),
   },
   loads: ({ orders, changes }) => ({ orders, journal: changes }),
   affects(_, writeSet) {
-    // A policy releases the customer's offers, of which some may not be made yet.
+    // Any item may change: a policy releases the customer's offers, including offers that pending commands will make.
     writeSet.all = true;
   },
   work: workPerTurn,

@@ -1,9 +1,11 @@
 /**
- * Erases a customer on request: the customer's name, and the references of their orders and of their rows in
- * personal tables. The rows and the sums stay. Rows are replaced by rows without these texts, so the state hash changes, equally on all replicas.
+ * Erases a customer on request: the customer's name, and the references of their orders and of their rows in personal
+ * tables. The rows and the sums stay. Rows are replaced by rows without these texts, so the state hash changes, equally
+ * on all replicas.
  *
- * The command lists the orders and the rows of the journal, because the market does not keep them in memory. The journal
- * then records what was erased, by which every store finds the rows to change, also those that it copies.
+ * The command lists the orders and the rows of the journal, because the market does not keep them in memory. The
+ * journal then records what was erased, so that every store can find the affected rows, including rows copied from
+ * another replica.
  */
 
 import type { OrderNumber, Position } from "../../lib/units.ts";
@@ -38,7 +40,7 @@ export function forgetCustomer(
   const { schema } = market;
   const id = customerId(market, customer);
   const isTheirs = (row: PersonalRow | undefined): row is PersonalRow =>
-    // What this entry has made was not there when the customer asked.
+    // Skip rows that this log entry has created: they did not exist when the erasure was requested.
     row?.customer !== undefined &&
     customerId(market, row.customer) === id &&
     (row.rank ?? row.position) <= positionBefore;

@@ -1,18 +1,18 @@
-/** The items and products whose limits a line falls under, and with how many units. Checking and counting share this. */
+/** Finds the items and products whose limits apply to an order line, for both checking and counting purchases. */
 import type { ItemId } from "../../lib/units.ts";
 import type { StoredTerms } from "../../market/items/item-terms.ts";
 import { type Item, itemWithId, type Market } from "../../market/state/market.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import { foldName } from "../../market/values/names.ts";
 
-/** An item's id, or a product's folded name. */
+/** An item's id, or a product's case-folded name. */
 export type Limited = ItemId | string;
 
 /** An item or a product that has terms. */
 export interface Subject {
   readonly key: Limited;
   readonly terms: StoredTerms;
-  /** The line's item, or one that it uses. */
+  /** The line's item, or one of its components. */
   readonly item: Item;
   /** Present if the subject is the product of `item`. */
   readonly product?: string;
@@ -25,7 +25,10 @@ function addSubjects(subjects: Subject[], item: Item): void {
     subjects.push({ key: foldName(name), terms, item, product: name });
 }
 
-/** The line's item and its product, then those of its covered uses. Each is listed once. */
+/**
+ * Returns the line's item and its product, then the components whose terms cover bundles and their products, without
+ * duplicates.
+ */
 export function subjectsOf(market: Market, { id, uses = [] }: OrderLine): readonly Subject[] {
   const subjects: Subject[] = [];
   addSubjects(subjects, itemWithId(market, id));
@@ -42,8 +45,9 @@ function belongsTo({ item: own, product }: Subject, item: Item, takenAt: number 
 }
 
 /**
- * How many units of the subject one unit of the line has. A pack that is a variant of the same product as its contents counts
- * as these contents. With `takenAt`, only items count whose purchases were being counted at that position.
+ * Returns how many units of the limited item or product one unit of the line contains. A pack that is a variant of the
+ * same product as its contents counts as these contents. With `takenAt`, an item counts only if its purchases were
+ * being counted at that position.
  */
 export function weightOf(
   market: Market,

@@ -27,7 +27,7 @@ function limitedShop(rules?: number) {
 
 const spellings = ["a@example.org", " a@example.org ", "A@example.org"];
 
-test("all spellings of a customer share one limit, and orders keep what was sent", () => {
+test("all spellings of a customer share one limit, and orders keep the original spelling", () => {
   const { shop, buy, cancel } = limitedShop();
   assert.deepEqual(
     spellings.map((customer) => buy("Lamp", customer)),
@@ -41,7 +41,7 @@ test("all spellings of a customer share one limit, and orders keep what was sent
   assert.equal(buy("Lamp", "A@example.org"), "placed");
 });
 
-test("rules version 4 counts each spelling apart, and adopting version 5 adds the counts up", () => {
+test("rules version 4 counts each spelling separately, and adopting version 5 adds the counts up", () => {
   const { shop, buy, cancel } = limitedShop(4);
   for (const customer of spellings) assert.equal(buy("Lamp", customer, 2), "placed");
   shop.runOne({ kind: "adopt-rules", version: 5 });
@@ -72,7 +72,7 @@ test("an erasure finds every spelling, also from before rules version 5", () => 
   }
 });
 
-test("a full table of counts makes room by forgetting a sale that has ended, and no other", () => {
+test("a full table of purchase counts evicts only the counts of ended sales", () => {
   const endings: TermsChange[] = [{ retired: true }, { maxPerCustomer: null }, { availableUntil: at }];
   for (const ending of endings) {
     const { shop, setTerms, buy } = limitedShop();
@@ -87,7 +87,7 @@ test("a full table of counts makes room by forgetting a sale that has ended, and
   }
 });
 
-test("only as many ended sales are forgotten as necessary, the oldest first, also by a restarted replica", () => {
+test("purchase counts of ended sales are evicted oldest first and only as needed, even after a restart", () => {
   const { shop, setTerms, buy } = limitedShop();
   for (const name of ["Rope", "Lamp"]) {
     for (const customer of ["a", "b"]) buy(name, customer);

@@ -19,11 +19,14 @@ import { type Limited, subjectsOf, weightOf } from "./limit-subjects.ts";
 
 export const customerRules = ruleSet(
   {
-    /** Counts of customers' units, for all items with `maxPerCustomer`. Beyond this, new customers are refused. */
+    /** Maximum number of purchase counts over all items with `maxPerCustomer`. Beyond it, new customers are refused. */
     purchaseCountsMax: 250_000,
-    /** Beyond this many counts, each tick forgets those of sales that have ended. */
+    /** Above this number of purchase counts, each tick evicts the counts of ended sales. */
     purchaseCountsKept: Number.POSITIVE_INFINITY,
-    /** Whether limits and erasure compare customers by their keys (market/values/customer-key.ts). Otherwise the exact text. */
+    /**
+     * Whether limits and erasure compare customers by their keys (market/values/customer-key.ts). Otherwise they
+     * compare the exact text.
+     */
     comparesCustomerKeys: false,
   },
   {
@@ -57,7 +60,7 @@ export const purchasesTable = table({
   key: ["item", "customer"],
 });
 
-/** The text by which the rules in force tell customers apart. */
+/** Returns the string that identifies the customer under the current rules. */
 export function customerId(market: Market, customer: string): string {
   return customerRules.of(market).comparesCustomerKeys ? customerKey(customer) : customer;
 }
@@ -77,7 +80,7 @@ export const isFullOfCounts = (market: Market): boolean =>
 
 function addUnits(transaction: Transaction, limited: Limited, customer: string, more: number): void {
   const units = (rowsOf(transaction.market, countsOf(limited)).get(limited, customer)?.units ?? 0) + more;
-  // A count may have begun anew since the units were taken, after an erasure or the end of a sale.
+  // A count may have been reset since the units were taken, after an erasure or the end of a sale.
   if (units <= 0) removeRows(transaction, countsOf(limited), limited, customer);
   else if (typeof limited === "number")
     putRow(transaction, purchasesTable, { item: limited, customer, units });
@@ -85,9 +88,9 @@ function addUnits(transaction: Transaction, limited: Limited, customer: string, 
 }
 
 /**
- * Counts the units that a customer has bought or reserved, or given back if `sign` is -1. A limit counts only units that were
- * taken after it was set; `since` is the position at which they were. With `countedAt`, limits that existed at that position
- * are left out, because they have counted these units then.
+ * Counts the units that a customer has bought or reserved, or given back if `sign` is -1. A limit counts only units
+ * that were taken after it was set; `since` is the position at which the units were taken. With `countedAt`, limits
+ * that existed at that position are left out, because they have already counted these units.
  */
 export function countLines(
   transaction: Transaction,
@@ -108,14 +111,17 @@ export function countLines(
   }
 }
 
-/** The customer's limits begin anew. `customer`: from `customerId`. */
+/** Resets the customer's purchase counts. `customer` must be a result of `customerId`. */
 export function resetPurchases(transaction: Transaction, customer: string): void {
   for (const counted of [purchasesTable, productPurchasesTable] as readonly Table[])
     for (const [limited, customers] of rowsOf(transaction.market, counted).groups)
       if (customers.has(customer)) removeRows(transaction, counted, limited, customer);
 }
 
-/** A product ends with its last variant. A later one of the same name begins without counts. */
+/**
+ * Deletes the purchase counts of a product that has lost its last variant, so that a new product of that name starts at
+ * zero.
+ */
 export function forgetEndedProduct(transaction: Transaction, name: string): void {
   const product = foldName(name);
   if (

@@ -33,7 +33,7 @@ type Refusal =
   | OneOf<typeof lineRefusals | typeof inactiveRefusals | typeof limitRefusals>
   | ValueOf<typeof holdChanged | typeof holdCannotGrow>;
 
-/** A requested line: the units that the hold has for it, and how many it needs besides. */
+/** A requested line, split into the units that the hold already has and the units that must be added. */
 interface Match {
   readonly kept: readonly OrderLine[];
   readonly added: LineRequest | undefined;
@@ -68,7 +68,7 @@ export function changeHold(transaction: Transaction, request: RecordOf<typeof ch
   if (tooLarge !== undefined) return tooLarge;
   for (const line of dropped) moveLine(transaction, line, "held", "free");
   for (const line of added) moveLine(transaction, line, "free", "held");
-  // Counted anew, because a limit may be newer than the hold.
+  // Recount all lines, because a purchase limit may be newer than the hold.
   countLines(transaction, hold.lines, hold.customer, -1, basket.since);
   countLines(transaction, lines, hold.customer, 1, market.position);
   const changed: HoldRow = {
@@ -84,7 +84,7 @@ export function changeHold(transaction: Transaction, request: RecordOf<typeof ch
   return { kind: "hold", hold: changed };
 }
 
-/** Only an offer can be shortened. The time of any other hold was asked for, and a payment may rely on it. */
+/** Only a waiting-list offer can be shortened. Other holds have a requested duration, on which a payment may rely. */
 export const canBeShortened = ({ marks, extended }: HoldRow): boolean =>
   marks?.isOffer === true && extended === undefined;
 
@@ -98,7 +98,7 @@ function expiryAfterAdding(
   return canBeShortened(hold) ? ticks(latest) : { reason: "hold-cannot-grow", ticks: ticksMax };
 }
 
-/** Each requested line takes the held units of its item, the first ones first. The units that none takes are dropped. */
+/** Assigns the held units to the requested lines of the same item, in order. Unassigned units are dropped. */
 function matchLines(
   market: Market,
   held: readonly OrderLine[],
@@ -123,13 +123,13 @@ function matchLines(
   return { matches, dropped: rest.filter(({ quantity }) => quantity > 0) };
 }
 
-/** A hold that must not be split gets further units from where its others are. */
+/** A hold that must not be split takes added units from the location of its existing units. */
 function sourcingOf({ sourcing }: HoldRow, kept: readonly OrderLine[]): Sourcing | undefined {
   const part = sourcing?.isWhole ? partsOf(kept).find(({ isUnstocked }) => !isUnstocked) : undefined;
   return part === undefined ? sourcing : { isWhole: true, from: [part.location ?? defaultLocation] };
 }
 
-/** `line` has counted only the lines that add units. */
+/** Converts the refusal's `line` from an index among the lines that add units to an index in the request. */
 function atRequestedLine(refusal: Refusal, matches: readonly Match[]): Refusal {
   if (!("line" in refusal) || refusal.line === undefined) return refusal;
   const adding = [...matches.keys()].filter((line) => matches[line]?.added !== undefined);

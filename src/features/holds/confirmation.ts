@@ -1,4 +1,4 @@
-/** What a confirmation must agree with, and what it adds to the order that its hold becomes. */
+/** Checks a confirmation against its hold, and builds the resulting order. */
 
 import type { RecordOf, ValueOf } from "../../lib/codec.ts";
 import { grandTotal } from "../../market/changes/order-amounts.ts";
@@ -20,7 +20,10 @@ export const changedRefusal = (hold: HoldRow): Changed => ({
   totalMinor: hold.totalMinor,
 });
 
-/** A client that gives no version expects the first, so it cannot pay for lines that have changed without its knowledge. */
+/**
+ * A client that gives no version expects the hold's first version, so it cannot pay for lines that have changed without
+ * its knowledge.
+ */
 export function versionRefusal(
   hold: HoldRow,
   { version = 1, totalMinor = hold.totalMinor }: RecordOf<typeof expectations>,

@@ -65,7 +65,7 @@ const expiredLinesMax = 2_000;
 
 export function affectsHeld({ hold }: { readonly hold: Hash128 }, writeSet: WriteSet): void {
   const found = indexOf(writeSet.market, holdsTable).find(hold);
-  // An unknown hold may be one that is being made.
+  // An unknown hold may be created by an earlier command that is not applied yet.
   if (found === undefined && writeSet.shortestTimer < Number.POSITIVE_INFINITY) writeSet.all = true;
   if (writeSet.isRevised(hold[0])) writeSet.all = true;
   for (const { id } of partsOf(found?.lines ?? [])) writeSet.items.add(id);
@@ -236,7 +236,7 @@ const holdQuery = query({
   run: (market, { hold }) => [currentHold(market, hold) ?? []].flat(),
 });
 
-/** Active holds that were made after a position. */
+/** Lists the active holds that were made after a position. */
 const listQuery = query({
   kind: "holds",
   code: 54,

@@ -46,7 +46,7 @@ const extension = (sequence: number, id: Hash128, ticks: number, ticksMax = 10):
   return { kind: "extend-hold", id: inSession(sequence), hold: id, ticks, ticksMax };
 };
 
-/** What can be bought, what is held, the volume and the supply. */
+/** Returns the item's free units, held units, volume and supply. */
 function stockOf(shop: Shop, name = "Lamp"): readonly (number | undefined)[] {
   const item = findItem(shop.market, { kind: "name", name });
   return [item?.quantity, item?.held, item?.volume, item?.supplied];
@@ -87,9 +87,9 @@ test("a released hold returns its units, once", () => {
   assert.deepEqual(stockOf(shop), [10, undefined, 0, 10]);
 });
 
-test("a hold lasts for at least its length, and cannot be confirmed afterwards", () => {
+test("a hold lasts for at least the requested time, and cannot be confirmed afterwards", () => {
   const shop = openShop({ ...goods, restock: { everyTicks: 100, when: 0, to: 1 } });
-  // The first tick may come at once, so two seconds are over for certain only with the third.
+  // The first tick may come immediately, so only the third tick proves that two seconds have passed.
   shop.run([hold(0, first, 2, named("Lamp", 10)), hold(1, second, 3, named("Rope", 1)), tick, tick]);
   assert.deepEqual(stockOf(shop), [0, 10, 0, 10]);
   shop.runOne(tick);
@@ -112,7 +112,7 @@ test("a hold can be extended up to its limit, and is never shortened", () => {
   assert.equal(reasonOf(shop.runOne(confirmation(4, first))), "placed");
 });
 
-test("a hold that is too long or too large is refused, with what is allowed", () => {
+test("a hold that is too long or too large is refused, and the refusal states the limit", () => {
   const shop = openShop();
   const limited = { ticksMax: 5, unitsMax: 4 };
   const asked = (sequence: number, ticks: number, ...lines: readonly LineRequest[]): unknown => {
@@ -125,7 +125,7 @@ test("a hold that is too long or too large is refused, with what is allowed", ()
   assert.equal(asked(2, 5, named("Lamp", 2), named("Rope", 2)), "hold");
 });
 
-test("a repeated request gets the first hold, although it brings another id", () => {
+test("a retried request returns the original hold, although it carries a new hold id", () => {
   const shop = openShop();
   const command = { ...hold(0, first, 3, named("Lamp", 1)), id: underKey(7) };
   const made = shop.runOne(command);
@@ -149,7 +149,7 @@ test("a repeated request gets the first answer, although the limits have changed
   assert.equal(shop.runOne({ ...longer, ticksMax: 1 }).kind, "replayed");
 });
 
-test("restocking and the maximum count held units", () => {
+test("held units count as stock for the restock rule and the stock maximum", () => {
   const shop = openShop();
   shop.run([hold(0, first, 50, named("Lamp", 10)), tick, tick, tick]);
   assert.deepEqual(stockOf(shop), [0, 10, 0, 10]);

@@ -1,16 +1,16 @@
 /**
- * What each payment for a hold has become. The hold's marks keep it, so the journal has it for ever. They name a payment by
- * a digest of its reference, which outlasts the erasure of the customer.
+ * Tracks the outcome of each payment for a hold. Outcomes are stored in the hold's `marks`, and so stay in the journal
+ * for ever. A payment is identified by a digest of its reference, which survives the customer's erasure.
  */
 import { formatHash, hash128 } from "../../lib/hash128.ts";
 import type { HoldRow } from "./tables.ts";
 
-/** Beyond this, a hold refuses no further payment for good. */
+/** Maximum number of refused payments that a hold records. Further refusals are not final. */
 export const refusedPaymentsMax = 16;
 
 const encoder = new TextEncoder();
 
-/** 48 bits, salted with the hold's id. The whole hash of a short reference could be inverted. */
+/** Returns a 48-bit digest of the reference, salted with the hold's id. A full hash of a short reference could be inverted. */
 export function paymentDigest({ hold }: HoldRow, reference: string): number {
   const [low, high] = hash128(encoder.encode(formatHash(hold) + reference));
   return (high >>> 16) * 2 ** 32 + (low >>> 0);
@@ -20,7 +20,7 @@ export function paymentDigest({ hold }: HoldRow, reference: string): number {
 export const hasOutcome = (hold: HoldRow | undefined): boolean =>
   (hold?.end?.order ?? hold?.marks?.refundCause) !== undefined;
 
-/** Why this payment was refused, if it was. A request without a reference gives the order that of the hold. */
+/** Returns why this payment was refused, if it was. A request without a reference uses the hold's reference. */
 export function refusalCause(hold: HoldRow, reference = hold.reference): string | undefined {
   if (hold.marks?.refused === undefined || reference === undefined) return undefined;
   const digest = paymentDigest(hold, reference);

@@ -24,7 +24,7 @@ function settle(shop: Shop, word: number, searched = 0, recorded = 0, payment = 
   return reply.kind === "refused" ? reply.refusal.reason : reply.kind;
 }
 
-test("a row of the journal is not believed if the hold may have been settled and forgotten since the search", () => {
+test("a hold's journal row is rejected as stale if the hold may have been settled and evicted since the lookup", () => {
   const shop = openShop();
   shop.overrideRules({ endedHoldLinesMax: 1 });
   const recorded = holdAndRelease(shop, 1);
@@ -37,7 +37,7 @@ test("a row of the journal is not believed if the hold may have been settled and
   assert.equal(shop.orders.length, 1);
 });
 
-test("a hold can be taken again for 30 days", () => {
+test("a late payment can buy an ended hold's units for 30 days", () => {
   const shop = openShop();
   const [first, second] = [holdAndRelease(shop, 1), holdAndRelease(shop, 2)];
   shop.market.ticks = ticks(30 * 86_400 - 1);
@@ -48,7 +48,7 @@ test("a hold can be taken again for 30 days", () => {
   assert.equal(settle(shop, 2, shop.market.position, second), "hold-not-found");
 });
 
-test("a refused payment does not prolong the 30 days", () => {
+test("a refused payment does not extend the 30-day period for late payments", () => {
   const shop = openShop();
   holdAndRelease(shop, 1);
   shop.market.ticks = ticks(30 * 86_400);

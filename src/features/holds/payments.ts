@@ -53,9 +53,9 @@ import { type TakenLine, takenLines } from "./taken-lines.ts";
 
 const settlementBody = {
   ...confirmationBody,
-  /** Up to this position the front-end has searched the journal for the hold. 0: it has not. */
+  /** The position up to which the front-end has searched the journal for the hold, or 0 if it has not searched. */
   searched: outsideBody(varint<Position>()),
-  /** The newest row that it has found there. 0: none. */
+  /** The position of the hold's newest journal row that the search found, or 0 if it found none. */
   recorded: outsideBody(varint<Position>()),
 };
 export type Settlement = RecordOf<typeof settlementBody>;
@@ -85,14 +85,14 @@ const holdRetaken = keyedByHold(holdChange("hold-retaken", 120, 0));
 
 const unloaded = { reason: "hold-unloaded" } as const;
 
-/** The hold from the journal, if no newer state of it can have been forgotten since the search. */
+/** Returns the hold from the journal, unless a newer state of the hold may have been evicted since the search. */
 function recordedHold(
   transaction: Transaction,
   { hold: id, searched, recorded }: Settlement,
 ): HoldRow | typeof unloaded | undefined {
   const { market } = transaction;
   const [oldest] = indexOf(market, holdsTable).ended.byId.values();
-  // If no ended hold is in memory, the last one was forgotten by age. That took this many ticks, and so as many positions.
+  // If no ended hold is in memory, the last one was evicted by age. Each tick of that age took at least one position.
   const forgottenThrough = oldest?.end?.position ?? market.position - holdRules.of(market).endedHoldTicks;
   if (searched === 0 || searched < forgottenThrough) return unloaded;
   const changes =
@@ -101,14 +101,14 @@ function recordedHold(
       : (journalRow(transaction, recorded)?.entries ?? []);
   const found = changes.findLast((each) => hasKey(market.schema, each, id));
   const hold = found && holdIn(found);
-  // A row from before the hold's end is not its newest.
+  // A journal row from before the hold ended is outdated.
   return hold !== undefined && hold.end === undefined ? unloaded : hold;
 }
 
 const settled = (hold: HoldRow, reference: string | undefined): HoldRow =>
   reference === undefined ? hold : { ...hold, marks: { ...hold.marks, isSettled: true } };
 
-/** What one unit of the line consists of, wherever it comes from. */
+/** Describes the components of one unit of the line, ignoring their locations. */
 const contentsOf = ({ from, uses = [] }: OrderLine): string =>
   [from?.length === 0, ...uses.map(({ id, units }) => `${id}×${units}`).sort()].join();
 
@@ -171,7 +171,7 @@ function settleHold(transaction: Transaction, found: HoldRow, request: CheckedSe
   return retake(transaction, paid(hold), end, request);
 }
 
-/** A second payment is answered with the order of the first, unless a restore has dropped that. */
+/** A second payment is answered with the first payment's order, unless a restore has dropped that order. */
 function refundAnswer(hold: HoldRow, cause: string) {
   const { end, marks } = hold;
   if (cause === "hold-changed") return changedRefusal(hold);
@@ -180,7 +180,7 @@ function refundAnswer(hold: HoldRow, cause: string) {
   return { reason: "refund-due", cause } as const;
 }
 
-/** A payment that has an outcome gets it again, whatever amount and version it names now. */
+/** A payment that is already decided gets the same outcome, whatever amount and version the retry names. */
 function settlePayment(transaction: Transaction, hold: HoldRow, request: CheckedSettlement) {
   const { reference } = request;
   const earlier = refusalCause(hold, reference);
@@ -189,11 +189,11 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
   if (reference === undefined || !holdRules.of(transaction.market).keepsPayments)
     return changed ?? settleHold(transaction, hold, request);
   const payment = paymentDigest(hold, reference);
-  // An outcome that names no payment may be this one's. The client compares the order's reference.
+  // An outcome without a payment digest may belong to this payment. The client decides by the order's reference.
   const { payment: first = payment, refundCause, refused = [] } = hold.marks ?? {};
   if (hasOutcome(hold) ? first === payment : changed === undefined)
     return settleHold(transaction, hold, request, payment);
-  // That is a mistake of the shop's program, which may send the payment again.
+  // Invalid amounts are a bug in the shop's program, so the payment stays undecided and can be sent again.
   if (changed?.reason === "invalid-adjustments") return changed;
   if (refused.length >= refusedPaymentsMax) return { reason: "too-many-payments" } as const;
   const cause = changed?.reason ?? refundCause ?? "paid-twice";
@@ -211,7 +211,7 @@ const settle = command({
   affects(request, writeSet) {
     affectsHeld(request, writeSet);
     const hold = indexOf(writeSet.market, holdsTable).find(request.hold);
-    // It takes what its items use by now.
+    // A late payment takes the current components of the hold's items.
     for (const { id } of hold?.lines ?? []) writeSet.addItem({ kind: "id", id });
     if (request.recorded !== 0) writeSet.all = true;
     writeSet.forecast.orders++;

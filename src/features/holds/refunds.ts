@@ -48,7 +48,7 @@ const holdWithPayment: Codec<HoldRow & { readonly payment?: string }> = {
   read: (reader) => ({ ...holdRow.read(reader), ...paymentReference.read(reader) }),
 };
 
-/** A refund that does not decide the hold's outcome. It is for the hold's last refused payment. */
+/** Records the refund of the hold's last refused payment. The hold's own outcome does not change. */
 export const paymentRefused = keyedByHold(
   change({
     kind: "payment-refused",
@@ -65,7 +65,7 @@ export const paymentRefused = keyedByHold(
   }),
 );
 
-/** How long after its end a hold can be taken again: 30 days. */
+/** How long after a hold has ended a late payment can still buy its units: 30 days. */
 const retakeTicks = 30 * 24 * 60 * 60;
 
 export const retakeBefore = ({ marks }: HoldRow, end: HoldEnd): number =>
@@ -87,7 +87,7 @@ function withRefused(hold: HoldRow, payments: readonly RefusedPayment[] = []): H
   return { ...hold, marks: { ...hold.marks, refused: [...(hold.marks?.refused ?? []), ...added] } };
 }
 
-/** Another payment can still buy the hold, for as long as it could before. */
+/** Records that a payment is refused. Another payment can still buy the hold until the original deadline. */
 export function refusePayment(
   transaction: Transaction,
   hold: HoldRow,
@@ -121,9 +121,12 @@ export const keepRefund = command({
   since: integritySince,
   from: "leader",
   body: {
-    /** The hold as the dropped `refund-due` shows it. With `refused`: the row to use if the market has none. */
+    /**
+     * The hold from the `refund-due` change that the restore dropped. With `refused`, it is used only if the market
+     * lacks the hold.
+     */
     refunded: holdRow,
-    /** The payment of a dropped `payment-refused`, and its reference. */
+    /** The payment and its reference, from a `payment-refused` change that the restore dropped. */
     refused: optional(1, refusedPayment),
     reference: optional(2, text("a reference")),
   },
@@ -160,7 +163,7 @@ export const finalRefund: FinalChange<ValueOf<typeof refundDue>> = {
     own.some((each) => hasOutcome(holdIn(each))) ? undefined : { kind: keepRefund.name, refunded: hold },
 };
 
-/** A hold from after the restored moment only keeps its refunds. No payment can buy it. */
+/** A hold created after the restore point keeps only its refunds. No payment can buy it. */
 function droppedHold(hold: HoldRow): HoldRow {
   const { position, at, tick } = hold.end ?? hold;
   return { ...hold, end: { how: "released", position, at, tick }, marks: { retakeBefore: 0 } };
@@ -173,7 +176,7 @@ export const finalRefusal: FinalChange<ValueOf<typeof paymentRefused>> = {
     const last = own.map(holdIn).at(-1);
     if (refused === undefined || knowsPayment(last, refused)) return undefined;
     const row = last?.end === undefined ? droppedHold(hold) : last;
-    // The customer may have been erased after the moment.
+    // The customer may have been erased after the restore point.
     const refunded = row.customer === hold.customer ? row : withoutCustomer(row);
     return { kind: keepRefund.name, refunded, refused, ...(reference !== undefined && { reference }) };
   },

@@ -1,4 +1,4 @@
-/** What the commands on holds answer, and show in the feed of changes. */
+/** The replies and feed changes of the commands for holds. */
 
 import { optional, varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
@@ -50,7 +50,7 @@ export const holdChange = <const Kind extends string>(kind: Kind, code: number, 
       hold.end?.how === "confirmed" ? `"hold":"${formatHash(hold.hold)}"` : undefined,
   });
 
-/** Its lines or its metadata were changed. `before`: the lines that it had. */
+/** A hold's lines or metadata were changed. `before` lists its previous lines. */
 export const holdRevised = change({
   kind: "hold-changed",
   code: 53,
@@ -61,7 +61,7 @@ export const holdRevised = change({
   show: showHold,
 });
 
-/** One movement for each item and location that has changed. */
+/** Sums the movements into one for each item and location whose stock has changed. */
 function netMovements(movements: readonly StockMovement[]): readonly StockMovement[] {
   const sums = new Map<string, StockMovement>();
   for (const movement of movements) {
@@ -83,10 +83,10 @@ export const keyedByHold = <T extends { readonly hold: HoldRow }>(kind: ChangeKi
 
 export const holdEnded = keyedByHold(holdChange("hold-ended", 6, -1));
 
-/** The whole id would let a reader of the log confirm the hold. */
+/** Shortens the hold's id, because the full id would let a reader of the log confirm the hold. */
 export const describeHold = (id: Hash128): string => `hold ${formatHash(id).slice(0, 8)}`;
 
-/** `remaining`: how many others match, and need a further command. */
+/** `remaining` counts the matching holds that are left for a further command. */
 export const releasedReply = reply({
   kind: "holds-released",
   code: 53,
@@ -95,7 +95,7 @@ export const releasedReply = reply({
   describe: ({ released, remaining }) => `${released} released, ${remaining} remain`,
 });
 
-/** The hold is not what the client took it for. The fields are its present ones. */
+/** The hold differs from what the client expected. The refusal carries the hold's current values. */
 export const holdChanged = laterRefusal(
   refusal(
     "hold-changed",
@@ -117,7 +117,7 @@ export const holdReply = reply({
   describe: ({ hold }) => `${describeHold(hold.hold)}, ${hold.end?.how ?? `until tick ${hold.expires}`}`,
 });
 
-/** `ticks`: for how much longer the units can be held at most. */
+/** `ticks` is the longest remaining time for which the units can be held. */
 export const holdTooLong = refusal(
   "hold-too-long",
   16,
@@ -136,10 +136,10 @@ export const holdCannotGrow = refusal(
 export const refundRefusal = refusal("refund-due", 120, { cause: text("a reason") }, ({ cause }) => cause);
 
 export const limitRefusals = [
-  /** The market has as many holds as it can remember, or another hold has this id. */
+  /** The market has reached its limit on holds, or another hold has this id. */
   refusal("too-many-holds", 11, {}),
   holdTooLong,
-  /** The units are those of all lines together. */
+  /** The limit applies to the total units of all lines. */
   refusal(
     "hold-too-large",
     22,

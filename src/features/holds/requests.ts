@@ -1,4 +1,4 @@
-/** What can be asked about a hold, and within which limits. */
+/** The request bodies for holds, and their limits. */
 
 import { integer, optional, type RecordOf, varint } from "../../lib/codec.ts";
 import { outsideBody } from "../../market/core/command.ts";
@@ -9,18 +9,18 @@ import { metadata } from "../../market/values/metadata.ts";
 import { integritySince, journalSince, salesSince } from "../../market/versions.ts";
 import { linesBody, requestedLines } from "../orders/order-request.ts";
 
-/** Entries of existing logs are validated against these, so they may rise but never fall. */
+/** Entries of existing logs are validated against these limits, so they may rise but never fall. */
 export const holdRequestLimits = {
   /** How long units can be held, extensions included. */
   ticksMax: 14 * 24 * 60 * 60,
-  /** The same unless the operator allows more, and before version 8 of the rules. */
+  /** The longest hold by default. From version 8 of the rules, the operator can allow more. */
   ticksByDefault: 24 * 60 * 60,
-  /** Units of all lines: as many as an order can have. */
+  /** Maximum total units of a hold, which equals the maximum of an order. */
   unitsMax: 100 * 1_000_000,
 } as const;
 
 const ticks = integer(1, holdRequestLimits.ticksMax, "a hold's length");
-/** What the market's operator allows to this client. A repeated request gets the first answer, even if that has changed. */
+/** The longest hold that the operator allows this client. A retry gets the original reply, even if the limit has changed. */
 const ticksMax = outsideBody(ticks);
 const unitsMax = outsideBody(integer(1, holdRequestLimits.unitsMax, "a limit on a hold's units"));
 
@@ -28,28 +28,28 @@ export const holdBody = {
   ...linesBody,
   /** How long the units are held. */
   ticks,
-  /** A repeated request brings another random id, and gets the first hold. */
+  /** A retry carries a new random hold id, but gets the original hold. */
   hold: outsideBody(hash),
   ticksMax,
   unitsMax,
 };
 
-/** The hold as the client knows it. If it is another by now, the request is refused. */
+/** The state of the hold that the client expects. If the hold differs, the request is refused. */
 export const expectations = { version: optional(1, varint()), totalMinor: optional(2, varint()) };
 
 export const confirmationBody = {
   hold: hash,
-  /** Replaces that of the hold, for example by the number of a payment. */
+  /** Replaces the hold's reference, for example with a payment's id. */
   reference: orderFields.reference,
   ...expectations,
   adjustments: optional(16, adjustments),
-  /** What was paid, as a check. */
+  /** The amount paid, which must equal the order's grand total. */
   grandTotalMinor: optional(32, varint()),
-  /** It is merged over that of the hold. */
+  /** This metadata is merged into the hold's metadata, and takes precedence. */
   metadata: optional(64, metadata),
 };
 
-/** The first version of the rules that has all fields of the confirmation. `base`: that of its other fields. */
+/** Returns the lowest rules version that supports all fields of the confirmation, and at least `base`. */
 export const confirmationSince = (request: RecordOf<typeof confirmationBody>, base: number): number =>
   (request.adjustments ?? request.grandTotalMinor ?? request.metadata) === undefined
     ? base
@@ -61,11 +61,11 @@ export const changeBody = {
   version: expectations.version,
   unitsMax,
   admission: linesBody.admission,
-  /** How long from now this client may hold added units. Absent: for as long as the hold lasts. */
+  /** How long from now this client may hold added units. If absent, they last as long as the hold. */
   ticksMax: outsideBody(optional(2, ticks)),
 };
 
-/** The first version of the rules that allows these lengths. */
+/** Returns the lowest rules version that allows the requested hold durations. */
 export const lengthSince = (request: { readonly ticks: number; readonly ticksMax: number }): number =>
   Math.max(request.ticks, request.ticksMax) > holdRequestLimits.ticksByDefault ? salesSince : journalSince;
 
@@ -74,18 +74,18 @@ export const extensionBody = { hold: hash, ticks, ticksMax };
 
 export const holdRules = ruleSet(
   {
-    /** Lines of all active holds. Beyond this, new holds are refused. */
+    /** Maximum total lines of all active holds. Beyond it, new holds are refused. */
     activeHoldLinesMax: 0,
     /** How long ended holds are remembered, and how many lines they may have. The oldest are forgotten first. */
     endedHoldTicks: 24 * 60 * 60,
     endedHoldLinesMax: 100_000,
-    /** A command ends expired holds until it has returned this many lines to the stock, and continues with the next. */
+    /** One command expires holds until it has returned this many lines to stock. The next command continues. */
     expiredLinesPerCommand: 500,
-    /** The same for a command that releases many holds. */
+    /** A bulk release stops once it has returned this many lines to stock. */
     releasedLinesPerCommand: 2_000,
     /** Whether a hold keeps the outcome of each of its payments. */
     keepsPayments: false,
-    /** Whether a late payment is refunded if a bundle has other contents by now, or a newer sale has a queue. */
+    /** Whether a late payment is refunded if a bundle's contents have changed, or a newer sale has a queue. */
     retakesOnlyAsHeld: false,
     /** Whether a buyer's time limit applies to all units that a change adds, and not only to further items. */
     limitsAddedUnits: false,

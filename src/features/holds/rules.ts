@@ -109,7 +109,7 @@ export function orderHeld(transaction: Transaction, hold: HoldRow, request: Conf
 /** Moves an active hold's units to its customer, and ends it with the order that `place` records. */
 export function sellHeld(transaction: Transaction, hold: HoldRow, place: () => Placed): Placed {
   for (const line of hold.lines) tradeLine(transaction, line, "held", "customers");
-  // The order is newer than every limit, even if the hold is not.
+  // Recount the units: every current purchase limit applies to the order, even a limit that is newer than the hold.
   countLines(transaction, hold.lines, hold.customer, 1, transaction.market.position, countedAt(hold));
   const placed = place();
   endHold(transaction, hold, "confirmed", placed.order);
@@ -118,7 +118,10 @@ export function sellHeld(transaction: Transaction, hold: HoldRow, place: () => P
 
 export interface ReleaseOptions {
   readonly writeOff?: true;
-  /** Set by a policy, and called for a released offer. It adds a row at the command's position, so it runs once at most. */
+  /**
+   * A policy sets this callback for released offers. It adds a row keyed by the command's position, so it runs at most
+   * once.
+   */
   readonly onOfferWithdrawn?: (offer: HoldRow) => void;
 }
 
@@ -194,7 +197,7 @@ export function findActive(market: Market, id: Hash128): HoldRow | Inactive {
   return { reason: end.how === "expired" ? "hold-expired" : "hold-released" };
 }
 
-/** Gives the units of a hold back that is past its time. */
+/** Returns the units of an expired hold to the stock. */
 export function expireHold(transaction: Transaction, hold: HoldRow): HoldRow {
   returnUnits(transaction, hold);
   return endHold(transaction, hold, "expired").hold;
@@ -217,7 +220,7 @@ function endHold(transaction: Transaction, hold: HoldRow, how: HoldEnd["how"], o
   return storeEnded(transaction, holdEnded, { ...hold, end });
 }
 
-/** Its end must have the current position. The oldest ended holds make room for it. */
+/** Stores a hold that has ended at the current position, and evicts the oldest ended holds to make room. */
 export function storeEnded(transaction: Transaction, kind: HoldChange, hold: HoldRow): Held {
   const held = storeHold(transaction, kind, hold);
   forgetOldestEnded(transaction);

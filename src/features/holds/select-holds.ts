@@ -7,13 +7,13 @@ import { hash, itemName, text } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { type HoldRow, holdsTable } from "./tables.ts";
 
-/** All given conditions must hold. */
+/** A hold must match all given conditions. */
 export const holdFilter = {
   /** Matches any spelling of the customer. */
   customer: optional(1, text("a customer")),
-  /** Instead of `customer`: in exactly this spelling. */
+  /** Matches only this exact spelling of the customer. It is an alternative to `customer`. */
   buyer: optional(2, text("a buyer")),
-  /** The hold has units of the item with this name, also if its lines only use the item. */
+  /** Matches holds with units of this item, including units inside bundles. */
   name: optional(4, itemName),
   ids: optional(8, list(hash, 1, requestLimits.pageMax, "a number of holds")),
 };

@@ -23,7 +23,7 @@ const shippedHold = record("a shipped hold", { position: commandPosition, hold: 
 type ShippedHold = Described<typeof shippedHold>;
 
 class ShippedHoldIndex implements TableIndex<ShippedHold> {
-  /** By the hold's id as text. */
+  /** The order numbers, keyed by the hold's id as text. */
   readonly orders = new Map<string, OrderNumber>();
 
   constructor(rows: readonly ShippedHold[]) {
@@ -46,7 +46,10 @@ export const shippedHoldsTable = table({
   index: (rows) => new ShippedHoldIndex(rows),
 });
 
-/** `known`: the hold, if the market has it. An outcome that it stores for this payment is final, and takes precedence. */
+/**
+ * `known` is the hold, if the market has it. An outcome that the hold stores for this payment is final, and takes
+ * precedence.
+ */
 export function shippedRefusal(
   market: Market,
   { hold, reference }: Confirmation,

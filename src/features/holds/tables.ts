@@ -33,7 +33,7 @@ const holdEnd = checked(
 );
 export type HoldEnd = Described<typeof holdEnd>;
 
-/** `payment`: a `paymentDigest`. `cause`: `hold-changed`, `paid-twice`, or the hold's `refundCause`. */
+/** `payment` is a `paymentDigest`. `cause` is `hold-changed`, `paid-twice`, or the hold's `refundCause`. */
 export const refusedPayment = record("a refused payment", { payment: varint(), cause: text("a reason") });
 export type RefusedPayment = Described<typeof refusedPayment>;
 
@@ -41,43 +41,43 @@ export const holdRow = record("a hold", {
   shape: orderFields.shape,
   /** Identifies the hold to clients. Random, so that nobody can guess it. */
   hold: hash,
-  /** The position, the time and the tick of the command that made it. */
+  /** The position, the time and the tick of the command that created the hold. */
   position: commandPosition,
   at: varint(),
   tick: varint<Ticks>(),
-  /** From this tick on, it can no longer be confirmed. */
+  /** From this tick on, the hold can no longer be confirmed. */
   expires: varint<Ticks>(),
   totalMinor: varint(),
   lines: orderLines,
   reference: orderFields.reference,
   customer: orderFields.customer,
-  /** Absent while it is active. */
+  /** How and when the hold ended. An active hold lacks this field. */
   end: optional(1, holdEnd),
-  /** When it was last extended. */
+  /** When the hold was last extended. */
   extended: optional(32, record("an extension", { at: varint(), tick: varint<Ticks>() })),
-  /** Where further units may come from. */
+  /** The locations from which added units may be taken. */
   sourcing: optional(16, sourcing),
-  /** The last change of its lines. */
+  /** The last change of the hold's lines. */
   revision: optional(64, record("a revision", { version: varint(), position: commandPosition })),
   marks: optional(
     128,
     record("a hold's marks", {
-      /** The market made it for an entry of a waiting list, whose `position` it has. */
+      /** Set if the hold is an offer for a waiting-list entry. The hold then has the entry's `position`. */
       isOffer: optional(1, constant(true)),
-      /** It was paid for after its end, and could not be taken again. This is the reason of that refusal. */
+      /** Why the units could not be taken again for a payment that arrived after the hold had ended. */
       refundCause: optional(2, text("a reason")),
-      /** A settlement has confirmed it, so its order has the reference of a payment. */
+      /** A settlement has confirmed the hold, so its order has the reference of a payment. */
       isSettled: optional(4, constant(true)),
-      /** The `paymentDigest` of the settlement that led to its order or its `refundCause`. */
+      /** The `paymentDigest` of the settlement that led to the hold's order or `refundCause`. */
       payment: optional(16, varint()),
-      /** Its other payments, which are to be refunded. Oldest first. */
+      /** The hold's other payments, which must be refunded, oldest first. */
       refused: optional(32, list(refusedPayment, 1)),
       metadata: optional(64, metadata),
       /** From this tick on the hold cannot be taken again. If absent, the limit follows from the tick at which the hold ended. */
       retakeBefore: optional(512, varint()),
-      /** The ids of the sales that have let it take units. */
+      /** The ids of the sales that have admitted this hold. */
       sales: optional(2048, list(commandPosition, 1)),
-      /** What puts an offer's entry back on its list, if the shop withdraws the offer. */
+      /** The data needed to put an offer's entry back on its waiting list if the shop withdraws the offer. */
       entry: optional(
         8,
         record("an offer's entry", {
@@ -100,13 +100,16 @@ export function withMetadata({ marks: before, ...hold }: HoldRow, pairs: Metadat
   return Object.keys(marks).length === 0 ? hold : { ...hold, marks };
 }
 
-/** It rises with each change of the lines. */
+/** A hold's version increases with each change of its lines. */
 export const versionOf = ({ revision }: HoldRow): number => revision?.version ?? 1;
 
-/** The position at which its units were counted for its customer. */
+/** The position at which the hold's units were counted towards its customer's limits. */
 export const countedAt = ({ revision, position }: HoldRow): Position => revision?.position ?? position;
 
-/** What limits count as its lines: each stock that it takes from, every ten locations that it names, and 512 bytes of metadata. */
+/**
+ * The hold's size in lines, for the memory limits. Each stock that it takes from, every ten locations and every 512
+ * bytes of metadata count as one line.
+ */
 export function sizeOf({
   lines,
   sourcing: chosen,
@@ -121,7 +124,7 @@ export function sizeOf({
 interface HoldGroup {
   /** The holds, keyed by their id as text, in the order in which they were made or last ended. */
   readonly byId: Map<string, HoldRow>;
-  /** The sum of their sizes: lines take most of the memory. */
+  /** The total size of these holds in lines, which take most of the memory. */
   lines: number;
 }
 
@@ -203,7 +206,7 @@ export const holdsTable = table({
     marks: ["hold_marks", "position", "marks"],
   },
   isPersonal: true,
-  // Active ones first. A command that ends several ends them in the order of their positions.
+  // Active holds sort first. A command that ends several holds ends them in the order of their positions.
   compare: (a, b) => (a.end?.position ?? 0) - (b.end?.position ?? 0) || a.position - b.position,
   index: (rows) => new HoldIndex(rows),
   reserves: ({ end, lines }) => (end === undefined ? partsOf(lines) : []),
@@ -221,7 +224,7 @@ export const holdsTable = table({
   },
 });
 
-/** The tick in which a hold is made has partly passed. Without another one, the hold would end up to a second early. */
+/** The tick in which a hold is made has partly passed. Without an extra tick, the hold would end up to a second early. */
 export const partialTick = 1;
 
 /** Until when the buyer can rely on the hold, in Unix milliseconds. It may end up to a second later. */

@@ -16,7 +16,7 @@ import { findActive } from "./rules.ts";
 import type { HoldRow } from "./tables.ts";
 
 export interface TakenLine {
-  /** Its index in the request. */
+  /** The line's index in the request. */
   readonly line: number;
   readonly item: Item;
   readonly quantity: number;
@@ -36,7 +36,7 @@ export interface Taking {
 
 interface TakingCheck<Refusals> {
   readonly refusals: readonly Refusals[];
-  /** Asked first, so that a market without the feature pays nothing for it. */
+  /** This is called first, so that a market that does not use the feature skips the check. */
   applies(market: Market): boolean;
   decide<Decision extends AnyDecision>(
     transaction: Transaction,
@@ -80,7 +80,7 @@ export function takingPolicies<Refusals>({ refusals, applies, decide: check }: T
     decide(transaction, command, decide) {
       const { market, actor: { buyer } = {} } = transaction;
       const hold = applies(market) ? findActive(market, command.hold) : undefined;
-      // The command itself refuses these.
+      // The command itself refuses an unknown or ended hold.
       if (hold === undefined || "reason" in hold || (buyer !== undefined && buyer !== hold.customer))
         return decide(command);
       const lines = takenLines(market, command.lines, hold);
@@ -100,7 +100,7 @@ export function takingPolicies<Refusals>({ refusals, applies, decide: check }: T
   const exchanging: Policy<AnyCommand & ExchangeRequest, Refusals> = {
     refusals,
     decide(transaction, command, decide) {
-      // An offer takes no free units.
+      // An exchange for a waiting-list offer takes no free units.
       if (command.offer !== undefined) return decide(command);
       const exchange = applies(transaction.market) ? planExchange(transaction, command) : undefined;
       if (exchange === undefined || "reason" in exchange) return decide(command);

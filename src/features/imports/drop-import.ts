@@ -11,7 +11,7 @@ export function dropImport(transaction: Transaction): void {
   if (rowsOf(transaction.market, importerTable).size > 0) removeRows(transaction, importerTable, 1);
 }
 
-/** A dry run gives way to edits and real imports. No part is marked as one before version 9 of the rules. */
+/** Drops a staged dry run, so that it blocks no edit or real import. Dry runs are marked only from version 9 of the rules. */
 export function dropDryRun(transaction: Transaction): void {
   const { parts, isAccepted } = indexOf(transaction.market, partsTable);
   if (parts[0]?.isDryRun && !isAccepted) dropImport(transaction);

@@ -1,4 +1,4 @@
-/** Imports add and change many items by one decision, all or none. rules.ts has the decisions. */
+/** Imports add and change many items atomically. rules.ts has the decisions. */
 
 import { boolean, constant, optional, varint } from "../../lib/codec.ts";
 import { allItemsAffected, command, noItems, nothing } from "../../market/core/command.ts";
@@ -25,12 +25,12 @@ import { importerTable, partsTable } from "./tables.ts";
 
 const common = { since: journalSince, loads: nothing, replies: [importReply] } as const;
 
-/** Decoding and checking so many bytes of an import's rows counts as one unit of work. */
+/** Decoding and checking this many bytes of an import's rows counts as one unit of work. */
 const bytesPerWork = 10;
-/** The leader carries out so many parts in each tick, as separate commands, so that orders get in between. */
+/** The leader applies this many parts per tick, as separate commands, so that orders can run between them. */
 const partsPerTick = 20;
 
-/** Brings the next part. Nothing changes yet. The first part begins the import. */
+/** Stages the next part of an import without changing any item. The first part begins the import. */
 const stage = command({
   ...common,
   kind: "stage-import",
@@ -38,7 +38,7 @@ const stage = command({
   since: ({ rows, isDryRun }) => Math.max(rulesOfRows(rows), isDryRun ? integritySince : journalSince),
   from: "client",
   body: {
-    /** Random. */
+    /** The import's random id. */
     import: hash,
     /** The number of parts before this one. */
     part: varint(),
@@ -95,7 +95,7 @@ const carryOut = command({
   describe: () => "carry out a part of the import",
 });
 
-/** Whether any item has a product or uses others. Only then an export has the columns for that. */
+/** Whether any item belongs to a product or uses other items. Only then does an export include those columns. */
 const linkedQuery = query({
   kind: "has-links",
   code: 60,

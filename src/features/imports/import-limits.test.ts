@@ -24,7 +24,7 @@ const commit = (parts: number) =>
   ({ kind: "commit-import", id: inSession(9), import: [1, 2, 3, 4], parts }) as const;
 const stores = { ...goods, locations, items: itemsWith(30, { stocks }) };
 
-test("a part of items with many locations is carried out in several commands, also after a restart", () => {
+test("an import part whose items have many locations is applied in several commands, even after a restart", () => {
   let shop = openShop(stores);
   const late = edits(1, { priceMinor: 3 });
   shop.run([
@@ -45,7 +45,7 @@ test("a part of items with many locations is carried out in several commands, al
   );
 });
 
-test("an import lowers fewer stocks if the items are at many locations", () => {
+test("an import's limit on stock reductions is lower for items with many locations", () => {
   const shop = openShop(stores);
   shop.overrideRules({ importRemovalCharactersMax: 10_000 });
   const { replies, items } = shop.run([
@@ -55,7 +55,7 @@ test("an import lowers fewer stocks if the items are at many locations", () => {
   assert.deepEqual([replies.map(({ kind }) => kind), items], [["import", "refused"], []]);
 });
 
-test("items that are variants already take no further room in their product", () => {
+test("existing variants do not count twice towards their product's variant limit", () => {
   const count = requestLimits.variantsPerProduct - 1;
   const product = { name: "Air" };
   const shop = openShop({ ...goods, items: itemsWith(count, { product }) });
@@ -70,7 +70,7 @@ test("items that are variants already take no further room in their product", ()
   assert.equal(shop.runOne(importPart(inSession(1), 1, [add("One more")])).kind, "refused");
 });
 
-test("a market file with more locations than a log entry holds is refused, and an order of such items counts as more work", () => {
+test("many locations raise an order's cost, and a market file with too many for a log entry is refused", () => {
   assert.match(
     validateNewDefinition({ ...stores, items: itemsWith(1_000, { stocks }) })[0]?.problem ?? "",
     /bazaar import/,

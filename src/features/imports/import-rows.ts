@@ -30,13 +30,13 @@ const firstEdit = member("kind", "edit-item", 17, {
   item: record("an item's id", { kind: constant("id"), id: varint<ItemId>() }),
   ...editFields,
   /**
-   * The `supplied` at `default` from which `delta` was computed, and only given with it. If the supply has changed since, the
-   * same units may be in the stock already, so the import is refused.
+   * The supply at the default location from which `delta` was computed. It is given only with `delta`. If the supply
+   * has changed since, the units may already be in stock, so the import is refused.
    */
   supplied: optional(1, signed(2)),
 });
 
-/** Changes at locations other than `default`, each with the `supplied` there from which it was computed. */
+/** Stock changes at other locations than `default`. Each includes the supply from which it was computed. */
 const stocks = checked(
   perLocation(record("a change of stock", { ...stockChangeFields, supplied: signed(2) })),
   (all) =>
@@ -72,7 +72,7 @@ export function* decodeImportRows(rows: Uint8Array): Iterable<ImportRow> {
   for (const reader = new ByteReader(rows); reader.remaining > 0; ) yield importRow.read(reader);
 }
 
-/** Rows one after another. Reading checks each. */
+/** The concatenated encodings of the rows. Decoding validates each row. */
 export const importRows = checked(ownBytes, (rows) => {
   for (const _ of decodeImportRows(rows));
   return undefined;
@@ -84,7 +84,7 @@ export const textsOf = (row: ImportRow): { readonly name?: string; readonly sku?
 
 type EditRow = Extract<ImportRow, { readonly kind: "edit-item" }>;
 
-/** Its changes of stock, that at `default` included. */
+/** Returns the row's stock changes, including the change at the default location. */
 export function stocksOfRow({ delta, supplied, stocks: others = [] }: EditRow): Described<typeof stocks> {
   return delta === undefined || supplied === undefined
     ? others
@@ -117,7 +117,7 @@ function rulesOfRow(row: ImportRow): number {
   return Math.max(terms, hasStocks ? stockSince : journalSince);
 }
 
-/** The first version of the rules that has all of the rows. */
+/** Returns the lowest rules version that supports all of the rows. */
 export function rulesOfRows(rows: Uint8Array): number {
   let version = journalSince;
   for (const row of decodeImportRows(rows)) version = Math.max(version, rulesOfRow(row));

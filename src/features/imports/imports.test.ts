@@ -61,7 +61,7 @@ test("a dry run changes nothing, and leaves no import behind", () => {
   assert.equal(shop.rowsOf(partsTable).size, 0);
 });
 
-test("units that are sold before their move come off the store's quantity", () => {
+test("units sold before an import moves them to a store are deducted from that store's quantity", () => {
   const shop = openShop();
   const stocks = [{ location: "north", delta: 12, supplied: 0 }];
   const move = { kind: "edit-item", item: lamp, delta: 0, supplied: 10, stocks, moved: 10 } as const;
@@ -82,7 +82,7 @@ test("of two imports that add the same source, the second is refused", () => {
   assert.equal(shop.runOne(importPart(inSession(41), 0, [add("Pitcher")])).kind, "import");
 });
 
-test("if one row is impossible, nothing of the import happens", () => {
+test("if one row is refused, the import changes nothing", () => {
   const impossible: readonly (readonly [reason: string, rows: readonly ImportRow[]])[] = [
     ["name-taken", [add("Äpfel")]],
     ["name-taken", [add("NEW")]],
@@ -102,7 +102,7 @@ test("if one row is impossible, nothing of the import happens", () => {
   }
 });
 
-test("units that were sold meanwhile cannot be removed, so the import is refused", () => {
+test("an import is refused if it would remove units that were sold meanwhile", () => {
   const shop = openShop();
   shop.run([first, order(inSession(1), "buy", named("Lamp", 7))]);
   const reply = shop.runOne(commit(1));
@@ -114,7 +114,7 @@ test("units that were sold meanwhile cannot be removed, so the import is refused
   );
 });
 
-test("units are not added again if the stock has changed since they were computed", () => {
+test("an import does not add units if the stock has changed since it computed the difference", () => {
   const add = stage(0, { kind: "edit-item", item: lamp, delta: 5, supplied: 10 });
   const again = importPart(inSession(50), 0, [{ kind: "edit-item", item: lamp, delta: 5, supplied: 10 }]);
   const shop = openShop();
@@ -124,7 +124,7 @@ test("units are not added again if the stock has changed since they were compute
   assert.equal(findItem(shop.market, lamp)?.quantity, 13);
 });
 
-test("nobody else edits items during an import, which is dropped if it does not continue", () => {
+test("an import blocks other item edits, and is dropped if it stalls", () => {
   const shop = openShop();
   const edit = (sequence: number): Command => {
     return { kind: "change-item", id: inSession(sequence), item: lamp, priceMinor: 1 };

@@ -1,12 +1,13 @@
 /**
- * A shop's inventory moves the units of every item from `default` to its stores. These moves happen when each row is
- * applied, so their number is not limited. They cannot fail: units that were sold meanwhile come off the stores' quantities.
+ * Importing a shop's inventory file moves the units of every item from `default` to its stores. These moves happen when
+ * each row is applied, so their number is not limited. They cannot fail: units that were sold meanwhile come off the
+ * stores' quantities.
  */
 import { stockAt } from "../../market/items/item-stock.ts";
 import type { Item } from "../../market/state/market.ts";
 import type { ItemEdit } from "../items/edit-fields.ts";
 
-/** `additions`: an edit that only adds units. `moved`: how many of those come from `default`. */
+/** `additions` is an edit that only adds units, of which `moved` come from the default location. */
 export function withMovedUnits(item: Item, additions: ItemEdit, moved = 0): ItemEdit {
   if (moved === 0 || additions.stocks === undefined) return additions;
   let missing = Math.max(0, moved - stockAt(item).quantity);

@@ -1,20 +1,23 @@
-/** What the staged rows of an import will take. It follows from the rows alone, so a restarted replica finds the same. */
+/**
+ * Tracks the names, links and units that an import's staged rows reserve. It is derived from the rows alone, so a
+ * restarted replica computes the same result.
+ */
 import type { ItemId } from "../../lib/units.ts";
 import type { LocationDefinition } from "../../market/definition/definition.ts";
 import { foldName } from "../../market/values/names.ts";
 import { type ImportRow, stocksOfRow, textsOf } from "./import-rows.ts";
 
-/** Names are folded, except in `usable`. */
+/** Names are case-folded, except in `usable`. */
 export class Reserved {
   additions = 0;
   readonly names = new Set<string>();
   readonly skus = new Set<string>();
   readonly locations = new Map<string, LocationDefinition>();
-  /** The items that are given each product: existing ones by their ids, added ones as 0. */
+  /** The ids of the items that will join each product. New items are listed as 0. */
   readonly joining = new Map<string, number[]>();
-  /** The names of the added items that use no others. */
+  /** The names of the new items that are not bundles, and so can be components. */
   readonly usable = new Set<string>();
-  /** The existing items that will use others, and those that will be used. */
+  /** The existing items that will become bundles, and those that will become components. */
   readonly users = new Set<ItemId>();
   readonly used = new Set<ItemId>();
   /** The units to be removed from each item, by location. */

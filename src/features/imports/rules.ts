@@ -32,13 +32,13 @@ import { importerTable, isImporting, partsTable } from "./tables.ts";
 export const importRules = ruleSet(
   {
     importBytesMax: 0,
-    /** How many stocks an import may lower, each of one item at one location, which a single command does. */
+    /** Maximum number of stocks (one item at one location) that an import may lower. A single command lowers them all. */
     importRemovalsMax: 5_000,
-    /** An import is dropped if its next part does not come within this. */
+    /** An import is dropped if its next part does not arrive within this many ticks. */
     importIdleTicks: 10,
     /**
-     * The journal stores each changed item whole, and one position's changes must fit into a page of the feed. So the
-     * locations and uses of the items that the decision changes, and of those that a later command does, are limited.
+     * Limits the total size of the locations and components of the items that one import command changes. The journal
+     * stores each changed item in full, and one position's changes must fit into a page of the feed.
      */
     importRemovalCharactersMax: 2_000_000,
     importCharactersPerCommand: 100_000,
@@ -55,7 +55,7 @@ export const importReply = reply({
   describe: ({ parts }) => `${parts} parts to carry out`,
 });
 
-/** Each also ends the import, if it is the one in progress. */
+/** Each of these refusals also drops the import, if it is the one in progress. */
 export const importRefusals = [
   ...rowRefusals,
   /** The import took too long, or was refused before. */
@@ -70,7 +70,7 @@ const tooManyRemovals = {
   what: "the number of items whose stock one import lowers",
 } as const;
 
-/** About what its locations and uses add to the item's row. */
+/** Estimates how many characters the item's locations and components add to its row. */
 function stockCharacters(market: Market, { places = [], links }: Item): number {
   const used = (links?.uses ?? []).map(({ id }) => itemWithId(market, id).name);
   return [...places.map(({ location }) => location), ...used].reduce(
@@ -106,7 +106,7 @@ export function stageImport(
   return { kind: "import", parts: part + 1 };
 }
 
-/** Whether this import is staged, with so many parts. */
+/** Whether this import is the staged one, and has exactly the given number of parts. */
 export function isNext(market: Market, id: Hash128, count: number): boolean {
   const { parts, isAccepted } = indexOf(market, partsTable);
   return parts[0] !== undefined && equalHash(parts[0].import, id) && parts.length === count && !isAccepted;
@@ -182,7 +182,7 @@ export function applyImport(transaction: Transaction): number {
   return parts.length;
 }
 
-/** Returns the item that it has added or changed. */
+/** Applies one row, and returns the added or changed item. */
 function applyRow(transaction: Transaction, row: ImportRow): Item | undefined {
   const { market } = transaction;
   if (row.kind === "add-location") return void addLocation(transaction, row);
@@ -193,14 +193,14 @@ function applyRow(transaction: Transaction, row: ImportRow): Item | undefined {
     );
     return itemWithId(market, addItem(transaction, row.item).id);
   }
-  // The decision has removed units already.
+  // Only additions remain, because `commitImport` has already removed units.
   const item = itemWithId(market, row.item.id);
   const edit = withMovedUnits(item, additionsOf(row), row.moved);
   if (Object.keys(edit).length > 0) applyEdit(transaction, item, edit);
   return item;
 }
 
-/** An import whose front-end has died would keep others from editing items. */
+/** Drops a stalled import. Otherwise an import whose front-end has died would block item edits for ever. */
 export function dropIdleImport(transaction: Transaction): void {
   const { market } = transaction;
   const { parts, isAccepted } = indexOf(market, partsTable);

@@ -1,4 +1,7 @@
-/** What each imported item is in the shop system that it came from. Later files find it by that, whatever it is called. */
+/**
+ * Stores each imported item's identity in the shop system that it came from, so that later imports find the item after
+ * a rename.
+ */
 import { type Described, list, optional, record, string, varint } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
 import type { Feature } from "../../market/core/feature.ts";
@@ -11,7 +14,7 @@ import { integritySince } from "../../market/versions.ts";
 
 export const itemSource = record("an item's source", {
   system: text("a shop system"),
-  /** A digest of the system and of the product's handle or id there. */
+  /** A digest of the source system's name and the product's handle or id in that system. */
   handle: text("a handle"),
   /** A digest of the values of the options, or of the item's own id. */
   variant: text("a variant"),
@@ -23,7 +26,7 @@ type SourceRow = Described<typeof sourceRow>;
 
 class SourceIndex implements TableIndex<SourceRow> {
   readonly #rows = new Map<string, readonly SourceRow[]>();
-  /** Most variants are ids, which have one row and need no set. */
+  /** Most variant digests come from unique ids and match a single row, which is stored without a set. */
   readonly #variants = new Map<string, ItemId | Set<ItemId>>();
 
   constructor(rows: readonly SourceRow[]) {

@@ -1,6 +1,6 @@
 /**
- * Checks a row of an import against the market and the rows before it, so that carrying it out cannot fail. Where an
- * earlier row would make room, as by leaving a product, the check does not count on that.
+ * Checks a row of an import against the market and the rows before it, so that carrying it out cannot fail. The check
+ * ignores room that an earlier row would free, for example by removing a variant from a product.
  */
 import type { ProductRequest, UsesRequest } from "../../market/items/item-links.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
@@ -63,7 +63,7 @@ function linksRefusal(
   const key = foldName(product?.name ?? "");
   const given = joining.get(key) ?? [];
   const isNew = (id: number): boolean => foldName(market.items[id - 1]?.links?.product?.name ?? "") !== key;
-  // Those that are variants already are left out only when it matters, because that takes longer.
+  // Existing variants are excluded from the count only if the product seems full, because excluding them is slower.
   const full =
     product &&
     productRefusal(market, item, product, given.length) &&

@@ -19,11 +19,11 @@ import { decodeImportRows, importRows } from "./import-rows.ts";
 import { Reserved } from "./reserved.ts";
 
 const firstPartRow = record("a part of an import", {
-  /** The position of the command that brought this part. */
+  /** The position of the command that staged this part. */
   position: commandPosition,
   import: hash,
   tick: varint<Ticks>(),
-  /** If the last part has no rows, the import is accepted. */
+  /** A final part without rows marks the import as accepted. */
   rows: importRows,
 });
 const partRow = extendedRecord(firstPartRow, 1, { isDryRun: optional(1, constant(true)) });
@@ -31,7 +31,7 @@ export type StagedPart = Described<typeof partRow>;
 
 interface PartLinks {
   readonly edits: readonly LinkEdit[];
-  /** The items that are given `uses`. */
+  /** The items whose `uses` this part sets. */
   readonly users: ReadonlySet<LinkEdit["item"]>;
 }
 
@@ -47,7 +47,7 @@ function linksOfRows(rows: Uint8Array): PartLinks {
 class ImportIndex implements TableIndex<StagedPart> {
   /** The parts that are not carried out yet, in order. */
   readonly parts: StagedPart[] = [];
-  /** The links of each of `parts`. */
+  /** The product and bundle links that each element of `parts` changes. */
   readonly links: PartLinks[] = [];
   /** The total size of the rows of `parts`. */
   bytes = 0;
@@ -72,7 +72,7 @@ class ImportIndex implements TableIndex<StagedPart> {
   }
 }
 
-/** A part is as much work to store as one short row for so many bytes. */
+/** Storing this many bytes of a part costs as much as storing one short row. */
 const bytesPerRow = 100;
 
 export const partsTable = table({
@@ -95,7 +95,7 @@ export const partsTable = table({
   },
 });
 
-/** Who has made the accepted import, while it is carried out. */
+/** Stores the actor of the accepted import until all its parts are applied. */
 export const importerTable = table({
   name: "importer",
   since: accessSince,

@@ -31,7 +31,7 @@ export const locationRefusals = [
   outOfRange,
 ] as const;
 
-/** `others`: how many others will be added before it. */
+/** `others` counts the locations that will be added before this one. */
 export function locationRefusal(
   market: Market,
   name: string,
@@ -42,7 +42,7 @@ export function locationRefusal(
   return hasRoom ? undefined : { reason: "out-of-range", what: "locations" };
 }
 
-/** Adds a location for which there is no refusal. */
+/** Adds a location that has passed `locationRefusal`. */
 export function addLocation(transaction: Transaction, definition: LocationDefinition): Location {
   const location = createLocation(transaction, definition);
   recordChange(transaction, locationAdded, { location });

@@ -1,4 +1,4 @@
-/** What the commands on items answer, and show in the feed of changes. */
+/** The replies and feed changes of the commands for items. */
 
 import { constant, optional, signed, varint } from "../../lib/codec.ts";
 import type { ShownChange } from "../../market/changes/change.ts";
@@ -83,7 +83,7 @@ export const additionRefusals = [
 
 export const editRefusals = [...additionRefusals, ...stockChangeRefusals] as const;
 
-/** A stocktake or an import expected another stock. */
+/** The stock differs from what a stocktake or an import expected. */
 export const stockChanged = laterRefusal(
   refusal(
     "stock-changed",
@@ -92,6 +92,6 @@ export const stockChanged = laterRefusal(
     ({ onHand, name }) => `${onHand} ${name} on hand`,
   ),
   61,
-  /** Where it was counted, if the item is at several locations. */
+  /** The location of the stocktake, if the item has several locations. */
   { location: optional(1, locationName) },
 );

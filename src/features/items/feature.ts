@@ -68,7 +68,7 @@ const add = command({
 });
 
 export interface EditRequest extends ItemEdit {
-  /** Set by a policy. It runs once the edit is certain to succeed. */
+  /** A policy sets this callback, which runs once the edit is certain to succeed. */
   readonly beforeEdit?: () => void;
   readonly item: ItemReference;
   /** The location to which `delta` or `count` applies. */
@@ -78,7 +78,7 @@ export interface EditRequest extends ItemEdit {
 
 function affectsEdited({ item, texts = {}, terms, product, uses }: EditRequest, writeSet: WriteSet): void {
   writeSet.addItem(item);
-  // Lists lose a retired or hidden item, and are by topic or product. A new name may be one that a reader did not find before.
+  // Cached lists depend on an item's topic, product and visibility. A new name may also invalidate a cached "not found".
   if ([texts.topic, texts.name, terms?.retired, terms?.hidden, product].some((field) => field !== undefined))
     writeSet.lists = true;
   if (texts.sku !== undefined) writeSet.forecast.additions++;
@@ -158,13 +158,13 @@ const edit = command({
   body: {
     item: itemReference(1, 2),
     ...editFields,
-    /** A stocktake, instead of `delta`. */
+    /** A stocktake, which sets an absolute quantity. It is an alternative to `delta`. */
     count: optional(
       32,
       record("a count", {
         /** What somebody has counted on the shelf, held and committed units included. */
         onHand: integer(0, requestLimits.stockMax, "a stock"),
-        /** What the market had when they began. If that has changed since, the count is refused. */
+        /** The units on hand when counting began. If that number has changed since, the stocktake is refused. */
         expected: varint(),
       }),
     ),
@@ -201,7 +201,7 @@ const changeItem = command({
   describe: (request) => describeEdit(asEdit(request)),
 });
 
-/** Three rows: whether an export needs the column `hidden`, those of shipping, and `covers bundles`. */
+/** Returns three booleans: whether an export needs the `hidden` column, the shipping columns, and `covers bundles`. */
 const exportColumns = query({
   kind: "export-columns",
   code: 140,

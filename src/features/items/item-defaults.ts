@@ -1,4 +1,4 @@
-/** The terms that new items and sales get unless they say otherwise. */
+/** The default terms of new items and sales. */
 
 import { boolean, constant, integer, nullable, optional, record } from "../../lib/codec.ts";
 import { command, noItems, nothing } from "../../market/core/command.ts";
@@ -15,7 +15,7 @@ import { correctionsSince, integritySince } from "../../market/versions.ts";
 
 export const defaultsRow = record("the defaults for new items", fields);
 
-/** It has one row once the defaults were changed. Until then, those of the market's definition apply. */
+/** The table has one row once the defaults were changed. Until then, the defaults in the market's definition apply. */
 const defaultsTable = table({
   name: "item_defaults",
   since: integritySince,

@@ -59,7 +59,7 @@ test("a customer's limit covers all orders and holds that were not cancelled, si
   assert.equal(reasonOf(shop.runOne(purchase(9, 3, "Ann"))), "placed");
 });
 
-test("sale dates are decided by a clock that stands still during small steps back", () => {
+test("the clock for sale dates pauses when the leader's clock steps back slightly", () => {
   const shop = openShop();
   shop.runOne(edit(0, { terms: { availableFrom: at + 1_000, availableUntil: at + 2_000, maxPerOrder: 4 } }));
   const buy = (sequence: number, time: number, quantity = 1): string => {
@@ -76,7 +76,7 @@ test("sale dates are decided by a clock that stands still during small steps bac
   assert.equal(buy(6, at + 1_500), "not-on-sale");
 });
 
-test("sale dates are right again as soon as a clock that was far ahead is gone, but not under rules version 4", () => {
+test("sale dates recover once a clock that was far ahead is corrected, except under rules version 4", () => {
   const [day, year] = [86_400_000, 365 * 86_400_000];
   const shop = openShop(goods, 4);
   shop.runOne(edit(0, { terms: { availableUntil: at + day } }));

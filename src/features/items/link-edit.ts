@@ -1,4 +1,4 @@
-/** Changes of the links between items, as other features check them. */
+/** Describes edits of an item's product or components, so that other features can check them. */
 import type { ItemId } from "../../lib/units.ts";
 import type { ItemDefinition } from "../../market/definition/definition.ts";
 import { ruleSet } from "../../market/rules.ts";

@@ -1,4 +1,4 @@
-/** Why an item cannot join a product, or use other items. */
+/** Checks whether an item can join a product, or use other items as components. */
 
 import type { ProductRequest, UsesRequest } from "../../market/items/item-links.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
@@ -12,7 +12,7 @@ import { requestLimits } from "../../market/values/request-limits.ts";
 const nameOf = ({ name }: { readonly name: string }): string => name;
 
 export const linkRefusals = [
-  /** The item `name` would both use items and be used. */
+  /** The item `name` would be both a bundle and a component. */
   refusal("uses-nested", 54, { name: itemName }, nameOf),
   refusal("uses-repeated", 55, { name: itemName }, nameOf),
   unknownItem,
@@ -21,7 +21,7 @@ export const linkRefusals = [
 
 type Refusal = OneOf<typeof linkRefusals>;
 
-/** `item`: undefined if it is being added. `others`: how many other items will join the product before it. */
+/** `item` is undefined for a new item. `others` counts the items that will join the product before it. */
 export function productRefusal(
   market: Market,
   item: Item | undefined,
@@ -35,7 +35,7 @@ export function productRefusal(
     : { reason: "out-of-range", what: "variants" };
 }
 
-/** `item`: undefined if it is being added. */
+/** `item` is undefined for a new item. */
 export function usesRefusal(market: Market, item: Item | undefined, uses: UsesRequest): Refusal | undefined {
   if (item !== undefined && uses.length > 0 && market.users.has(item.id))
     return { reason: "uses-nested", name: item.name };

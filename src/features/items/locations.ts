@@ -30,7 +30,7 @@ import { changeStocks, stockChangeRefusal, stockChangeRefusals } from "./stock-c
 
 const { linesPerOrder, stockMax } = requestLimits;
 
-/** An import relies on the locations and stocks that it has checked, so both commands are refused during one. */
+/** An import relies on the locations and stocks that it has checked, so both commands are refused during an import. */
 const common = { since: stockSince, from: "client", loads: nothing } as const;
 
 const add = command({
@@ -65,7 +65,7 @@ const units = integer(1, stockMax, "a number of units");
 const transferRow = record("a transfer", {
   from: locationRow,
   to: locationRow,
-  /** Each item once. */
+  /** Each item may appear only once. */
   lines: list(
     record("a transferred item", { id: existingItemId, name: itemName, quantity: varint() }),
     1,
@@ -86,7 +86,7 @@ const transferred = change({
   show: ({ transfer }) => ({ number: 0, details: `"transfer":${renderTransfer(transfer)}` }),
 });
 
-/** Moves the free units of all lines, or of none. */
+/** Moves the free units of all lines atomically. */
 const transfer = command({
   ...common,
   kind: "transfer",

@@ -1,6 +1,6 @@
 /**
- * A product is the items that name it: its variants. Its terms hold for all of them together, besides their own. Items
- * join and leave it by their own commands (market/stock/link-items.ts).
+ * A product is a group of items, called its variants. The product's terms apply to all variants together, in addition
+ * to each item's own terms. Item commands add and remove variants (market/stock/link-items.ts).
  */
 
 import type { Described } from "../../lib/codec.ts";
@@ -134,7 +134,7 @@ const productQuery = query({
   run: (market, { product }) => [findProduct(market, product) ?? []].flat(),
 });
 
-/** Hidden variants do not count. */
+/** Looks up a product for the public, ignoring hidden variants. */
 const publicProductQuery = query({
   kind: "public-product",
   code: 141,

@@ -28,7 +28,7 @@ import { defaultsOf } from "./item-defaults.ts";
 import { productRefusal, usesRefusal } from "./link-refusals.ts";
 import { changeStocks, type FindLocation, stockChangeRefusal } from "./stock-changes.ts";
 
-/** Why an item cannot be added, if so. `others`: how many others will be added before it. */
+/** Returns a refusal if the item cannot be added. `others` counts the items that will be added before it. */
 export function additionRefusal(
   market: Market,
   definition: ItemDefinition,
@@ -49,7 +49,7 @@ export function additionRefusal(
   );
 }
 
-/** Adds an item for which there is no refusal. */
+/** Adds an item that has passed `additionRefusal`. */
 export function addItem(transaction: Transaction, definition: ItemDefinition): ItemRow {
   const { requiresShipping, coversBundles = false } = defaultsOf(transaction.market);
   const defaults = (requiresShipping || coversBundles) && {
@@ -60,7 +60,7 @@ export function addItem(transaction: Transaction, definition: ItemDefinition): I
   return item;
 }
 
-/** Why an item cannot be changed, if so. */
+/** Returns a refusal if the edit cannot be applied to the item. */
 export function editRefusal(
   market: Market,
   item: Item,
@@ -77,7 +77,7 @@ export function editRefusal(
   );
 }
 
-/** Changes an item for which there is no refusal. */
+/** Applies an edit that has passed `editRefusal`. */
 export function applyEdit(
   transaction: Transaction,
   item: Item,
@@ -88,7 +88,7 @@ export function applyEdit(
   const { name, title = item.title, topic = item.topic, sku } = texts;
   moveUnits(transaction, item, "supply", "free", delta);
   const elsewhere = stocks && { stocks: changeStocks(transaction, item, stocks) };
-  // Before the item is renamed, because the references were checked with the names of that time.
+  // Set the components before renaming the item, because they were validated against the old names.
   if (uses !== undefined) setUses(market, item, uses);
   if (product !== undefined) changeProduct(transaction, item, product);
   if (priceMinor !== undefined) item.priceMinor = priceMinor;

@@ -1,6 +1,6 @@
 /**
- * A restored market begins with this command, so that a dropped item's id never names other goods. Ids are places in
- * arrays and have no gaps, so a retired item without stock takes each id.
+ * A restored market begins with this command, so that a dropped item's id never names other goods. Ids are array
+ * indexes and have no gaps, so a retired item without stock takes each skipped id.
  */
 import { integer } from "../../lib/codec.ts";
 import { allItemsAffected, command, nothing } from "../../market/core/command.ts";
@@ -15,7 +15,7 @@ export const skipItems = command({
   code: 126,
   since: integritySince,
   from: "leader",
-  /** The highest id that no new item may get. */
+  /** New items get ids above this one. */
   body: { through: integer(1, requestLimits.itemsMax, "an item's id") },
   loads: nothing,
   affects(request, writeSet) {

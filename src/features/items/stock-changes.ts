@@ -28,7 +28,7 @@ export const stockChangeRefusals = [...stockRefusals, outOfRange, unknownLocatio
 /** Finds a location by any spelling of its name. */
 export type FindLocation = (name: string) => Omit<Location, "id"> | undefined;
 
-/** Why the changes cannot all be made, if so. Each location may occur once. */
+/** Returns a refusal unless all stock changes can be made. Each location may occur once. */
 export function stockChangeRefusal(
   market: Market,
   item: Item,
@@ -65,7 +65,7 @@ export function stockChangeRefusal(
   );
 }
 
-/** Makes changes for which there is no refusal. Returns them with the canonical names of their locations. */
+/** Applies validated stock changes. Returns them with the canonical names of their locations. */
 export function changeStocks(transaction: Transaction, item: Item, changes: StockChanges): StockChanges {
   return changes.map(({ location: given, delta }) => {
     const { name: location } = findLocation(transaction.market, given) as Location;
@@ -74,7 +74,7 @@ export function changeStocks(transaction: Transaction, item: Item, changes: Stoc
   });
 }
 
-/** `item`: after the changes. */
+/** `item` must be in its state after the changes. */
 export const stockMovements = (item: ItemRow, changes: StockChanges): readonly StockMovement[] =>
   changes
     .filter(({ delta }) => delta !== 0)

@@ -3,7 +3,7 @@ import { type Described, integer, record } from "../../lib/codec.ts";
 import { hash, text } from "../../market/values/field-codecs.ts";
 
 export const lotBits = 52;
-/** The latest arrival, which is after more than a year. A higher one would not give an exact integer as its rank. */
+/** The highest arrival second, over a year after the opening. A higher value would make the rank an unsafe integer. */
 export const arrivalMax = 2 ** 25 - 2;
 
 export const admission = record("an admission", {
@@ -11,7 +11,10 @@ export const admission = record("an admission", {
   sale: hash,
   customer: text("a customer"),
   arrival: integer(0, arrivalMax, "an arrival"),
-  /** Drawn from the sale's seed and the customer. It also stands for the customer in rows that must not name one. */
+  /**
+   * The buyer's lottery number, derived from the sale's seed and the customer. It also serves as the customer's
+   * pseudonym in rows.
+   */
   lot: integer(0, 2 ** lotBits - 1, "a lot"),
 });
 export type Admission = Described<typeof admission>;

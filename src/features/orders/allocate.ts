@@ -22,16 +22,16 @@ const tooManyParts = { reason: "out-of-range", what: "parts" } as const;
 /** What a request needs of one item. */
 interface Demand {
   readonly item: Item;
-  /** The first line that needs it. */
+  /** The first line that needs the item. */
   readonly line: number;
   units: number;
-  /** The units that are still to be had, at the locations that were looked at. */
+  /** The units that are still free at each location read so far. */
   readonly free: Map<string, number>;
-  /** Whether these are all at which the item is. */
+  /** Whether `free` covers all of the item's locations. */
   isComplete: boolean;
 }
 
-/** Most requests are filled at the first locations that they look at, so an item's others are read only when needed. */
+/** Most requests are filled from their first locations, so an item's other locations are read only when needed. */
 function freeAt(demand: Demand, location: string): number {
   const { item, free } = demand;
   if (!free.has(location) && !demand.isComplete) {
@@ -43,8 +43,8 @@ function freeAt(demand: Demand, location: string): number {
 }
 
 /**
- * The lines with what they take: everything from the first location that has everything, otherwise from one location after
- * another. The units that a basket drops count as free.
+ * Allocates units to the lines. It prefers the first location that can fill the whole request, and otherwise takes from
+ * one location after another. Units that a changed basket drops count as free.
  */
 export function allocate(
   market: Market,
@@ -106,14 +106,14 @@ export function lineUseOf(
   };
 }
 
-/** A choice that `allocate` has accepted, as it is stored. */
+/** Converts a choice of locations that `allocate` has accepted to its stored form. */
 export function canonicalSourcing(market: Market, { from, isWhole }: Sourcing): Sourcing {
   return from === undefined
     ? { isWhole }
     : { from: sellingLocations(market, from) as readonly string[], isWhole };
 }
 
-/** The canonical names, each once. */
+/** Returns the canonical names of the locations to sell from, without duplicates. */
 function sellingLocations(market: Market, names: readonly string[]): readonly string[] | Refusal {
   const found = new Set<string>();
   for (const given of names) {
@@ -143,7 +143,7 @@ function sumDemands(market: Market, lines: readonly OrderLine[]): ReadonlyMap<It
 const freeIn = (demand: Demand, locations: readonly string[]): number =>
   locations.reduce((sum, location) => sum + freeAt(demand, location), 0);
 
-/** The first of those at which the fewest units are missing. */
+/** Returns the location that lacks the fewest units. Ties go to the earlier location. */
 function closestLocation(demands: readonly Demand[], locations: readonly string[]): string {
   const missing = locations.map((location) =>
     demands.reduce((sum, demand) => sum + Math.max(0, demand.units - freeAt(demand, location)), 0),
@@ -151,7 +151,10 @@ function closestLocation(demands: readonly Demand[], locations: readonly string[
   return locations[missing.indexOf(Math.min(...missing))] as string;
 }
 
-/** Only these locations count. The units that the basket keeps are part of the request, and not held for others. */
+/**
+ * Builds the refusal for insufficient stock at the given locations. The units that the basket keeps are part of the
+ * request, and not held for others.
+ */
 function shortage(
   demand: Demand,
   locations: readonly string[],

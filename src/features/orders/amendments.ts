@@ -17,7 +17,7 @@ import { unknownLinesWork } from "../../market/values/work.ts";
 import { correctionsSince, integritySince } from "../../market/versions.ts";
 import { orderStateReply, refundTooLarge, reversalRefusals, stateReply } from "./replies.ts";
 
-/** An order's reply lists its events, so those of a kind that could be repeated for ever are limited. */
+/** Limits the events of each repeatable kind, because an order's reply lists all its events. */
 export const eventsOfKindMax = 100;
 
 export const tooManyEvents = refusal("too-many-changes", 202, {});
@@ -26,7 +26,7 @@ export const metadataTooLarge = refusal("metadata-too-large", 220, {});
 export const eventLimitRefusal = (state: OrderState, kind: OrderEvent["kind"]) =>
   eventsOfKind(state, kind).length < eventsOfKindMax ? undefined : ({ reason: "too-many-changes" } as const);
 
-/** The fields by which an event's texts are erased with this customer. */
+/** Returns the fields that link an event to this customer, so that erasing the customer erases the event's texts. */
 export const erasedWith = ({ market }: Transaction, customer: string | undefined) => ({
   position: market.position,
   ...(customer !== undefined && { customer }),
@@ -66,7 +66,7 @@ const refund = command({
     const state = orderState(transaction, order);
     if (state === undefined) return { reason: "order-not-found", order } as const;
     const available = state.order.side === "buy" ? refundable(state) : 0;
-    // A cancelled order has money left only after a reversal.
+    // A cancelled order has a refundable amount only if a refund was reversed.
     if (state.cancellation && available === 0) return { reason: "already-cancelled", order } as const;
     if (line !== undefined && line >= state.order.lines.length)
       return { reason: "line-not-found", line } as const;

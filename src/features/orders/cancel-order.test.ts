@@ -19,7 +19,7 @@ function cancellation(id: RequestId, number = 0): CommandOf<"cancel"> {
   return { kind: "cancel", id, order: orderNumber(number) };
 }
 
-/** Stock, volume and supply. */
+/** Returns the item's stock, volume and supply. */
 function stockOf(shop: Shop, name: string): readonly (number | undefined)[] {
   const item = findItem(shop.market, { kind: "name", name });
   return [item?.quantity, item?.volume, item?.supplied];
@@ -51,14 +51,14 @@ test("a cancelled purchase returns its units to every item, but still counts as 
   assert.deepEqual(shop.lastRows?.orders, []);
 });
 
-test("a cancelled sale removes its units from the stock again", () => {
+test("a cancelled sell order removes its units from the stock again", () => {
   const shop = openShop();
   shop.runOne(order(inSession(0), "sell", named("Lamp", 4)));
   assert.equal(shop.runOne(cancellation(inSession(1))).kind, "cancelled");
   assert.deepEqual(stockOf(shop, "Lamp"), [10, 4, 10]);
 });
 
-test("a sale cannot be cancelled if its units were sold since, and nothing changes", () => {
+test("a sell order cannot be cancelled if its units were sold since, and nothing changes", () => {
   const shop = openShop();
   shop.run([
     order(inSession(0), "sell", named("Rope", 1), named("Lamp", 4)),
@@ -90,7 +90,7 @@ test("a purchase can be cancelled after a restock, which lifts the stock above t
   shop.run([order(inSession(0), "buy", named("Rope", 5)), order(inSession(1), "sell", named("Rope", 5))]);
   assert.equal(shop.runOne(cancellation(inSession(2))).kind, "cancelled");
   assert.equal(stockOf(shop, "Rope")[0], 55);
-  // No more units are accepted until these are sold.
+  // The market refuses sell orders until the excess units are sold.
   const refused = shop.runOne(order(inSession(3), "sell", named("Rope", 1)));
   assert.equal(refused.kind === "refused" && refused.refusal.reason, "max-quantity-exceeded");
   assert.equal(shop.runOne(order(inSession(4), "buy", named("Rope", 6))).kind, "placed");

@@ -28,7 +28,7 @@ type Refusal =
   | OneOf<typeof stockRefusals>
   | ValueOf<typeof outOfRange | typeof nothingToWriteOff | typeof hasShippedUnits>;
 
-/** The order, if units of it can still be given back. */
+/** Returns the order if its units can still be returned, and otherwise a refusal. */
 export function reversibleOrder(
   transaction: Transaction,
   number: OrderNumber,
@@ -38,7 +38,7 @@ export function reversibleOrder(
   return state.cancellation === undefined ? state : { reason: "already-cancelled", order: number };
 }
 
-/** The order as it was before, or the reason for the refusal. */
+/** Cancels an order. Returns its previous state, or a refusal. */
 export function cancelOrder(
   transaction: Transaction,
   number: OrderNumber,

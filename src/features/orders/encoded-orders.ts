@@ -16,10 +16,10 @@ import { orderWork } from "../../market/values/work.ts";
 import type { OrderRequest } from "./order-request.ts";
 import { orderBody, placeCode } from "./order-request.ts";
 
-/** Reused by every call. */
+/** All calls share this buffer. */
 const scratch = new ByteWriter(4_096);
 
-/** The request id follows it in the command. */
+/** In the command, the request id follows this body. */
 const body = record("an order", orderBody);
 
 /** Reads the result of `EncodedOrders.bodies`. */
@@ -45,7 +45,7 @@ export class EncodedOrders {
     return this.#ends.length;
   }
 
-  /** Returns the order's work. */
+  /** Appends an order, and returns its estimated cost. */
   add(order: OrderRequest): number {
     scratch.reset();
     scratch.u8(placeCode);
@@ -76,7 +76,7 @@ export class EncodedOrders {
     this.work += work;
   }
 
-  /** The orders from `from` up to just before `to` are the fewest that have `partWork`, or all that are left. */
+  /** Returns the shortest range of orders [`from`, `to`) that costs at least `partWork`, or all remaining orders. */
   partFrom(from: number, partWork: number): { readonly to: number; readonly work: number } {
     let to = from;
     let work = 0;

@@ -57,7 +57,7 @@ const exchangeBody = {
   returned: record("a return", returnBody),
   ...linesBody,
   adjustments: orderBody.adjustments,
-  /** What the shop has agreed with the buyer, as a check. */
+  /** The price difference agreed with the buyer. The exchange is refused if the actual difference is another. */
   expected: optional(1024, record("an expected difference", difference)),
   /** The customer's offer from a waiting list, whose units the new order takes instead of free ones. */
   offer: optional(2048, hash),

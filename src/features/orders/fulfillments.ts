@@ -35,7 +35,7 @@ import { repeatsLine } from "./returns.ts";
 const unitsIn = (lines: readonly { readonly quantity: number }[]): number =>
   lines.reduce((sum, { quantity }) => sum + quantity, 0);
 
-/** Each event lists the parts that it has moved, so a large order takes fewer events. */
+/** Each event lists the parts that it has moved, so a large order is allowed fewer shipping events. */
 function shippingLimitRefusal(state: OrderState, kind: OrderEvent["kind"]) {
   const { events = [] } = state;
   const parts = events.reduce((sum, event) => sum + ("moved" in event ? event.moved.length : 0), 0);
@@ -64,7 +64,7 @@ interface Shipment {
   readonly once?: true;
 }
 
-/** The units that the request ships of an order that is not cancelled, or a refusal. It does not look at the shelves. */
+/** Returns the units that the request would ship, or a refusal. The order must not be cancelled. Stock is not checked. */
 export function linesToShip(state: OrderState, request: Shipment) {
   if (request.once && hasTracking(state, request.tracking)) return { reason: "already-fulfilled" } as const;
   const units = orderUnits(state);
@@ -93,7 +93,7 @@ const fulfill = command({
   since: ({ location, once }) => ((location ?? once) === undefined ? integritySince : correctionsSince),
   body: {
     order: varint<OrderNumber>(),
-    /** Absent: all units that are still to ship. */
+    /** If absent, all remaining units are shipped. */
     lines: optional(1, lineQuantities),
     tracking: trackingField,
     location: optional(4, locationName),
@@ -124,7 +124,7 @@ const fulfill = command({
     if (named !== undefined && location === undefined)
       return { reason: "location-not-found", location: named } as const;
     const parcel = packParcel(market, state, lines, location);
-    // A parcel that a restore carries over has left, whatever the restored shelves have.
+    // A parcel that a restore reapplies has already been shipped, so the restored stock is not checked.
     const missing = actor?.carriedFrom === undefined && shelfRefusal(market, parcel);
     if (missing) return missing;
     const kind = "order-fulfilled";

@@ -46,7 +46,7 @@ export const linesBody = {
 };
 export type LinesRequest = RecordOf<typeof linesBody>;
 
-/** The first version of the rules that has all fields of the request. `base`: that of its command. */
+/** Returns the lowest rules version that supports all fields of the request, and at least `base`. */
 export function linesSince(
   request: Pick<OrderRequest, "sourcing" | "admission" | "metadata" | "adjustments">,
   base: number,
@@ -66,7 +66,7 @@ export function affectsLines({ lines }: Pick<LinesRequest, "lines">, writeSet: W
   for (const { item } of lines) writeSet.addItem(item);
 }
 
-/** Assumption: a line that takes a share of an item's units has a part at the same share of its locations. */
+/** Assumption: a line that takes some fraction of an item's units takes them from the same fraction of its locations. */
 function placesWork(item: Item | undefined, units: number): number {
   if (item?.places === undefined) return 0;
   const { length } = item.places;
@@ -74,7 +74,7 @@ function placesWork(item: Item | undefined, units: number): number {
   return length / placesPerWork + workPerPart * parts;
 }
 
-/** The work for the items that the lines use, and for their locations. */
+/** Estimates the cost of allocating the lines' components and locations. */
 export function stockWork(market: Market, { lines }: Pick<LinesRequest, "lines">): number {
   if (!hasParts(market)) return 0;
   let work = 0;
@@ -104,7 +104,7 @@ export const orderRules = ruleSet(
     cancellationMayExceedMaximum: false,
     /** Whether orders store an item's canonical name. Otherwise they store the caller's spelling. */
     ordersUseCanonicalNames: false,
-    /** Whether a return stores its refund. Otherwise that is the price of its units. */
+    /** Whether a return stores its refund. Otherwise the refund is the price of its units. */
     returnsRecordRefunds: false,
   },
   {

@@ -23,13 +23,13 @@ import type { LinePart } from "../../market/tables/order-line.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 
 interface Parcel {
-  /** Its units, with the locations at which they are booked. */
+  /** The parcel's units, with the locations at which they are booked. */
   readonly moved: readonly LinePart[];
-  /** Where it leaves. Absent: each unit leaves from where it is booked. */
+  /** The location from which the parcel ships. If absent, each unit ships from where it is booked. */
   readonly location?: string;
 }
 
-/** `available`: the units on that shelf, whoever has bought them. */
+/** `available` counts all units physically at that location, including units sold to others. */
 export const notAtLocation = refusal("not-at-location", 246, {
   ...ofItem,
   ...ofUnits,
@@ -54,8 +54,8 @@ export function shelfRefusal(market: Market, parcel: Parcel) {
 }
 
 /**
- * Chooses the units of a parcel. Without a location it leaves as booked, unless other parcels have emptied that shelf and
- * have left their own units at a single location, which has the whole parcel.
+ * Chooses the units of a parcel. By default they ship from where they are booked. If other parcels have emptied that
+ * location, and their own units are left at a single location that can fill this parcel, it ships from there.
  */
 export function packParcel(
   market: Market,
@@ -83,7 +83,7 @@ export function displaceParcel(transaction: Transaction, { moved, location }: Pa
     displaceUnits(transaction, itemWithId(transaction.market, id), sign * quantity, booked, location);
 }
 
-/** Puts returned units back on the shelves from which their parcels left. `state`: before their return. */
+/** Puts returned units back on the shelves from which their parcels left. `state` is the order before the return. */
 export function returnToSender(
   transaction: Transaction,
   state: OrderState,

@@ -18,7 +18,7 @@ import type { LineRequest } from "./order-request.ts";
 
 const lampId = { kind: "id", id: itemId(1) } as const;
 
-test("a purchase takes stock, counts as volume and has the item's own name, however the caller spelt it", () => {
+test("a purchase reduces the stock, adds to the volume and stores the item's canonical name", () => {
   const shop = openShop();
   const command = { ...order(inSession(0), "buy", named("LAMP", 3)), reference: "R-1", customer: "Ada" };
   assert.deepEqual(shop.runOne(command), {
@@ -48,7 +48,7 @@ test("a purchase takes stock, counts as volume and has the item's own name, howe
   });
 });
 
-test("a sale adds stock and counts as volume", () => {
+test("a sell order adds stock and counts as volume", () => {
   const shop = openShop();
   assert.equal(shop.runOne(order(inSession(0), "sell", named("Lamp", 5))).kind, "placed");
   const item = findItem(shop.market, lampId);
@@ -60,7 +60,7 @@ test("an order by id stores the canonical name", () => {
   assert.equal(reply.kind === "placed" && reply.order.lines[0]?.name, "Lamp");
 });
 
-test("order numbers are dense from 0 and refusals use none", () => {
+test("order numbers count from 0 without gaps, and refused orders get no number", () => {
   const shop = openShop();
   const { replies } = shop.run([
     order(inSession(0), "buy", named("Lamp", 1)),
@@ -228,7 +228,7 @@ test("a refused order does not affect the next order of the same item", () => {
   assert.equal(shop.runOne(order(inSession(1), "buy", named("Lamp", 10))).kind, "placed");
 });
 
-test("an entry lists each changed item once, as it is at the end", () => {
+test("applying a log entry lists each changed item once, in its final state", () => {
   const shop = openShop();
   const { rows } = shop.run([
     order(inSession(0), "buy", named("Lamp", 1)),
@@ -245,7 +245,7 @@ test("an entry lists each changed item once, as it is at the end", () => {
   );
 });
 
-test("a returned row never changes", () => {
+test("later commands do not mutate a row that an earlier entry returned", () => {
   const shop = openShop();
   const before = findItem(shop.market, lampId);
   const copy = structuredClone(before);

@@ -65,7 +65,7 @@ export interface Placed {
   readonly order: OrderRow;
 }
 
-/** The lines as they are stored, with the present prices and the units that they take, or why they cannot all be filled. */
+/** Returns the order's lines with current prices and allocated units, or a refusal if any line cannot be filled. */
 export function selectLines(
   market: Market,
   side: Side,
@@ -88,11 +88,11 @@ export function selectLines(
     items[i] = item;
   }
   const priced = pricedLines(market, items, requests);
-  // What is sold to the market goes to the item's own stock at `default`.
+  // A sell order adds its units to the item's own stock at the default location.
   const isAllocated = side === "buy" && !isPlain;
   const lines = isAllocated ? allocate(market, priced, sourcing, basket) : priced;
   if ("reason" in lines) return lines;
-  // Several lines may name the same item, so it is checked against their sum.
+  // Several lines may name the same item, so its stock is checked against their total quantity.
   for (let i = 0; i < items.length; i++)
     (items[i] as Item).requested += (requests[i] as LineRequest).quantity;
   const refusal =
@@ -172,8 +172,8 @@ function checkPrice(side: Side, item: Item, request: LineRequest, line: number):
 }
 
 /**
- * Exact if the result is in range. Beyond that, rounding cannot bring it back below the limit, which is a power of
- * two − 1.
+ * The total is exact if it is within the limit. Rounding cannot bring a larger total below the limit, which has the
+ * form 2^n − 1.
  */
 export function totalOf(lines: readonly OrderLine[]): number {
   let sum = 0;
@@ -219,7 +219,10 @@ function detailsOf(
   return Object.fromEntries(all.filter(([, value]) => value !== undefined));
 }
 
-/** Records an order whose units have been moved, and commits those that ship. The caller has checked the details. */
+/**
+ * Records an order whose units have been moved, and marks the units that need shipping as committed. The caller has
+ * checked the details.
+ */
 export function addOrder(
   transaction: Transaction,
   side: Side,

@@ -1,4 +1,4 @@
-/** What the commands on orders answer. */
+/** The replies and refusals of the commands for orders. */
 
 import { choice, optional, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
@@ -45,7 +45,7 @@ export const returnedReply = reply({
     `order ${order.number} has ${returns.length} returns${cancelledAt === undefined ? "" : ", and is cancelled"}`,
 });
 
-/** An order that has events, after a change of any kind. */
+/** The reply to any change of an order that has events, such as shipments or refunds. */
 export const orderStateReply = reply({
   kind: "order-state",
   code: 190,
@@ -63,7 +63,7 @@ export const orderStateReply = reply({
 export const stateReply = ({ cancellation, ...history }: OrderState) =>
   ({ kind: "order-state", ...history, ...(cancellation && { cancelledAt: cancellation.at }) }) as const;
 
-/** `available`: what is left of the payment. */
+/** `available` is the amount that can still be refunded. */
 export const refundTooLarge = refusal(
   "refund-too-large",
   190,
@@ -108,7 +108,7 @@ export const allocationRefusals = [
   refusal("location-not-selling", 53, { location: locationName }, ({ location }) => location),
 ] as const;
 
-/** Why the lines of a request cannot be filled. */
+/** The refusals for requests whose lines cannot be filled. */
 export const lineRefusals = [
   ...termsRefusals,
   ...allocationRefusals,
@@ -125,7 +125,7 @@ export const lineRefusals = [
 
 const ofOrder = { order: varint<OrderNumber>() };
 
-/** Why nothing of an order can be given back. */
+/** The refusals for orders that can be neither cancelled nor returned. */
 export const reversalRefusals = [
   refusal("order-not-found", 8, ofOrder, ({ order }) => `${order}`),
   refusal("already-cancelled", 9, ofOrder, ({ order }) => `${order}`),

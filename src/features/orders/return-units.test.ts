@@ -28,7 +28,7 @@ const reasonOf = (reply: Reply): string => (reply.kind === "refused" ? reply.ref
 const stocks = ({ market }: Shop): readonly (number | undefined)[] =>
   ["Lamp", "Rope"].map((name) => findItem(market, { kind: "name", name })?.quantity);
 
-/** Of 10 lamps and 50 ropes, the first order buys 4 and 6, the lamps in two lines. */
+/** Creates a shop with 10 lamps and 50 ropes, whose first order buys 4 lamps (in two lines) and 6 ropes. */
 function soldShop(): Shop {
   const shop = openShop();
   const lines = [named("Lamp", 1), named("Rope", 6), named("Lamp", 3)];
@@ -36,7 +36,7 @@ function soldShop(): Shop {
   return shop;
 }
 
-test("units are taken back once, for all lines or for none, and a cancellation returns the others", () => {
+test("a return applies once and atomically, and a later cancellation restocks only the remaining units", () => {
   const shop = soldShop();
   assert.equal(reasonOf(shop.runOne(giveBack(1, { 1: 2, 2: 3 }))), "returned");
   assert.deepEqual(stocks(shop), [9, 46]);
@@ -55,7 +55,7 @@ test("units are taken back once, for all lines or for none, and a cancellation r
   assert.equal(shop.recomputedHash(), formatHash(counters(shop.market).hash));
 });
 
-test("a repeated return changes nothing, and its answer lists the returns of its time", () => {
+test("a retried return changes nothing, and its reply omits later returns", () => {
   const shop = soldShop();
   const command = giveBack(1, { 1: 2 });
   const answer = shop.runOne(command);
@@ -66,7 +66,7 @@ test("a repeated return changes nothing, and its answer lists the returns of its
   assert.deepEqual(stocks(shop), [6, 47]);
 });
 
-test("units that are written off leave the supply, and the buyer may buy as many again", () => {
+test("units that are written off leave the supply, and no longer count towards the buyer's limit", () => {
   const shop = soldShop();
   const lamp = { kind: "name", name: "Lamp" } as const;
   shop.runOne({ kind: "edit-item", id: inSession(1), item: lamp, terms: { maxPerCustomer: 2 } });
@@ -79,7 +79,7 @@ test("units that are written off leave the supply, and the buyer may buy as many
   assert.equal(buy(5), "placed");
 });
 
-test("nothing that was sold to the market can be returned to it", () => {
+test("a return against a sell order is refused", () => {
   const shop = openShop();
   shop.runOne(order(inSession(0), "sell", named("Lamp", 1)));
   assert.equal(reasonOf(shop.runOne(giveBack(1, { 0: 1 }))), "return-too-large");

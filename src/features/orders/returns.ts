@@ -1,7 +1,7 @@
 /**
- * A buyer returns some units of an order, of all named lines or of none. Like a cancellation, that does not change the
- * order or the items' volumes: the trade took place. Units that cannot be sold again leave the supply. Others go back to where the
- * line took them, or to the location that the request names.
+ * A buyer returns some units of an order, atomically for all named lines. Like a cancellation, that does not change the
+ * order or the items' volumes: the trade took place. Units that cannot be sold again leave the supply. Other units go
+ * back to where the line took them, or to the location that the request names.
  */
 
 import { choice, flag, list, optional, type RecordOf, varint } from "../../lib/codec.ts";
@@ -38,7 +38,7 @@ import { orderRules } from "./order-request.ts";
 import { returnToSender } from "./parcels.ts";
 import { orderStateReply, refundTooLarge, returnedReply, reversalRefusals, stateReply } from "./replies.ts";
 
-/** `available`: units of the line that were not returned yet. */
+/** `available` counts the line's units that have not been returned yet. */
 const tooLarge = refusal(
   "return-too-large",
   23,
@@ -59,11 +59,11 @@ export const returnBody = {
   lines: lineQuantities,
   /** Whether the units can be sold again. */
   restock: flag(1),
-  /** Where they go. Absent: to where they came from. */
+  /** The location that receives the units. By default they go back to where they came from. */
   location: optional(2, locationName),
-  /** Absent: the units' share of the payment. */
+  /** The amount to refund. The default is the units' share of the payment. */
   refundMinor: optional(4, varint()),
-  /** Which units each of `lines` means. Absent: all are `any`. */
+  /** For each of `lines`, whether shipped or unshipped units are returned. The default is `any`. */
   states: optional(
     8,
     list(choice(["any", "unfulfilled", "fulfilled"]), 1, requestLimits.linesPerOrder, "a number of lines"),
@@ -80,7 +80,7 @@ export function returnProblem({ lines, states }: ReturnRequest): string | undefi
 }
 
 interface PlannedLine extends Pick<ReturnRow["lines"][number], "line" | "fulfilled" | "uncommitted"> {
-  /** The returned units, with what they took. */
+  /** The returned units, with their components and locations. */
   readonly given: OrderLine;
 }
 
@@ -100,7 +100,7 @@ function planLines(
   { lines, states = [] }: ReturnRequest,
 ): readonly PlannedLine[] | OneOf<typeof returnRefusals> {
   const { order } = state;
-  // Nothing that was sold to the market can be returned by a buyer.
+  // A sell order has no units that can be returned.
   const all = order.side === "buy" ? orderUnits(state) : [];
   const planned: PlannedLine[] = [];
   for (const [i, { line, quantity: requested }] of lines.entries()) {
@@ -131,7 +131,10 @@ function plannedLine(
   return { line, given, ...(uncommitted.length > 0 && { uncommitted }) };
 }
 
-/** Whether it returns all shipped or all committed units of its lines. That is never one return too many: a cancellation cannot replace it. */
+/**
+ * Whether the return covers all shipped or all committed units of its lines. Such a return is exempt from the limit on
+ * returns, because a cancellation cannot replace it.
+ */
 function takesTheRest(state: OrderState, lines: readonly PlannedLine[]): boolean {
   const units = orderUnits(state);
   return lines.every(
@@ -202,7 +205,7 @@ export function applyReturn(
   return withLaterChanges(state, { returns: [row] });
 }
 
-/** Moves the units. Returns what the row of the return must say of them, besides their number. */
+/** Moves the returned units. Returns the fields that the return's row stores besides their quantity. */
 function takeBack(
   transaction: Transaction,
   line: OrderLine,

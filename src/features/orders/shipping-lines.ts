@@ -4,7 +4,7 @@ import { itemWithId, type Market } from "../../market/state/market.ts";
 import type { OrderDetails } from "../../market/tables/order-details.ts";
 import { type OrderLine, partsOf } from "../../market/tables/order-line.ts";
 
-/** The lines of a new purchase that ship. A stocked part is committed if its item or the line's item requires shipping. */
+/** Returns the lines of a new purchase that need shipping. A component is committed if it or its bundle requires shipping. */
 export function shippingLines(market: Market, lines: readonly OrderLine[]): OrderDetails["shipping"] {
   let shipping: { line: number; items: ItemId[] }[] | undefined;
   for (let i = 0; i < lines.length; i++) {

@@ -1,4 +1,4 @@
-/** Which requests the terms of an item, of its product or of what it uses refuse: retirement, sale dates and limits. */
+/** Checks a request against the terms of each item, its product and its components: retirement, sale dates and limits. */
 
 import type { ItemId, Position } from "../../lib/units.ts";
 import type { Side } from "../../market/definition/definition.ts";
@@ -16,7 +16,7 @@ export interface Basket {
   readonly dropped: readonly OrderLine[];
   /** Set only in an exchange: the lines that cease to count for the customer, instead of `dropped`. */
   readonly returned?: readonly OrderLine[];
-  /** The position at which their units were counted for the customer. */
+  /** The position at which the basket's units were counted towards the customer's limits. */
   readonly since: Position;
 }
 
@@ -30,7 +30,7 @@ export interface TermsRequest {
 
 type Refusal = OneOf<typeof termsRefusals>;
 
-/** Why the line's units are refused, if so. */
+/** Returns a refusal if any terms of sale forbid the line. */
 export function termsRefusal(market: Market, request: TermsRequest, line: number): Refusal | undefined {
   const taken = request.lines[line] as OrderLine;
   const { id, name } = itemWithId(market, taken.id);

@@ -1,4 +1,4 @@
-/** An erased customer cannot be told of their offers, so the units go to the next entries at once. */
+/** An erased customer cannot be notified of their offers, so the units go to the next waiting customers at once. */
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
 import { indexOf } from "../../market/state/market.ts";

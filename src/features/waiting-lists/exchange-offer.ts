@@ -40,7 +40,7 @@ export const exchangeForOffer: Policy<
   decide(transaction, request, decide) {
     if (request.offer === undefined) return decide(request);
     const plan = planExchange(transaction, request);
-    // The command itself refuses this.
+    // The exchange command itself refuses an invalid return.
     if ("reason" in plan) return decide(request);
     const offer = findActive(transaction.market, request.offer);
     if ("reason" in offer) return offer;

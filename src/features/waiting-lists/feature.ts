@@ -39,7 +39,7 @@ import { type EntryRow, entriesTable, entryFields, listLimits, listRules } from 
 
 const common = { since: salesSince, loads: nothing } as const;
 
-/** What would refuse the customer if the units were there. */
+/** Returns the refusal that the item's terms would give this customer even if it were in stock. */
 function termsProblem(market: Market, item: Item, quantity: number, customer: string) {
   const { id, name, priceMinor, links } = item;
   const uses = links?.uses?.map((use) => lineUseOf(market, use));
@@ -47,7 +47,10 @@ function termsProblem(market: Market, item: Item, quantity: number, customer: st
   return termsRefusal(market, { side: "buy", customer, lines, basket: undefined }, 0);
 }
 
-/** Such a customer could keep the units for ever, because each end of their hold would bring them a new offer. */
+/**
+ * Detects a customer who holds the very units that they want to wait for. They could keep the units for ever, because
+ * each expiry would bring them a new offer.
+ */
 function holdsWhatIsMissing(market: Market, item: Item, quantity: number, customer: string): boolean {
   const missing = stocksTaken(item).filter(
     ({ id, units }) => itemWithId(market, id).quantity < units * quantity,
@@ -149,7 +152,7 @@ const leave = command({
   describe: ({ hold }) => `stop waiting for ${describeHold(hold)}`,
 });
 
-/** Makes the offers that no freeing command could: those beyond its limit, and those that had to wait for a date or a queue. */
+/** Makes the offers that were deferred when units were freed, because of the limit per command, a sale date or a queue. */
 const offer = command({
   ...common,
   kind: "make-offers",

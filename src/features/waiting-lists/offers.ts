@@ -1,6 +1,6 @@
 /**
- * Free units go to the waiting customers as holds, oldest entry first. Nothing records which offers are still to be made:
- * units are withheld for as long as some entry fits them.
+ * Free units go to the waiting customers as holds, oldest entry first. Nothing records which offers are still to be
+ * made: units are withheld for as long as they could fill some entry.
  */
 
 import { firstWhere } from "../../lib/binary-search.ts";
@@ -51,14 +51,17 @@ export function awaitedItems(market: Market, stocks: ReadonlySet<ItemId>): reado
   return Array.from(found, (id) => itemWithId(market, id));
 }
 
-/** The item's entries by quantity, as far as its stock could fill them. */
+/** Returns the item's entries grouped by quantity, for the quantities that its stock could fill. */
 function groupsOf(market: Market, item: Item): readonly Group[] {
   const available = isOnSale(market.items, item, market.time) ? availableUnits(market.items, item) : 0;
   const groups = available === 0 ? [] : (indexOf(market, entriesTable).byItem.get(item.id) ?? []);
   return [...groups].flatMap(([quantity, group]) => (quantity <= available ? [group] : []));
 }
 
-/** What the entry would get now. Otherwise who cannot have it: only this `customer`, or `anybody` who wants as much. */
+/**
+ * Returns the lines that the entry would be offered now. Otherwise says who is blocked: only this `customer`, or
+ * `anybody` who wants this quantity.
+ */
 function linesFor(market: Market, row: EntryRow): readonly OrderLine[] | "customer" | "anybody" {
   const { item: id, quantity, customer = "" } = row;
   if (availableUnits(market.items, itemWithId(market, id)) < quantity) return "anybody";
@@ -76,7 +79,10 @@ function linesFor(market: Market, row: EntryRow): readonly OrderLine[] | "custom
   return isLimited || holds.find(row.hold) !== undefined ? "customer" : lines;
 }
 
-/** The entries that fit, oldest first. Each is checked when its turn comes, so the caller may make its offer. */
+/**
+ * Yields the entries that can be filled, oldest first. Each is checked lazily, so the caller may make offers while
+ * iterating.
+ */
 function* fitting(
   market: Market,
   groups: readonly Group[],
@@ -104,7 +110,7 @@ const areOffersSuspended = (market: Market): boolean =>
   areOffersPaused(market) ||
   (listRules.of(market).offersWaitForImports && indexOf(market, partsTable).isAccepted);
 
-/** The items with an entry that would get an offer now, by their oldest such entry. */
+/** Returns the items for which an offer is due, sorted by their oldest entry that can be filled. */
 export function itemsWithOffersDue(market: Market): readonly ItemId[] {
   if (areOffersSuspended(market)) return [];
   const first = [...indexOf(market, entriesTable).byItem.keys()].flatMap((id) => {
@@ -127,7 +133,8 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
     for (const line of lines) moveLine(transaction, line, "free", "held");
     countLines(transaction, lines, row.customer, 1, market.position);
     const hold: Mutable<HoldRow> = {
-      // A hold's position is its key, and one command makes many offers. The revision says when its units were counted.
+      // Holds are keyed by position and one command makes many offers, so an offer uses its entry's position. The
+      // revision records when its units were counted.
       ...{ hold: row.hold, position: row.position, revision: { version: 1, position: market.position } },
       ...{ shape: "single", lines, totalMinor: totalOf(lines), marks: { isOffer: true } },
       ...{ at, tick: market.ticks, expires: ticks(market.ticks + row.ticks + partialTick) },
@@ -146,8 +153,8 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
 }
 
 /**
- * Refuses lines that need units for which a fitting entry waits. Every entry of its group is then taken to fit.
- * Only the lists of items for which `isServed` is true withhold units.
+ * Refuses lines that need units which are due to a waiting customer. If one entry can be filled, all entries for the
+ * same item and quantity are assumed to be fillable. Only items for which `isServed` is true withhold units.
  */
 export function withheldRefusal(
   market: Market,
@@ -202,7 +209,7 @@ export function withheldRefusal(
   return undefined;
 }
 
-/** The most free units of a sale that would go to waiting lists if no queue came first. */
+/** Returns an upper bound on the sale's free units that waiting lists would get if the sale's queue had no priority. */
 export function unitsAwaited(market: Market, sale: Goods): number {
   const { byItem } = indexOf(market, entriesTable);
   if (byItem.size === 0) return 0;

@@ -1,4 +1,4 @@
-/** An operator can pause all offers. Free units stay withheld for the entries that they fit. */
+/** An operator can pause all offers. Free units stay withheld for the entries that they could fill. */
 import { flag, integer, record, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
 import { command, noItems, nothing } from "../../market/core/command.ts";
@@ -10,7 +10,7 @@ import { table } from "../../market/tables/table.ts";
 import { smallWork } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
 
-/** It has one row while offers are paused. */
+/** The table has one row while offers are paused. */
 export const pauseTable = table({
   name: "offer_pause",
   since: integritySince,

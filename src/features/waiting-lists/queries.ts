@@ -22,7 +22,10 @@ export const entriesOf = (market: Market, customer: string): readonly EntryRow[]
 /** The awaited items that are on sale, keyed by the stocks that they compete for. It saves searches within one query. */
 type RivalCache = Map<string, readonly Item[]>;
 
-/** The other items that need a stock which the entry lacks. If it lacks none, all its stocks count. */
+/**
+ * Returns the other items that compete for a stock that is too low for the entry. If no stock is too low, all of the
+ * entry's stocks count.
+ */
 function rivalsOf(market: Market, { item, quantity }: EntryRow, cache: RivalCache): readonly Item[] {
   const stocks = stocksTaken(itemWithId(market, item));
   const missing = stocks.filter(({ id, units }) => itemWithId(market, id).quantity < units * quantity);
@@ -34,7 +37,7 @@ function rivalsOf(market: Market, { item, quantity }: EntryRow, cache: RivalCach
   return rivals.filter(({ id }) => id !== item);
 }
 
-/** 1 is the first. */
+/** Returns the entry's place on its waiting list, counted from 1. */
 export function placeOf(market: Market, entry: EntryRow, cache: RivalCache = new Map()): number {
   const { byItem } = indexOf(market, entriesTable);
   const rivals = listRules.of(market).placesSpanItems ? rivalsOf(market, entry, cache) : [];
@@ -68,7 +71,7 @@ const entryQuery = query({
   },
 });
 
-/** `customer`: in any spelling. `buyer`: in exactly this one. */
+/** `customer` matches any spelling of the name, and `buyer` only the exact spelling. */
 export const listFilter = {
   name: optional(1, itemName),
   customer: optional(2, text("a customer")),
@@ -77,7 +80,7 @@ export const listFilter = {
   limit: varint(),
 };
 
-/** Oldest first. */
+/** Returns the matching entries, oldest first. */
 export function selectEntries(
   market: Market,
   { name, buyer, customer = buyer, after, limit }: RecordOf<typeof listFilter>,

@@ -1,4 +1,4 @@
-/** What the commands on waiting lists answer, and show in the feed of changes. */
+/** The replies and feed changes of the commands for waiting lists. */
 import { optional, varint } from "../../lib/codec.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { change } from "../../market/changes/change.ts";
@@ -7,7 +7,7 @@ import { ofItem } from "../../market/stock/stock-refusals.ts";
 import { holdChange } from "../holds/replies.ts";
 import { type EntryRow, entryRow } from "./tables.ts";
 
-/** The entry as the API's JSON. `place`: 1 is the first. */
+/** Renders the entry as the API's JSON. `place` counts from 1. */
 export function renderEntry(entry: EntryRow, status: "waiting" | "left", place?: number): string {
   const { hold, name, quantity, customer, reference, at } = entry;
   const createdAt = new Date(at).toISOString();
@@ -23,7 +23,7 @@ export function renderEntry(entry: EntryRow, status: "waiting" | "left", place?:
   });
 }
 
-/** Without a place, the entry has left the list. */
+/** A reply without `place` means that the entry has left the list. */
 export const entryReply = reply({
   kind: "waiting-list-entry",
   code: 110,

@@ -35,7 +35,7 @@ export const listRules = ruleSet(
     entriesBeforeEviction: listLimits.entries - listLimits.removalsPerCommand,
     offersWaitForImports: false,
     offersStoreEntries: false,
-    /** Whether a place counts the entries for other items that need the same stock. */
+    /** Whether a customer's place in line also counts entries for other items that need the same stock. */
     placesSpanItems: false,
     erasureEndsOffers: false,
   },
@@ -52,22 +52,22 @@ export const listRules = ruleSet(
 );
 
 export const entryFields = {
-  /** Random. Its offer gets the same id. */
+  /** The entry's random id, which also becomes the id of its offer. */
   hold: hash,
   position: commandPosition,
   at: varint(),
   item: existingItemId,
-  /** The item's name at that time. */
+  /** The item's name when the entry was created. */
   name: itemName,
   quantity: integer(1, listLimits.quantity, "a quantity"),
-  /** How long its offer lasts. */
+  /** How long the entry's offer lasts. */
   ticks: integer(1, holdRequestLimits.ticksMax, "an offer's length"),
-  /** The customer made it with a token, so the limits of buyers apply. */
+  /** Set if the entry was created with a buyer's token, so that the limits for buyers apply. */
   isBuyer: flag(1),
   reference: orderFields.reference,
-  /** Absent only after an erasure. */
+  /** The customer is absent only after an erasure. */
   customer: orderFields.customer,
-  /** If it replaces a withdrawn offer: the position of the customer's first entry. */
+  /** If the entry replaces a withdrawn offer, this is the position of the customer's first entry. */
   rank: optional(2, commandPosition),
 };
 export const entryRow = record("an entry of a waiting list", entryFields);
@@ -78,7 +78,7 @@ export const rankOf = ({ rank, position }: EntryRow): Position => rank ?? positi
 
 export const byRank = (a: EntryRow, b: EntryRow): number => rankOf(a) - rankOf(b);
 
-/** How many of the entries, which ascend by rank, have at most this rank. */
+/** Counts the entries with at most this rank. `entries` must be sorted by rank. */
 export const countThrough = (entries: readonly EntryRow[], rank: number): number =>
   firstWhere(0, entries.length, (i) => rankOf(entries[i] as EntryRow) > rank);
 
@@ -95,13 +95,16 @@ function regroup<Key>(groups: Map<Key, EntryRow[]>, key: Key, row: EntryRow, isA
 class EntryIndex implements TableIndex<EntryRow> {
   /** The entries, keyed by their id as text. */
   readonly byId = new Map<string, EntryRow>();
-  /** Then by quantity: if the stock is too small for one entry of a group, it is for all. */
+  /**
+   * The entries, grouped by item and then by quantity. A stock that is too low for one entry is too low for its whole
+   * group.
+   */
   readonly byItem = new Map<ItemId, Map<number, EntryRow[]>>();
   /** The entries, grouped by the customer's key. */
   readonly byCustomer = new Map<string, EntryRow[]>();
   /** Entries without a customer, by position. They are in none of the other maps. */
   readonly erased = new Map<number, EntryRow>();
-  /** No entry's offer is shorter. It rises only when all lists are empty. */
+  /** A lower bound on the duration of any entry's offer. It is reset only when all lists are empty. */
   shortestTicks = Number.POSITIVE_INFINITY;
 
   constructor(rows: readonly EntryRow[]) {

@@ -59,7 +59,7 @@ for (const [rules, price] of [
     );
   });
 
-test("entries for items that are no longer sold stay until their customer or the market needs room", () => {
+test("waiting-list entries for discontinued items stay until the customer's or the market's limit needs room", () => {
   const { shop, id, join, entries } = soldOut();
   const firstItems = () =>
     entries()
@@ -85,7 +85,7 @@ test("entries for items that are no longer sold stay until their customer or the
   assert.deepEqual(firstItems(), [1, 4, 5]);
 });
 
-test("an offer that was made under rules 8 returns to its place when it is written off", () => {
+test("writing off an offer made under rules 8 gives the customer their waiting-list place back", () => {
   const { shop, id, join, entries } = soldOut(salesSince);
   join(1, "ann");
   const { position, hold } = entries()[0] ?? assert.fail();
@@ -122,7 +122,7 @@ test("an erased customer's offer goes to the next entry at once", () => {
   assert.doesNotMatch(JSON.stringify(shop.journal.at(-1)), /"ann"/);
 });
 
-test("an erasure's next request erases what a write-off has recorded since its search", () => {
+test("an erasure's follow-up request erases rows that a write-off added after the first search", () => {
   const { shop, id, join, entries } = soldOut();
   const search = () =>
     shop.journal.filter((row) => JSON.stringify(row).includes('"ann"')).map((row) => row.position);

@@ -1,7 +1,10 @@
-/** The buyers in a sale's queue are ordered by one number, their rank: first by the second of their arrival, then by lot. */
+/**
+ * The buyers in a sale's queue are ordered by one number, their rank: first by the second of their arrival, then by
+ * lottery number (`lot`).
+ */
 import { type Admission, arrivalMax, lotBits } from "../orders/admission.ts";
 
-/** The lot's highest bits, which count for the rank. Buyers of equal rank are admitted together. */
+/** This many high bits of the lottery number count for the rank. Buyers of equal rank are admitted together. */
 export const rankedBits = 28;
 export const lotDigits = lotBits / 4;
 
@@ -11,9 +14,9 @@ export const rankOf = ({ arrival, lot }: Pick<Admission, "arrival" | "lot">): nu
 /** A front-end's estimate of the market's time may lag by this much. */
 export const clockLagMs = 2_000;
 
-/** 0 before the opening, 1 in its first second, and so on. Times are in Unix milliseconds. */
+/** Returns the arrival second: 0 before the sale opens, 1 in its first second, and so on. Times are in Unix milliseconds. */
 export const arrivalAt = (time: number, opensAt: number): number =>
   time < opensAt ? 0 : Math.min(arrivalMax, 1 + Math.floor((time - opensAt) / 1_000));
 
-/** The first arrival all of whose ranks are at least `rank`. */
+/** Returns the first arrival second in which every rank is at least `rank`. */
 export const arrivalFrom = (rank: number): number => Math.min(arrivalMax, Math.ceil(rank / 2 ** rankedBits));

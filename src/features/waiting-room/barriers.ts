@@ -1,10 +1,11 @@
 /**
- * Barriers let the buyers of a long queue ask seldom. A barrier is a promise on the log that nobody from some rank on is
- * admitted before some tick. A front-end gives a long pause only if it ends before a barrier ahead of the buyer expires
- * (api/routes/waiting-room/pauses.ts). The buyer is therefore back, and counted again, before their turn can come, whichever
- * processes die meanwhile.
+ * Barriers let the buyers of a long queue poll less often. A barrier is a promise on the log that nobody from some rank
+ * on is admitted before some tick. A front-end gives a long pause only if it ends before a barrier ahead of the buyer
+ * expires (api/routes/waiting-room/pauses.ts). The buyer is therefore back, and counted again, before their turn can
+ * come, whichever processes die meanwhile.
  *
- * The leader places the barriers from estimates. A wrong estimate slows the sale or causes more polls, but changes no turn.
+ * The leader places the barriers from estimates. A wrong estimate slows the sale or causes more polls, but never
+ * changes the order of admission.
  */
 import { ticks as asTicks } from "../../lib/units.ts";
 import { ruleSet } from "../../market/rules.ts";
@@ -18,21 +19,21 @@ export const barrierRules = ruleSet(
   {
     /** How long a barrier may last. */
     barrierTicksMax: 0,
-    /** The leader plans at multiples of this, and barriers expire at them. That bounds their number. */
+    /** Barriers are planned and expire at multiples of this many ticks, which bounds their number. */
     barrierEveryTicks: 10,
-    /** Barriers last long enough for the end of the queue to send each front-end about so many polls a tick. */
+    /** Barriers are sized so that the tail of the queue sends each front-end about this many polls per tick. */
     farPollsPerTick: 250,
-    /** The same before the opening. It is higher because these barriers delay the first admissions. */
+    /** The target poll rate before the sale opens. It is higher, because early barriers delay the first admissions. */
     earlyPollsPerTick: 1_000,
-    /** Barriers leave room to admit so many buyers for each unit at once. */
+    /** Barriers leave room to admit this many buyers for each unit at once. */
     unbarredPerUnit: 2,
-    /** Beyond those, they let so many buyers pass in a tick, for each front-end. */
+    /** In addition, barriers let this many buyers pass per tick and front-end. */
     unbarredPerTick: 100,
   },
   { [correctionsSince]: { barrierTicksMax: saleLimits.barrierTicks } },
 );
 
-/** The longest pause, in seconds, that needs no barrier. Most of an admission is left after it. */
+/** The longest polling interval, in seconds, that needs no barrier. It uses up only a small part of an admission's time. */
 export const shortPauseMax = ({ admissionSeconds }: SaleRow): number => Math.min(30, admissionSeconds / 4);
 
 /** The lowest rank that cannot be admitted at this tick. It is infinite if no barrier stands. */
@@ -55,7 +56,7 @@ export function withBarriers(
   return kept.length === 0 ? sale : { ...sale, barriers: kept };
 }
 
-/** The barriers that the leader adds at this tick. `threshold` is the one that it proposes with them. */
+/** The barriers that the leader adds at this tick. `threshold` is the admission threshold that it proposes with them. */
 export function planBarriers(
   market: Market,
   sale: SaleRow,
@@ -66,7 +67,7 @@ export function planBarriers(
   const every = rules.barrierEveryTicks;
   if (market.ticks % every !== 0) return [];
   const frontends = Math.max(1, sale.frontends.length);
-  // Before the opening a pause must not reveal the lot, so one barrier stands before everybody.
+  // Before the opening, the polling interval must not reveal a buyer's lottery number, so one barrier applies to everybody.
   const isEarly = market.time < sale.opensAt && thresholdOf(sale) === 0;
   const pollsPerTick = frontends * (isEarly ? rules.earlyPollsPerTick : rules.farPollsPerTick);
   const waiting = waitingAhead(census, threshold, Number.MAX_SAFE_INTEGER);

@@ -1,20 +1,23 @@
 /**
- * Who is in a queue, as a front-end reports it and as the leader adds it up. It lists ranks instead of counting them, so a
- * buyer who asks at several front-ends counts once.
+ * A census lists the buyers in a queue. Each front-end reports one, and the leader merges them. It lists ranks instead
+ * of counting them, so a buyer who polls several front-ends counts once.
  */
 import { firstWhere } from "../../lib/binary-search.ts";
 import { boolean, type Described, integer, list, record, varint } from "../../lib/codec.ts";
 import { rankedBits } from "./admission.ts";
 
-/** Ranks that are listed below the threshold, from it on, and in the sample. */
+/** Maximum numbers of ranks that a census lists: below the admission threshold, from the threshold on, and in the sample. */
 const listedMax = { admitted: 10_000, waiting: 4_000, sample: 1_000 } as const;
 
 export const census = record("a census", {
-  /** Ascending: all ranks around the threshold. */
+  /** All ranks near the admission threshold, in ascending order. */
   near: list(varint(), 0, listedMax.admitted + listedMax.waiting, "a number of ranks"),
-  /** Whether others wait behind them. */
+  /** Whether more buyers wait behind the ranks in `near`. */
   isCut: boolean,
-  /** Ascending: all waiting ranks that are multiples of 2 to the power of `level`. Their low bits are random. */
+  /**
+   * The waiting ranks that are multiples of 2^`level`, ascending. This is a random sample, because a rank's low bits
+   * are random.
+   */
   sample: list(varint(), 0, listedMax.sample, "a number of ranks"),
   level: integer(0, 53, "a sample's level"),
 });
@@ -22,7 +25,7 @@ export type Census = Described<typeof census>;
 
 const ascending = (ranks: readonly number[]): number[] => Array.from(new Float64Array(ranks).sort());
 
-/** How many of the ascending ranks are lower. */
+/** Counts the ranks below the given rank. `ranks` must be sorted in ascending order. */
 export const countBelow = (ranks: readonly number[], rank: number): number =>
   firstWhere(0, ranks.length, (i) => (ranks[i] as number) >= rank);
 
@@ -42,13 +45,13 @@ export interface Selection {
 
 export const everybody: Selection = { bound: Number.POSITIVE_INFINITY, level: 0 };
 
-/** Estimates what the next census needs. If that is too little, its list is shorter, but has no gaps. */
+/** Estimates which ranks the next census needs. An underestimate makes its list shorter, but leaves no gaps. */
 export function selectionAfter(last: Census, threshold: number): Selection {
   const bound = rankAt(last, threshold, 1.25 * listedMax.waiting);
   return bound === undefined ? everybody : { bound, level: Math.max(0, last.level - 1) };
 }
 
-/** `ranks`: of the selected buyers who are present, in any order. */
+/** `ranks` lists the selected buyers who are still polling, in any order. */
 export function takeCensus(
   ranks: readonly number[],
   threshold: number,
@@ -65,7 +68,7 @@ export function takeCensus(
   };
 }
 
-/** The union, as far as every part is complete, from the rank `from` on. */
+/** Merges the front-ends' censuses, from the rank `from` up to the highest rank that all of them cover. */
 export function mergeCensuses(parts: readonly Census[], from: number, threshold: number): Census {
   const end = Math.min(
     ...parts.map(({ near, isCut }) => (isCut ? (near.at(-1) ?? 0) : Number.POSITIVE_INFINITY)),

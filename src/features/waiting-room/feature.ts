@@ -1,11 +1,13 @@
 /**
  * A sale puts a waiting room before some items. Waiting buyers are not on the log: front-ends sign their tickets
- * (api/routes/waiting-room/ticket.ts), the leader logs up to which rank they are admitted (pace.ts), and policies compare the two (gate.ts).
+ * (api/routes/waiting-room/ticket.ts), the leader logs up to which rank they are admitted (pace.ts), and policies
+ * compare the two (gate.ts).
  *
- * Each front-end remembers who has asked lately (api/routes/waiting-room/room.ts), and reports their ranks to the leader (census.ts). A buyer who
- * stops asking counts as gone, but keeps their place. The leader passes as many present buyers as there are free units, less
- * the admitted buyers who may still take some. With `unitsPerBuyer`, it keeps that many units for each (promised-units.ts).
- * Its threshold travels in the log entry of its tick, and so do the barriers that allow long pauses (barriers.ts).
+ * Each front-end remembers who has polled recently (api/routes/waiting-room/room.ts), and reports their ranks to the
+ * leader (census.ts). A buyer who stops polling counts as gone, but keeps their place. The leader admits as many
+ * present buyers as there are free units, less the admitted buyers who may still take some. With `unitsPerBuyer`, it
+ * keeps that many units for each (promised-units.ts). Its threshold travels in the log entry of its tick, and so do the
+ * barriers that allow long pauses (barriers.ts).
  */
 
 import { constant, list, optional, varint } from "../../lib/codec.ts";
@@ -67,10 +69,13 @@ function store(transaction: Transaction, sale: SaleRow): ReturnType<typeof answe
   return { kind, ...fields };
 }
 
-/** An earlier opening counts as now, because ranks count only the seconds of a year. */
+/** An opening time further in the past is replaced by the current time, because ranks can encode only about a year. */
 const pastMsMax = 24 * 3_600_000;
 
-/** A running sale with which the items would share an item. One request has only one ticket. */
+/**
+ * Finds a running sale that shares an item with these goods. Sales must not overlap, because a request carries only one
+ * ticket.
+ */
 function overlapOf(
   market: Market,
   items: readonly Item[],
@@ -102,7 +107,7 @@ const create = command({
     name: saleFacts.name,
     items: list(itemName, 0, saleLimits.items, "a number of items"),
     products: saleFacts.products,
-    /** Absent: now. */
+    /** If absent, the sale opens immediately. */
     opensAt: optional(1, varint()),
     admissionSeconds: saleFacts.admissionSeconds,
     presale: optional(2, constant(true)),
@@ -199,7 +204,7 @@ const change = command({
   describe: ({ name, state }) => `${actionNames[state]} sale ${name}`,
 });
 
-/** Places stay, because a ticket from before the opening depends only on the sale's nonce and the customer. */
+/** Buyers keep their places, because a ticket from before the opening depends only on the sale's nonce and the customer. */
 const reschedule = command({
   ...common,
   kind: "reschedule-sale",
@@ -246,7 +251,7 @@ const changePacing = command({
   describe: (request) => `pace sale ${request.name} by its ${request.pacing} stock`,
 });
 
-/** The leader decided it on an earlier state, so a step may come too late. */
+/** The leader computed the admission steps from an earlier state, so a step may be outdated when it is applied. */
 const admit = (unitsAwaited: UnitsAwaited) =>
   command({
     ...common,
@@ -272,7 +277,7 @@ const admit = (unitsAwaited: UnitsAwaited) =>
         const isAdmitting = sale.state === "running" && market.time >= sale.opensAt;
         const rises = isAdmitting && below > thresholdOf(sale) && below <= barredFrom(sale, market.ticks);
         const expires = ticks(market.ticks + sale.admissionSeconds + partialTick);
-        // Of the waves that have expired, the last one tells who has missed their admission.
+        // Keep the last expired wave of admissions, because it shows which ranks have missed their turn.
         const first = Math.max(
           0,
           sale.waves.findLastIndex((wave) => wave.expires <= market.ticks),

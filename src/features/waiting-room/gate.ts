@@ -39,7 +39,7 @@ const admissionLimit = refusal(
   ({ sale, requested, available }) => `${sale}, ${requested} of ${available}`,
 );
 
-/** The sales of which one unit of the item takes units. */
+/** Returns the running sales that include the item or one of its components. */
 export function salesTaken(market: Market, item: Item): readonly SaleRow[] {
   const used = (item.links?.uses ?? []).map(({ id }) => itemWithId(market, id));
   return [item, ...used].flatMap((each) => saleOfItem(market, each) ?? []);
@@ -50,7 +50,7 @@ export function isQueuedFor(market: Market, item: Item): boolean {
   return salesTaken(market, item).some((sale) => isPaused(sale) || sale.hasQueue);
 }
 
-/** The hold with a mark for each sale of the items that it has just taken. late-payments.ts reads these marks. */
+/** Returns the hold, marked with each sale from which it has just taken units. late-payments.ts reads these marks. */
 export function withSaleMarks(market: Market, hold: HoldRow, taken: readonly Item[]): HoldRow {
   const added = taken.flatMap((item) => salesTaken(market, item)).map(({ id }) => id);
   if (added.length === 0 || !holdRules.of(market).retakesOnlyAsHeld) return hold;
@@ -58,7 +58,7 @@ export function withSaleMarks(market: Market, hold: HoldRow, taken: readonly Ite
   return { ...hold, marks: { ...hold.marks, sales: [...new Set([...kept, ...added])] } };
 }
 
-/** Stores the marks, if the decision has made or changed a hold. */
+/** Stores the sale marks on the hold, if the command has created or changed one. */
 function markHold<Decision extends object>(
   transaction: Transaction,
   { lines }: Taking,
@@ -81,7 +81,10 @@ const unitsTaken = (market: Market, sale: SaleRow, lines: readonly TakenLine[]):
     lines.map(({ item, quantity }) => lineOf(item, quantity)),
   );
 
-/** The sale's units in the whole request, less those that an exchange returns. A returned line gives back what it took then. */
+/**
+ * Counts the sale's units in the request, minus those that an exchange returns. Returned lines count with their
+ * original components.
+ */
 const netUnits = (market: Market, sale: SaleRow, { requested, exchange }: Taking): number =>
   unitsTaken(market, sale, takenLines(market, requested)) -
   unitsOfSale(market, sale, exchange?.returned ?? []);
@@ -100,8 +103,8 @@ function isAdministrator({ market, actor }: Transaction): boolean {
 }
 
 /**
- * Returns for how many more ticks the ticket is admitted, where its customer last used such an admission, and whether
- * that voids it.
+ * Returns the remaining ticks of the ticket's admission, the position at which its customer last used an admission, and
+ * whether that use invalidates the ticket.
  */
 function stateOf(market: Market, sale: SaleRow, admission: Admission) {
   if (isIssued(sale, admission)) {
@@ -117,7 +120,10 @@ function stateOf(market: Market, sale: SaleRow, admission: Admission) {
   };
 }
 
-/** `kept`: the hold that is changed is the one for which the admission was used. Its units of the sale can grow only while the admission lasts. */
+/**
+ * `kept` means that the request changes the hold for which the admission was used. Its units of the sale can grow only
+ * while the admission lasts.
+ */
 function verdictOf(
   market: Market,
   sale: SaleRow,
@@ -149,7 +155,7 @@ export const {
       const requested = netUnits(market, sale, taking);
       if (taking.exchange !== undefined && requested <= 0) continue;
       const grows = requested > heldUnits(market, sale, taking);
-      // Where each item is kept for the admitted buyers, a hold that swaps items takes from them too.
+      // If the sale reserves each item for admitted buyers, swapping items in a hold also takes reserved units.
       const why = verdictOf(market, sale, taking, grows || sale.pacing === "scarcest");
       if (why === "admitted") spent = sale;
       else if (why !== "kept") return { reason: "not-admitted", sale: sale.name, why };
@@ -169,7 +175,7 @@ export const {
       putRow(transaction, issuedTable, { ...issued, position });
       return result;
     }
-    // A ticket from just after the use must be valid.
+    // A ticket issued just after this admission was used must be valid.
     const validFrom = Math.max(admission.arrival + 1, arrivalAt(market.time - clockLagMs, spent.opensAt));
     const units = unitsTaken(market, spent, taking.lines);
     const use = { sale: spent.id, lot: admission.lot, rank: rankOf(admission), validFrom, units };

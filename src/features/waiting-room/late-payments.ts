@@ -1,4 +1,4 @@
-/** A late payment needs no ticket if the sale has admitted its hold. Any other hold must not pass the queue. */
+/** A late payment needs no ticket if the sale has admitted its hold. Any other hold must not skip the queue. */
 import { type Market, rowsOf } from "../../market/state/market.ts";
 import type { RetakeCheck } from "../holds/payments.ts";
 import { holdRules } from "../holds/requests.ts";
@@ -6,7 +6,10 @@ import type { HoldRow } from "../holds/tables.ts";
 import { salesTaken } from "./gate.ts";
 import { isPaused, type SaleRow, usesTable } from "./tables.ts";
 
-/** A hold from rules 8 has no marks, but its customer's admission names it. A hold is retaken once at most, so a scan will do. */
+/**
+ * A hold made under rules 8 has no sale marks, but its customer's used admission points to it. A scan is cheap enough,
+ * because a hold is retaken at most once.
+ */
 function hasAdmitted(market: Market, sale: SaleRow, hold: HoldRow): boolean {
   if (hold.marks?.sales?.includes(sale.id)) return true;
   for (const use of rowsOf(market, usesTable).groups.get(sale.id)?.values() ?? [])

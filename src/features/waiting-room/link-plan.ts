@@ -20,7 +20,7 @@ import { type SaleRow, salesTable } from "./tables.ts";
 const protectionFields = {
   name: itemName,
   why: choice(["leaves-sale", "two-sales", "loses-terms", "held", "too-large"]),
-  /** The sale, the product or the quota. */
+  /** The name of the sale, product or quota that protects the item. */
   by: itemName,
 };
 export const itemProtected = refusal(
@@ -31,7 +31,7 @@ export const itemProtected = refusal(
 );
 type Refusal = ValueOf<typeof itemProtected>;
 
-/** The new names of products, by their folded old ones. */
+/** The new names of products, keyed by their case-folded old names. */
 export type Renames = ReadonlyMap<string, string>;
 type Key = LinkEdit["item"];
 
@@ -40,7 +40,7 @@ interface Plan {
   readonly market: Market;
   readonly edits: ReadonlyMap<Key, LinkEdit>;
   readonly renames: Map<string, string>;
-  /** The reverse of `renames`, with both names folded. */
+  /** The reverse of `renames`, with both names case-folded. */
   readonly formerNames: Map<string, string>;
 }
 
@@ -66,7 +66,7 @@ const refuse = (market: Market, key: Key, why: Refusal["why"], by: string): Refu
   by,
 });
 
-/** The folded name of the item's product. */
+/** The case-folded name of the item's product. */
 function productOf({ market, edits }: Plan, key: Key): string | undefined {
   const { product = linksOf(market, key)?.product } = edits.get(key) ?? {};
   return product ? foldName(product.name) : undefined;
@@ -98,7 +98,10 @@ const allSales = (plan: Plan, key: Key): readonly SaleRow[] => [
 const firstMissing = (sales: readonly SaleRow[], from: readonly SaleRow[]) =>
   sales.find((sale) => !from.includes(sale));
 
-/** A product with terms or a sale is renamed if all its variants move to one unused name. Others have nothing to keep. */
+/**
+ * A product with terms or a sale is renamed if all its variants move to one unused name. Other products have no state
+ * to preserve.
+ */
 function findRenames(before: Plan, after: Plan): Refusal | undefined {
   const { market, edits, renames, formerNames } = after;
   const seen = new Set<string>();
@@ -144,7 +147,7 @@ function saleRefusal(before: Plan, after: Plan, key: Key): Refusal | undefined {
   return second && refuse(after.market, key, "two-sales", second.name);
 }
 
-/** The edited items, and the users of those that enter a sale. */
+/** Yields the edited items, and the bundles that contain an item which enters a sale. */
 function* affectedItems(before: Plan, after: Plan): Iterable<Key> {
   for (const key of after.edits.keys()) {
     yield key;
@@ -153,7 +156,10 @@ function* affectedItems(before: Plan, after: Plan): Iterable<Key> {
   }
 }
 
-/** The terms that an item is certain to get by joining. A product that all its variants leave may end before that. */
+/**
+ * Returns the terms that an item is certain to get by joining a product. If all variants leave, the product may be
+ * deleted before the item joins.
+ */
 function termsOnJoining(after: Plan, { name }: ProductRequest): ItemTerms | undefined {
   const product = foldName(name);
   const variants = variantsOf(after.market, after.formerNames.get(product) ?? product);
@@ -205,7 +211,7 @@ function holdRefusal(before: Plan, after: Plan): Refusal | undefined {
   return undefined;
 }
 
-/** Why the edits are refused, or else the products that must be renamed before they are applied. It changes nothing. */
+/** Returns a refusal, or the products that must be renamed before the edits are applied. It changes nothing. */
 export function planLinks(market: Market, edits: readonly LinkEdit[]): Refusal | Renames {
   if (!linkRules.of(market).protectsLinks) return new Map();
   const hasSales = indexOf(market, salesTable).byName.size > 0;

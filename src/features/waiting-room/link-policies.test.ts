@@ -72,7 +72,7 @@ test("a rename that is too large for one command is refused", () => {
   assert.partialDeepStrictEqual(shop.runOne(commit), { refusal: { why: "too-large" } });
 });
 
-test("a hold that is made while an import is staged keeps it from linking a quota", () => {
+test("a hold made while an import is staged prevents the import from linking the held item to a quota", () => {
   const shop = openShop();
   shop.run([...linking, hold(30)]);
   assert.partialDeepStrictEqual(shop.runOne(commit), { refusal: { why: "held", name: "Lamp", by: "Rope" } });
@@ -88,7 +88,7 @@ test("sales and holds wait for an accepted import that links a quota, also after
   }
 });
 
-test("a staged dry run gives way to an edit, a sale and an import, also after a restart", () => {
+test("an edit, a sale or a real import drops a staged dry run, even after a restart", () => {
   const part = (sequence: number) => importPart(inSession(sequence), 0, [move(2, "Old")]);
   const others: readonly Command[] = [
     { ...move(3, "Old"), id: inSession(2) },

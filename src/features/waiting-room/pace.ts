@@ -1,6 +1,6 @@
 /**
- * The leader decides how many buyers to let in, from the free stock and from the front-ends' reports. The reports are not
- * on the log, so a new leader starts without them. Only the resulting threshold is.
+ * The leader decides how many buyers to let in, from the free stock and from the front-ends' reports. The reports are
+ * not on the log, so a new leader starts without them. Only the resulting admission threshold is logged.
  */
 import { boolean, type Described, extendedRecord, record, varint } from "../../lib/codec.ts";
 import { hintsOf, indexOf, type Market } from "../../market/state/market.ts";
@@ -23,20 +23,20 @@ import {
   usesTable,
 } from "./tables.ts";
 
-/** Admitted buyers who have taken nothing yet. */
+/** Maximum number of admitted buyers who have taken nothing yet. */
 const shoppersMax = 5_000;
-/** The share of admitted buyers who buy is estimated as if so many more had all bought. */
+/** Smooths the estimated conversion rate, by assuming this many additional admitted buyers who all bought. */
 const assumedBuyers = 5;
-/** Front-ends report twice a tick. */
+/** A report is fresh for this many ticks. Front-ends report twice per tick. */
 const freshTicks = 2;
 
-/** After this many ticks, the buyers of a front-end that has died have asked at another, or are behind a barrier. */
+/** After this many ticks, the buyers of a front-end that has died have polled another front-end, or are behind a barrier. */
 const reportTicks = (sale: SaleRow): number => shortPauseMax(sale) + 5;
 
 export const step = extendedRecord(
   record("a step of a sale", {
     sale: commandPosition,
-    /** The new threshold, and how many buyers it passes. */
+    /** The new admission threshold, and how many buyers it admits. */
     below: varint(),
     count: varint(),
     hasQueue: boolean,
@@ -51,9 +51,12 @@ type Step = Described<typeof step>;
 interface Watch {
   /** The latest reports, keyed by the front-end's id. */
   readonly reports: Map<number, { readonly tick: number; readonly census: Census }>;
-  /** Who waits. It is kept until the next tick, because anybody may ask for it. A report of a short queue renews it sooner. */
+  /**
+   * The census of waiting buyers. It is cached until the next tick, because anybody may query it. A report of a short
+   * queue refreshes it sooner.
+   */
   queue: Census | undefined;
-  /** Since when this replica has led, and since when reports have come, both without a break. */
+  /** The ticks since which this replica has continuously led, and has continuously received reports. */
   ledSince: number;
   reportedSince: number;
   lastStep: number;
@@ -62,7 +65,7 @@ interface Watch {
   taken: number;
 }
 
-/** Creates the map of watches, which is keyed by the sale's id. */
+/** Creates the leader's state for each sale, keyed by the sale's id. */
 const newWatches = (): Map<number, Watch> => new Map();
 
 function watchOf(market: Market, sale: SaleRow): Watch {
@@ -115,15 +118,19 @@ function shoppersWanted(market: Market, sale: SaleRow, watch: Watch, shoppers: n
   return Math.min(shoppersMax, Math.round(fitting * Math.max(1, learned, idle)));
 }
 
-/** How many more buyers can each take `unitsPerBuyer`. A smaller remainder goes to one buyer, once no other can take it. */
+/**
+ * How many more buyers can each take `unitsPerBuyer`. A smaller remainder goes to one buyer, once no admitted buyer can
+ * take it.
+ */
 function buyersFitting(free: number, promised: number, unitsPerBuyer: number): number {
   const fitting = Math.floor((Math.min(free, shoppersMax * unitsPerBuyer) - promised) / unitsPerBuyer);
   return Math.max(fitting, free > 0 && promised === 0 ? 1 : 0);
 }
 
 /**
- * How many of the ranks can be passed. Those of the last seconds cannot: tickets of these seconds are still being issued, and
- * would be admitted without being counted. Ranks far in the future come from a wrong clock, and must not wait for it.
+ * Counts the ranks that can be admitted. Ranks of the last few seconds cannot, because their tickets are still being
+ * issued, and would be admitted without being counted. Ranks far in the future come from a wrong clock, and are not
+ * held back.
  */
 function countSettled({ time }: Market, { opensAt }: SaleRow, ranks: readonly number[]): number {
   const countBefore = (ms: number): number =>
@@ -140,7 +147,7 @@ function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): St
   if (ticks - watch.lastStep > freshTicks) Object.assign(watch, { ledSince: ticks, reportedSince: ticks });
   if (!hasFreshReport) watch.reportedSince = ticks;
   Object.assign(watch, { lastStep: ticks, queue: undefined });
-  // The threshold would pass the buyers of a missing front-end without counting them, until they have asked at another.
+  // The buyers of a missing front-end would be admitted without being counted, until they have polled another front-end.
   const isIncomplete =
     ticks - watch.reportedSince <= reportTicks(sale) && sale.frontends.some((id) => !watch.reports.has(id));
   const isDeserted = reports.length === 0 && ticks - watch.ledSince > reportTicks(sale);

@@ -1,4 +1,4 @@
-/** In a presale the shop's server admits customers past the queue. Their places in the queue stay as they are. */
+/** In a presale the shop's server lets customers skip the queue. Their places in the queue stay as they are. */
 import { type Described, integer, optional, record, varint } from "../../lib/codec.ts";
 import { equalHash } from "../../lib/hash128.ts";
 import { command, noItems, nothing } from "../../market/core/command.ts";
@@ -14,16 +14,16 @@ import { type Admission, arrivalMax, lotBits } from "../orders/admission.ts";
 import { changeRefusals } from "./replies.ts";
 import { findSale, isPaused, type SaleRow, saleFacts, saleLimits, salesTable } from "./tables.ts";
 
-/** The ticket of an issued admission has the last possible arrival, which no queue reaches within a year. */
+/** A presale ticket is marked by the highest arrival second, which no real queue reaches within a year. */
 export const isIssued = ({ issued }: SaleRow, { arrival }: Pick<Admission, "arrival">): boolean =>
   issued !== undefined && arrival === arrivalMax;
 
 const issuedRow = record("an issued admission", {
   sale: commandPosition,
   lot: varint(),
-  /** A tick. */
+  /** The tick at which the admission expires. */
   expires: varint(),
-  /** The position of the order or the hold that has used it. */
+  /** The position of the order or the hold that has used the admission. */
   position: optional(1, commandPosition),
 });
 type IssuedRow = Described<typeof issuedRow>;
@@ -46,7 +46,7 @@ class IssuedIndex implements TableIndex<IssuedRow> {
   }
 }
 
-/** Each customer's last one, until the sale ends. */
+/** Stores each customer's latest presale admission until the sale ends. */
 export const issuedTable = table({
   name: "issued_admissions",
   since: integritySince,
@@ -54,7 +54,7 @@ export const issuedTable = table({
   row: issuedRow,
   key: ["sale", "lot"],
   index: (rows) => new IssuedIndex(rows),
-  // It may have been used after the backup.
+  // A restore expires the admission, because it may have been used after the backup.
   restored: (row): IssuedRow => ({ ...row, expires: 0 }),
 });
 
@@ -73,7 +73,7 @@ export const issueAdmission = command({
   code: 132,
   since: integritySince,
   from: "client",
-  /** `nonce`: of the sale from whose seed the customer's lot was drawn. */
+  /** `nonce` identifies the sale whose seed produced the customer's lottery number. */
   body: { name: saleFacts.name, nonce: saleFacts.nonce, lot: integer(0, 2 ** lotBits - 1, "a lot") },
   loads: nothing,
   affects: noItems,

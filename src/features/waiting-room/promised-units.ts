@@ -26,8 +26,9 @@ function* recentUses(market: Market, sale: SaleRow): Iterable<number> {
 }
 
 /**
- * The units that open admissions can take, and by which their holds can grow. `shoppers`: the admitted buyers without a purchase
- * whom front-ends report. The reports lack the buyers of a dead front-end, and the log lacks those who were away when admitted.
+ * Counts the units that admitted buyers may still take or add to their holds. `shoppers` counts the admitted buyers
+ * without a purchase whom front-ends report. The reports lack the buyers of a dead front-end, and the log lacks those
+ * who were away when admitted.
  */
 export function promisedUnits(
   market: Market,

@@ -5,7 +5,10 @@ import type { Market } from "../../market/state/market.ts";
 import { type Goods, itemsOf, ticketedItems } from "./stock.ts";
 import { saleLimits } from "./tables.ts";
 
-/** A `unitsPerBuyer` for these goods: their greatest limit, or else `fallback`, but enough for one of each bundle. */
+/**
+ * Suggests a `unitsPerBuyer`: the goods' highest purchase limit, or else `fallback`, and at least enough for any one
+ * bundle.
+ */
 export function proposedUnits(market: Market, goods: Goods, fallback: number): number {
   const items = itemsOf(market, goods);
   const ids = new Set(items.map(({ id }) => id));

@@ -20,7 +20,7 @@ export const saleView = record("a sale's state", {
   waiting: varint(),
   /** The census of the waiting buyers. */
   census: optional(1, census),
-  /** What strangers and buyers see of its goods, if some are hidden. */
+  /** The goods that anonymous callers and buyers see, if some of the sale's goods are hidden. */
   visible: optional(64, record("visible goods", { items: saleFacts.items, products: saleFacts.products })),
 });
 export type SaleView = Described<typeof saleView>;
@@ -48,7 +48,7 @@ function viewOf(market: Market, sale: SaleRow, withCensus: boolean): SaleView {
   };
 }
 
-/** With `report`, a front-end also tells the leader whom it has seen. */
+/** With `report`, a front-end also tells the leader which buyers have polled it. */
 const saleQuery = query({
   kind: "sale",
   code: 100,

@@ -1,11 +1,11 @@
-/** What the commands on sales answer, and show in the feed of changes. */
+/** The replies and feed changes of the commands for sales. */
 import { varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
 import { type SaleFacts, saleFacts, saleFactsRow } from "./tables.ts";
 
-/** `time`: the market's, in Unix milliseconds. */
+/** `time` is the market's time in Unix milliseconds. */
 export const statusOf = (
   { state, opensAt }: SaleFacts,
   time: number,
@@ -35,7 +35,7 @@ export function renderSale(
   });
 }
 
-/** `time`: the market's. */
+/** `time` is the market's time. */
 const fields = { sale: saleFactsRow, time: varint() };
 
 export const saleReply = reply({

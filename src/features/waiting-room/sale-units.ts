@@ -1,4 +1,4 @@
-/** How many units of a sale a purchase has. */
+/** Counts how many of a sale's units a purchase takes. */
 import type { ItemId } from "../../lib/units.ts";
 import { type Item, itemWithId, type Market } from "../../market/state/market.ts";
 import { type SaleRow, saleOfItem } from "./tables.ts";
@@ -9,12 +9,12 @@ interface Line {
   readonly uses?: readonly { readonly id: ItemId; readonly units: number }[] | undefined;
 }
 
-/** A line with what the item uses now. */
+/** Builds a line with the item's current components. */
 export const lineOf = ({ id, links }: Item, quantity = 1): Line => ({ id, quantity, uses: links?.uses });
 
 /**
- * A bundle counts as the sale's units that it uses, and an item of the sale at least as one. Without `unitsPerBuyer`, an item
- * of the sale always counts as one.
+ * A bundle counts as its components that are in the sale. An item that is itself in the sale counts as at least one
+ * unit, and as exactly one without `unitsPerBuyer`.
  */
 export function unitsOfSale(market: Market, sale: SaleRow, lines: readonly Line[]): number {
   const isOfSale = (id: ItemId): boolean => saleOfItem(market, itemWithId(market, id))?.id === sale.id;

@@ -15,15 +15,16 @@ export function itemsOf(market: Market, { items, products }: Goods): readonly It
   return [...new Set([...items.map(({ id }) => itemWithId(market, id)), ...variants])];
 }
 
-/** The sale's items and those that use them, in no particular order. */
+/** The sale's items and the bundles that contain them, in no particular order. */
 export function ticketedItems(market: Market, sale: Goods): readonly Item[] {
   const ids = new Set(itemsOf(market, sale).flatMap(({ id }) => [id, ...(market.users.get(id) ?? [])]));
   return Array.from(ids, (id) => itemWithId(market, id));
 }
 
 /**
- * The items that need the sale's ticket and can be bought. Those that take the fewest shared units come first. The greatest
- * possible count would be an integer packing problem; this order gives one that can be reached, and 0 only if nothing is left.
+ * The items that need the sale's ticket and can be bought. Those that take the fewest shared units come first. The
+ * greatest possible count would be an integer packing problem; this order gives an achievable count, and 0 only if
+ * nothing is left.
  */
 function countedItems(market: Market, sale: Goods, isSold: (item: Item) => boolean): readonly Item[] {
   const shared = ({ links }: Item): number => links?.uses?.reduce((sum, { units }) => sum + units, 0) ?? 0;
@@ -34,7 +35,7 @@ function countedItems(market: Market, sale: Goods, isSold: (item: Item) => boole
   );
 }
 
-/** How many units of the items can be taken together, if each stock has `unitsOf` it. */
+/** Counts the units of the items that can be bought together. `unitsOf` gives the size of each stock. */
 function countUnits(
   market: Market,
   items: readonly Item[],
@@ -55,7 +56,7 @@ function countUnits(
 
 const freeUnits = ({ quantity }: Item): number => quantity;
 
-/** The free units, and the held ones that may come back. Offers are the waiting list's, and do not count. */
+/** The free units, and the held ones that may come back. Waiting-list offers do not count. */
 const unsoldUnits = (market: Market, { id, quantity, held }: Item): number =>
   quantity + held - (indexOf(market, holdsTable).offered.get(id) ?? 0);
 
@@ -86,8 +87,8 @@ export function scarcestOf(
 }
 
 /**
- * What admitted buyers could take now. With `unitsPerBuyer`, they are assumed to choose the items that use the most units, or
- * under the pacing `scarcest` the scarcest item.
+ * Counts the units that admitted buyers could take now. With `unitsPerBuyer`, they are assumed to choose the items that
+ * use the most units, or under the pacing `scarcest` the scarcest item.
  */
 export function unitsOnSale(market: Market, sale: SaleRow): number {
   const items = countedItems(market, sale, (item) => isOnSale(market.items, item, market.time));
@@ -98,7 +99,7 @@ export function unitsOnSale(market: Market, sale: SaleRow): number {
   );
 }
 
-/** What buyers can still hope for, also of items whose sale dates begin later. */
+/** Returns the stock that buyers may still get, including items whose sale dates begin later. */
 export function stockOf(market: Market, sale: Goods): { readonly available: number; readonly held: number } {
   const items = expectedItems(market, sale);
   const available = countUnits(market, items, freeUnits);
@@ -106,5 +107,5 @@ export function stockOf(market: Market, sale: Goods): { readonly available: numb
   return { available, held: Math.max(0, all - available) };
 }
 
-/** How many of a sale's free units would go to others if no queue came first. */
+/** Counts a sale's free units that would go to waiting lists if the sale's queue had no priority. */
 export type UnitsAwaited = (market: Market, sale: Goods) => number;

@@ -20,9 +20,9 @@ import { salesSince } from "../../market/versions.ts";
 import { linkRules } from "../items/link-edit.ts";
 
 export const saleLimits = {
-  /** Sales that have not ended. */
+  /** Maximum number of sales that have not ended. */
   running: 100,
-  /** Beyond this, the oldest ended sale is forgotten. */
+  /** Maximum number of stored sales. Beyond it, the oldest ended sale is deleted. */
   kept: 500,
   /** Maximum number of items in one sale. */
   items: 200,
@@ -31,23 +31,23 @@ export const saleLimits = {
   admissionSecondsMax: 900,
   unitsPerBuyerMax: 1_000_000,
   admittedPerTick: 2_000,
-  /** How long a barrier may last. Every pause of a buyer is shorter. */
+  /** How long a barrier may last. Every polling interval is shorter. */
   barrierTicks: 600,
-  /** Front-ends whose reports count. */
+  /** Maximum number of front-ends whose reports the leader uses. */
   frontends: 256,
-  /** Used admissions of all running sales. */
+  /** Maximum number of used admissions of all running sales. */
   uses: 1_000_000,
-  /** Customers with an issued admission, in all running sales. */
+  /** Maximum number of customers with an issued admission, in all running sales. */
   issued: 250_000,
 } as const;
 
 /** What the API and the feed show of a sale. */
 export const saleFacts = {
-  /** The position of the command that created it. */
+  /** The position of the command that created the sale. */
   id: commandPosition,
   name: text("a sale's name"),
   state: choice(["running", "paused", "ended"]),
-  /** A stored row has the names of its time; see `factsOf`. */
+  /** The stored item names may be outdated. `factsOf` returns the current names. */
   items: list(
     record("an item", { id: existingItemId, name: itemName }),
     0,
@@ -55,19 +55,19 @@ export const saleFacts = {
     "a number of items",
   ),
   products: list(productName, 0, saleLimits.products, "a number of products"),
-  /** Unix milliseconds. */
+  /** When the sale opens, in Unix milliseconds. */
   opensAt: varint(),
   admissionSeconds: integer(
     saleLimits.admissionSecondsMin,
     saleLimits.admissionSecondsMax,
     "an admission's length",
   ),
-  /** Random. The seed follows from it and the market's secret. */
+  /** The lottery's seed is derived from this random value and the market's secret. */
   nonce: hash,
   seedHash: text("a hash"),
-  /** How many waiting buyers the threshold has passed. */
+  /** How many buyers have been admitted from the queue. */
   admitted: varint(),
-  /** How many have used an admission. A running sale's row has 0; see `factsOf`. */
+  /** How many buyers have used an admission. A running sale stores 0, and `factsOf` computes the number. */
   buyers: varint(),
 };
 
@@ -81,7 +81,7 @@ const optionalFields = {
   issued: optional(1, varint()),
   /** How many units one admission can take. */
   unitsPerBuyer: optional(2, unitsPerBuyer),
-  /** Which stock limits the admissions. Absent: the operator has not chosen, and `total` applies. */
+  /** Which stock limits the admissions. If the operator has not chosen, it is absent and `total` applies. */
   pacing: optional(8, pacing),
 };
 
@@ -100,11 +100,14 @@ export const barriersField = { barriers: optional(16, list(barrier, 1)) };
 /** What front-ends know of a sale. */
 const saleFields = {
   ...saleFacts,
-  /** Ascending. Ranks below `below` that no earlier wave has are admitted until the tick `expires`. */
+  /**
+   * The waves of admissions, in ascending order. Each admits the ranks from the previous wave up to `below`, until the
+   * tick `expires`.
+   */
   waves: list(record("a wave", { below: varint(), expires: varint<Ticks>() })),
   /** Whether buyers wait, or admitted ones need the free units, as the leader last saw it. */
   hasQueue: boolean,
-  /** The front-ends that reported buyers at that time. A new leader knows from this whose reports it lacks. */
+  /** The front-ends that reported buyers at the leader's last step. A new leader knows from this whose reports it lacks. */
   frontends: frontendIds,
 };
 
@@ -113,7 +116,7 @@ export const viewedSale = extendedRecord(record("a sale", saleFields), 1, {
   ...barriersField,
 });
 
-/** From these rules on, a sale that a restore has paused is stored as `suspended`. Clients see `paused`. */
+/** From this rules version on, a sale that a restore has paused is stored as `suspended`. Clients see `paused`. */
 const suspendedSince = 9;
 
 const saleRow = extendedRecord(
@@ -140,7 +143,7 @@ export const thresholdOf = ({ waves }: SaleRow): number => waves.at(-1)?.below ?
 export const missedBelow = ({ waves }: SaleRow, ticks: number): number =>
   waves.findLast(({ expires }) => expires <= ticks)?.below ?? 0;
 
-/** How many more ticks the rank is admitted, unless it is not yet or no longer. */
+/** Returns the remaining ticks of the rank's admission, or that the rank is still waiting or has missed its turn. */
 export function standingOf({ waves }: SaleRow, rank: number, ticks: number): number | "waiting" | "missed" {
   const wave = waves.find(({ below }) => rank < below);
   if (wave === undefined) return "waiting";
@@ -150,7 +153,7 @@ export function standingOf({ waves }: SaleRow, rank: number, ticks: number): num
 /** The sales that have not ended. */
 class SaleIndex implements TableIndex<SaleRow> {
   readonly byName = new Map<string, SaleRow>();
-  /** The sales, keyed by an item's id, or by a product's folded name. */
+  /** The sales, keyed by an item's id, or by a product's case-folded name. */
   readonly byGoods = new Map<ItemId | string, SaleRow>();
 
   constructor(rows: readonly SaleRow[]) {
@@ -187,9 +190,10 @@ export const salesTable = table({
   weight: ({ items, waves, barriers = [] }) => 1 + (items.length + waves.length + barriers.length) / 10,
   restored: (sale, { rules, ticks }): SaleRow => ({
     ...sale,
-    // Admissions that were used after the backup are open again, and the operator may have ended the sale since.
+    // A restore pauses the sale: admissions used after the backup are valid again, and the operator may have ended the
+    // sale.
     ...(sale.state === "running" && { state: rules < suspendedSince ? "paused" : "suspended" }),
-    // Buyers may be pausing behind barriers that were added after the backup.
+    // Buyers may be waiting behind barriers that were added after the backup.
     ...(sale.barriers?.some(({ until }) => until > ticks) && {
       barriers: [{ rank: 0, until: asTicks(ticks + saleLimits.barrierTicks) }],
     }),
@@ -220,7 +224,7 @@ const useRow = record("a used admission", {
   rank: varint(),
   /** The customer's tickets with an earlier arrival are void. */
   validFrom: varint(),
-  /** The position of the order or the hold. */
+  /** The position of the order or hold that used the admission. */
   position: commandPosition,
   units: varint(),
 });
@@ -245,7 +249,7 @@ class UseIndex implements TableIndex<UseRow> {
   }
 }
 
-/** Each customer's last use. */
+/** Stores each customer's most recently used admission. */
 export const usesTable = table({
   name: "admissions",
   since: salesSince,

@@ -11,9 +11,9 @@ import { expectedItems, scarcestOf, stockOf, ticketedItems } from "./stock.ts";
 import { type SaleRow, salesTable } from "./tables.ts";
 
 export const bundleWarningsMax = 20;
-/** What is suggested for items without a limit. */
+/** The `unitsPerBuyer` that is suggested for items without a purchase limit. */
 const usualUnits = 2;
-/** A sale is slow if it would last longer at its present pace, with buyers who use all their time. */
+/** A sale is slow if it would last longer than this at its present pace, with buyers who use all their time. */
 const slowSeconds = 3_600;
 
 export const warningRow = record("a warning", {
@@ -25,11 +25,11 @@ export const warningRow = record("a warning", {
     "separate-stocks",
     "slow-pacing",
   ]),
-  /** The sale, or for `bypassed-terms` the used item. */
+  /** The name of the sale, or of the bundle's component for `bypassed-terms`. */
   name: itemName,
   /** The first item that shows the problem. */
   item: itemName,
-  /** A `unitsPerBuyer` that would fit. */
+  /** A suggested `unitsPerBuyer` that would solve the problem. */
   unitsPerBuyer: optional(1, varint()),
 });
 export type Warning = Described<typeof warningRow>;
@@ -46,7 +46,7 @@ function* pacingWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
   if (scarcest === undefined) return;
   const { item, units } = scarcest;
   const { available } = stockOf(market, sale);
-  // A remainder that is too small for one more pack is no separate stock.
+  // A remainder that is too small for one more pack does not count as a separate stock.
   if (available - units < unitsOfSale(market, sale, [lineOf(item)])) return;
   const rounds = available / Math.max(units, unitsPerBuyer);
   if (pacing === undefined) yield { kind: "separate-stocks", name, item: item.name };

@@ -1,6 +1,6 @@
 /**
- * Webhooks: receivers to which front-ends deliver every change. The market remembers how far each receiver is, so that
- * any front-end can continue.
+ * Webhooks: receivers to which front-ends deliver every change. The market remembers each receiver's delivery position,
+ * so that any front-end can continue.
  */
 
 import { checked, list, varint } from "../../lib/codec.ts";
@@ -100,7 +100,7 @@ const resume = command({
   describe: ({ webhook }) => `resume webhook ${webhook}`,
 });
 
-/** Replaces the secret. Only the one that it replaces overlaps, so an overlap that is still running ends. */
+/** Replaces the secret. Only the replaced secret stays valid for the overlap, so any older secret expires immediately. */
 const rotate = command({
   ...ofExisting,
   since: accessSince,

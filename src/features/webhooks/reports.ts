@@ -1,6 +1,7 @@
 /**
- * What front-ends have delivered, and which webhooks they claim. Usually one front-end delivers to a webhook, because it has
- * the claim. Two would do no harm but repeat changes: each begins after `delivered` and continues in order.
+ * What front-ends have delivered, and which webhooks they claim. Usually one front-end delivers to a webhook, because
+ * it has the claim. Two front-ends would only cause duplicate deliveries: each begins after `delivered` and continues
+ * in order.
  */
 import type { Described } from "../../lib/codec.ts";
 import { flag, optional, record, varint } from "../../lib/codec.ts";
@@ -17,7 +18,7 @@ export const webhookReport = record("a report on a webhook", {
   webhook: varint<Position>(),
   /** The receiver has every change up to this position. */
   delivered: varint<Position>(),
-  /** Why the last attempt failed; absent: there was none since the last report, or it succeeded. */
+  /** Why the last attempt failed. It is absent if that attempt succeeded, or if none was made since the last report. */
   error: optional(1, text("an error")),
   /** The receiver wants no more changes. */
   isFinal: flag(2),
@@ -43,7 +44,7 @@ function reported(
   { delivered, accepted, error, isFinal, releases }: WebhookReport,
 ): WebhookRow {
   const rules = webhookRules.of(market);
-  // A delivered change ends the failure before it.
+  // A successful delivery clears the previous failure.
   const earlier = accepted || delivered > row.delivered ? undefined : before;
   let failure = earlier;
   if (error !== undefined) {
@@ -61,7 +62,7 @@ function reported(
   };
 }
 
-/** End the claims of front-ends that have reported nothing for long. */
+/** End the claims of front-ends that have reported nothing for too long. */
 export function endClaims(transaction: Transaction): void {
   const { market } = transaction;
   for (const row of rowsOf(market, webhooksTable).all()) {

@@ -1,4 +1,4 @@
-/** The receivers of changes. */
+/** The table of webhooks, and its limits. */
 import type { Described } from "../../lib/codec.ts";
 import { checked, flag, optional, record, string, varint } from "../../lib/codec.ts";
 import type { Position, Ticks } from "../../lib/units.ts";
@@ -10,9 +10,9 @@ import { journalSince } from "../../market/versions.ts";
 export const webhookRules = ruleSet(
   {
     webhooksMax: 0,
-    /** A front-end loses its claim to a webhook when it has reported nothing for so long. */
+    /** A front-end loses its claim to a webhook when it has reported nothing for this many ticks. */
     webhookClaimTicks: 15,
-    /** How long a change is tried again before its webhook has failed. */
+    /** How long a delivery is retried before the webhook is marked as failed. */
     webhookRetryTicks: 3 * 24 * 60 * 60,
   },
   { [journalSince]: { webhooksMax: 20 } },
@@ -26,13 +26,13 @@ export const webhookUrl = checked(string, (url) =>
 );
 
 export const webhookRow = record("a webhook", {
-  /** The position of the command that added it. */
+  /** The position of the command that added the webhook. */
   id: commandPosition,
   url: webhookUrl,
   at: varint(),
   /** The receiver has every change up to this position. */
   delivered: varint<Position>(),
-  /** The front-end that delivers, and the tick from which on another one may. Absent: none does. */
+  /** The delivering front-end, if any, and the tick from which another front-end may take over. */
   claim: optional(1, record("a claim", { frontend: varint(), until: varint<Ticks>() })),
   /** Present while a change cannot be delivered. */
   failure: optional(
@@ -47,13 +47,13 @@ export const webhookRow = record("a webhook", {
       isFinal: flag(1),
     }),
   ),
-  /** The latest change of the secret. A secret is known by the position of the command that made it. */
+  /** The latest change of the secret. A secret is identified by the position of the command that made it. */
   rotation: optional(
     4,
     record("a rotation", {
       current: commandPosition,
       previous: commandPosition,
-      /** Unix milliseconds. Until then, deliveries are signed with both secrets. */
+      /** Until this time, in Unix milliseconds, deliveries are signed with both secrets. */
       overlapEndsAt: varint(),
     }),
   ),
@@ -91,7 +91,8 @@ export const webhooksTable = table({
     const isNewer = rows.some((row) => Math.max(row.id, row.delivered, currentSecret(row)) > position);
     return isNewer ? "a webhook is newer than the state" : undefined;
   },
-  // It waits until it is resumed: the restored market may be a copy, and the original may still deliver to the receiver.
+  // A restore stops the webhook until it is resumed: the restored market may be a copy, and the original may still
+  // deliver to the receiver.
   restored: ({ claim: _, ...row }, { ticks: tick }, at) => ({
     ...row,
     failure: { error: restoredError, tick, at, isFinal: true },

@@ -34,7 +34,7 @@ function report(
     .find(({ id }) => id === given.webhook);
 }
 
-test("a webhook begins at its own command, and what was delivered never goes back", () => {
+test("a webhook's delivery position starts at its creation and never decreases", () => {
   const shop = openShop();
   const webhook = add(shop, 0);
   assert.deepEqual(webhook, { id: position(3), url, at, delivered: position(3) });
@@ -81,7 +81,7 @@ test("a webhook fails when a change could not be delivered for three days, and c
   assert.deepEqual(report(shop, 1, { webhook, error })?.failure, failing);
   shop.run([tick, tick]);
   assert.deepEqual(report(shop, 1, { webhook, error })?.failure, failing);
-  // A delivered change begins a new count.
+  // A successful delivery restarts the retry period.
   assert.deepEqual(report(shop, 1, { webhook, error, delivered: position(4) })?.failure, {
     ...failing,
     tick: 2,
@@ -97,7 +97,7 @@ test("a webhook fails when a change could not be delivered for three days, and c
   assert.equal(report(shop, 1, { webhook, error, isFinal: true })?.failure?.isFinal, true);
 });
 
-test("an accepted change ends a failure, even if others of its position are still to be delivered", () => {
+test("one delivered change clears a webhook's failure, even if more changes at that position are pending", () => {
   const shop = openShop();
   const webhook = add(shop, 0).id;
   const error = "status 500";
@@ -108,7 +108,7 @@ test("an accepted change ends a failure, even if others of its position are stil
   assert.deepEqual([recovered?.failure, recovered?.delivered], [undefined, webhook]);
 });
 
-test("a rotation replaces the secret, overlaps only the one before it, and changes nothing else", () => {
+test("rotating a webhook's secret keeps only the previous secret valid, and changes nothing else", () => {
   const shop = openShop();
   const webhook = add(shop, 0).id;
   const rotation = (sequence: number, overlapSeconds: number, id = webhook): Command => {
@@ -132,7 +132,7 @@ test("a rotation replaces the secret, overlaps only the one before it, and chang
   assert.equal(requiredRules(rotation(5, 0)), 6);
 });
 
-test("webhooks are limited, removed once, and unknown to older rules", () => {
+test("webhooks are limited in number, can be removed only once, and are unavailable under older rules", () => {
   const shop = openShop();
   for (let i = 0; i < 20; i++) add(shop, i);
   const more: Command = { kind: "add-webhook", id: inSession(20), url };

@@ -1,6 +1,6 @@
 /**
- * Who made a command, and why. Any command may be wrapped in this. If it changes something, the journal records the actor
- * at the same position, and the feed shows it with each of these changes.
+ * An actor says who sent a command, and why. Any command may carry one. If the command changes something, the journal
+ * records the actor at the same position, and the feed shows it with each of these changes.
  */
 import type { ByteWriter } from "../../lib/bytes.ts";
 import { type Codec, type Described, flag, optional, record, type ValueOf, varint } from "../../lib/codec.ts";
@@ -11,7 +11,7 @@ import { type ChangeRow, change } from "./change.ts";
 /** `id` is 0 for a credential that the market does not store. */
 const actingKey = record("a key", { id: varint(), name: text("a key's name") });
 
-/** Only a restore sets this: the command repeats what a related market first did at this position. */
+/** Only a restore sets this: the position at which the original market executed the command that is now reapplied. */
 const carriedFrom = optional(8, varint<Position>());
 
 export const actor = record("an actor", {
@@ -23,17 +23,17 @@ export const actor = record("an actor", {
 });
 export type Actor = Described<typeof actor>;
 
-/** No command has this code. */
+/** This byte marks an actor prefix. No command uses it as its code. */
 export const actorCode = 0xff;
 
-/** What goes before the command's own bytes. */
+/** Writes the actor prefix, which precedes the command's own bytes. */
 export function writeActor(writer: ByteWriter, by: Actor | undefined): void {
   if (by === undefined) return;
   writer.u8(actorCode);
   actor.write(writer, by);
 }
 
-/** Commands with or without an actor. */
+/** Extends a command codec with an optional actor prefix. */
 export function withActors<C extends { readonly by?: Actor }>(command: Codec<C>): Codec<C> {
   return {
     write(writer, value) {
@@ -48,15 +48,15 @@ export function withActors<C extends { readonly by?: Actor }>(command: Codec<C>)
   };
 }
 
-/** Accompanies the other changes of its position, and is not shown as a change of its own. */
+/** Records the actor of the other changes at its position. The feed does not show it as a separate change. */
 export const acted = change({
   kind: "acted",
   code: 11,
   fields: {
     key: optional(1, actingKey),
-    /** The buyer is the customer of the other changes, and is erased there. */
+    /** Only a flag is stored. The buyer's name is the customer in the command's other changes, where it can be erased. */
     isBuyer: flag(2),
-    /** `reference` is the note. `customer` is that of the order that it is about, and erasing the customer erases both. */
+    /** `reference` contains the note's text. `customer` is the affected order's customer, whose erasure removes both fields. */
     note: optional(
       4,
       record("a note", {

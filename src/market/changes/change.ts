@@ -13,21 +13,21 @@ export interface AnyChange {
   readonly kind: string;
 }
 
-/** A row that may name a customer. The position of the command that made it identifies it. */
+/** A row that may name a customer. The position of the command that created the row is its id. */
 export interface PersonalRow {
-  /** The reference of a payment, if that is not the row's own. */
+  /** The payment's reference, if it differs from the row's reference. */
   readonly payment?: string;
   readonly position: Position;
-  /** If it continues an earlier row: the position of the first. */
+  /** The position of the original row, if this row replaces an earlier one. */
   readonly rank?: Position;
   readonly customer?: string;
   readonly reference?: string;
 }
 
 export interface ShownChange {
-  /** Tells the change from others of its kind at the same position. */
+  /** Distinguishes the change from others of its kind at the same position. */
   readonly number: number;
-  /** Its own fields as JSON, without braces. */
+  /** The change's own fields as JSON, without braces. */
   readonly details?: string;
 }
 
@@ -42,15 +42,18 @@ interface ChangeBehaviour<T> {
   /** The field that has a `PersonalRow`, if there is one. Filters and erasure use it. */
   readonly personal: string | undefined;
   movements(change: T): readonly StockMovement[];
-  /** How the feed shows it. */
+  /** Renders the change for the feed. */
   show(change: T, renderer: Renderer, row: ShownRow): ShownChange;
   /** Fields that the feed adds to an order of the same command, as JSON without braces. */
   orderFields?(change: T): string | undefined;
-  /** It follows from the other changes of its position. The feed shows it after them, and without their actor. */
+  /**
+   * Set if the change results from stock that its command freed. The feed shows it after the command's other changes,
+   * without an actor.
+   */
   readonly followsStockRelease?: true;
-  /** The caller asked for it, so the feed shows the actor despite `followsStockRelease`. */
+  /** Set if the caller requested the change. The feed then shows the actor despite `followsStockRelease`. */
   readonly keepsActor?: true;
-  /** A random id by which the store finds its row of the journal. */
+  /** A random id by which the store finds the change's journal row. */
   key?(change: T): Hash128;
 }
 
@@ -87,7 +90,7 @@ export interface ChangeRow<Change = AnyChange> {
   readonly changes: readonly Change[];
 }
 
-/** The changes of one kind in rows of the journal, each with its row. */
+/** Returns the changes of one kind from these journal rows, each paired with its row. */
 export function changesIn<T extends AnyChange>(
   journal: Iterable<JournalRow>,
   { name }: ChangeKind<T>,

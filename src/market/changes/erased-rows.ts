@@ -1,4 +1,4 @@
-/** Rows without a customer's name and references, and the change from which every store learns what to erase. */
+/** Removes a customer's name and references from rows, and declares the change that tells every store what to erase. */
 import { list, type ValueOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import type { OrderChanges } from "../tables/rows.ts";
@@ -11,7 +11,7 @@ export const customerErased = change({
     orders: list(varint<OrderNumber>()),
     /** The positions of the erased rows of all personal tables, not only of holds. */
     holds: list(varint<Position>()),
-    /** The positions of the rows of the journal that show these rows. */
+    /** The positions of the journal rows that contain copies of the erased rows. */
     changes: list(varint<Position>()),
   },
   personal: undefined,
@@ -24,7 +24,7 @@ export const customerErased = change({
 
 export interface Erasure {
   readonly orders: readonly OrderNumber[];
-  /** See `customerErased`. */
+  /** The positions of the erased rows, as `customerErased` records them. */
   readonly rows: ReadonlySet<Position>;
   readonly changes: readonly Position[];
 }
@@ -90,7 +90,7 @@ export function personalRow(schema: PersonalFields, of: AnyChange): PersonalRow 
   return field === undefined ? undefined : personalRowAt(of, field);
 }
 
-/** The row of the journal without the texts of the personal rows at these positions. */
+/** Returns the journal row with the customer's texts erased from the personal rows at these positions. */
 export function journalWithout(
   schema: PersonalFields,
   row: JournalRow,

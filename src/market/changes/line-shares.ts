@@ -1,6 +1,7 @@
 /**
- * Spreads discounts and taxes over an order's lines in integers. Products of two amounts exceed 2^53, and are computed as
- * BigInt. The back office uses this file too, so it must import no codec: those compile code, which the page's policy forbids.
+ * Spreads discounts and taxes over an order's lines in integers. Products of two amounts exceed 2^53, and are computed
+ * as BigInt. The back office uses this file too, so it must import no codec: codecs generate code, which the page's
+ * Content Security Policy forbids.
  */
 import type { Adjustment } from "../tables/order-details.ts";
 import type { OrderRow } from "../tables/rows.ts";
@@ -10,7 +11,10 @@ export const sum = (values: readonly number[]): number => values.reduce((total, 
 export const charged = (adjustments: readonly Adjustment[] = []): number =>
   sum(adjustments.map(({ amountMinor, included }) => (included ? 0 : amountMinor)));
 
-/** The largest remainder method. Ties go to the lower index. Unless the amount is 0, some weight must be positive. */
+/**
+ * Splits an amount by weight, using the largest remainder method. Ties go to the lower index. Unless the amount is 0,
+ * some weight must be positive.
+ */
 export function spread(amount: number, weights: readonly number[]): readonly number[] {
   if (amount === 0) return weights.map(() => 0);
   const total = BigInt(sum(weights));
@@ -30,13 +34,13 @@ export interface PricedLines extends Pick<OrderRow, "details"> {
 interface LineAmounts {
   /** The line's price after discounts. */
   readonly discounted: number;
-  /** Its part of the taxes that were added to the whole order. */
+  /** The line's share of the taxes that were added to the whole order. */
   readonly orderTax: number;
-  /** What it has cost after discounts and taxes. */
+  /** The amount paid for the line, after discounts and taxes. */
   readonly share: number;
 }
 
-/** Fees belong to no line. Neither does the shipping, with its own discounts and taxes. */
+/** Returns each line's amounts. They exclude fees, and shipping with its discounts and taxes. */
 export function lineAmounts({ lines, details }: PricedLines): readonly LineAmounts[] {
   const amountOf = (kind: Adjustment["kind"], line?: number): number =>
     charged(details?.adjustments?.filter((each) => each.kind === kind && each.line === line && !each.of));
@@ -57,7 +61,7 @@ export function lineAmounts({ lines, details }: PricedLines): readonly LineAmoun
 export const lineShares = (order: PricedLines): readonly number[] =>
   lineAmounts(order).map(({ share }) => share);
 
-/** The part of a line's share that falls on `quantity` of its `ordered` units, after `before` others were returned. */
+/** Returns the amount paid for `quantity` of a line's `ordered` units, given that `before` units were already returned. */
 export function shareOfUnits(share: number, ordered: number, before: number, quantity: number): number {
   const ofFirst = (units: number): number => Number((BigInt(share) * BigInt(units)) / BigInt(ordered));
   return ofFirst(before + quantity) - ofFirst(before);

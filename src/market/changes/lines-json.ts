@@ -8,7 +8,7 @@ interface CachedLine extends OrderLine {
   readonly text: string;
 }
 
-/** Each line has one possible slot, and replaces what is there. With short names a full cache takes 2 MB. */
+/** The cache is direct-mapped: each line has one possible slot. With short names a full cache takes 2 MB. */
 const slots = 8_192;
 /** The distance between the slots of one item's quantities. It is odd, so that all slots are used. */
 const quantityStride = 1_031;

@@ -54,7 +54,7 @@ test("discounts and taxes are spread by value and largest remainder", () => {
   }
 });
 
-test("returns of single units add up to the line's share", () => {
+test("refunds for single returned units add up to the amount paid for the line", () => {
   const order = orderOf([40], [discount(20)], 3);
   const lines = [{ line: 0, id, quantity: 1 }];
   const returns: ReturnRow[] = [];

@@ -11,7 +11,7 @@ type PricedOrder = Pick<OrderRow, "lines" | "totalMinor" | "details">;
 export const grandTotal = ({ totalMinor, details }: PricedOrder): number =>
   totalMinor + charged(details?.adjustments);
 
-/** Why these goods cannot have these adjustments. */
+/** Returns the problem if the adjustments are invalid for these lines. */
 export function adjustmentsProblem(
   { lines, totalMinor }: Pick<OrderRow, "lines" | "totalMinor">,
   adjustments: readonly Adjustment[],
@@ -24,7 +24,7 @@ export function adjustmentsProblem(
   return Number.isSafeInteger(totalMinor + charges) ? undefined : "total-too-large";
 }
 
-/** What a return has refunded. A row without an amount has refunded the price of its units. */
+/** Returns the amount that a return refunded. If the row stores no amount, it is the price of the returned units. */
 export const refundOfReturn = (
   order: Pick<OrderRow, "lines">,
   { lines, refundMinor }: Pick<ReturnRow, "refundMinor"> & { readonly lines: LineQuantities },
@@ -37,7 +37,7 @@ export interface RefundStep extends RefundTarget, Pick<ReturnRow, "position" | "
   readonly kind: "return" | "refund" | "cancellation" | "reversal";
   /** An order numbers its refunds from 1. A reversal has the id of the refund that it reverses. */
   readonly refundId: number;
-  /** Negative for a reversal. */
+  /** The refunded amount, which is negative for a reversal. */
   readonly refundMinor: number;
   readonly lines?: LineQuantities;
   readonly texts?: { readonly reference?: string };
@@ -72,11 +72,11 @@ export function refundSteps({
 
 export const refundedTotal = (history: OrderHistory): number => totalOf(refundSteps(history));
 
-/** What is left of the payment. */
+/** Returns the amount that can still be refunded. */
 export const refundable = (history: OrderHistory): number =>
   grandTotal(history.order) - refundedTotal(history);
 
-/** What a further return of these units refunds, unless the shop names an amount. No line may be listed twice. */
+/** Returns the default refund for returning these units. No line may be listed twice. */
 export function defaultRefund(history: OrderHistory, lines: LineQuantities): number {
   const { order, returns = [] } = history;
   const shares = lineShares(order);

@@ -25,7 +25,7 @@ export function remainingUnits(
 
 type Positioned = { readonly position: Position };
 
-/** Leaves out empty lists. */
+/** Extracts an order's cancellation, returns and events, omitting empty lists. */
 function changesOf({ cancellation, returns, events }: Required<OrderChanges>): OrderChanges {
   return { cancellation, ...(returns.length > 0 && { returns }), ...(events.length > 0 && { events }) };
 }
@@ -38,7 +38,7 @@ function withLaterRows<Row extends Positioned>(
   return [...known, ...later.filter(({ position }) => position > last)];
 }
 
-/** The state after further changes, of which the state may have some already. */
+/** Returns the order's state after further changes. Changes that the state already includes are skipped. */
 export function withLaterChanges(
   state: OrderState,
   { cancellation, returns = [], events = [] }: Partial<OrderChanges>,
@@ -54,7 +54,7 @@ export function withLaterChanges(
   };
 }
 
-/** The changes up to a position; all if it is undefined. */
+/** Returns the changes up to a position, or all changes if the position is undefined. */
 export function changesAsOf(changes: OrderChanges, asOf: Position | undefined): OrderChanges {
   const { cancellation, returns, events } = changes;
   const isLater = (row: Positioned | undefined): boolean =>
@@ -74,7 +74,7 @@ export function returnsIn(journal: readonly JournalRow[]): readonly ReturnRow[] 
   });
 }
 
-/** The units of each line that the buyer still has, with what they took. */
+/** The units of each line that the buyer still has, with their components and locations. */
 export function remainingLines(
   order: OrderRow,
   changes: Pick<OrderChanges, "returns" | "events">,

@@ -39,7 +39,7 @@ const giveBack = (at: number, fulfilled?: true): ReturnRow => ({
   lines: [{ ...unit, ...(fulfilled && { fulfilled }) }],
 });
 
-test("fulfilments, their undoing and returns each concern the units of the right location", () => {
+test("shipping, undoing a shipment and returning each affect the units of the correct location", () => {
   const cases: readonly [
     Omit<OrderHistory, "order">,
     state: string | undefined,

@@ -1,7 +1,7 @@
 /**
- * Which units of an order are shipped, and which the buyer still has. A line's units are numbered, because they may come
- * from different locations. A fulfilment takes the lowest unshipped units, first those that are booked at its location.
- * A return takes the highest units of their state.
+ * Which units of an order are shipped, and which the buyer still has. A line's units are numbered, because they may
+ * come from different locations. A fulfilment takes the lowest unshipped units, first those that are booked at its
+ * location. A return takes the highest of the shipped or unshipped units.
  */
 import { present } from "../../lib/assert.ts";
 import { joinLines, type LinePart, type OrderLine, partsOf, sliceLine } from "../tables/order-line.ts";
@@ -11,7 +11,7 @@ import type { OrderHistory, OrderRow } from "../tables/rows.ts";
 interface UnitRange {
   readonly start: number;
   readonly end: number;
-  /** The id of the fulfilment that has shipped them. */
+  /** The id of the fulfilment that has shipped these units. */
   readonly fulfillment?: number;
 }
 
@@ -28,7 +28,7 @@ export interface LineUnits {
 export const countUnits = (ranges: Ranges): number =>
   ranges.reduce((sum, { start, end }) => sum + end - start, 0);
 
-/** The lowest `count` units, and the others. */
+/** Splits the ranges into the lowest `count` units and the rest. */
 export function splitUnits(ranges: Ranges, count: number): readonly [low: Ranges, high: Ranges] {
   const low: UnitRange[] = [];
   const high: UnitRange[] = [];
@@ -126,13 +126,13 @@ export function orderUnits({
   return all;
 }
 
-/** These units of the order's line, with what they took. */
+/** Returns a line that contains only these units, with their components and locations. */
 export function lineOfUnits(order: OrderRow, line: number, ranges: Ranges): OrderLine {
   const whole = present(order.lines[line], "a line of the order");
   return joinLines(ranges.map(({ start, end }) => sliceLine(whole, start, end)))[0] ?? sliceLine(whole, 0, 0);
 }
 
-/** What these units of the order's line commit while they are not shipped. */
+/** Returns the stock that stays committed to these units until they are shipped. */
 export function committedParts(order: OrderRow, line: number, ranges: Ranges): readonly LinePart[] {
   const items = order.details?.shipping?.find((each) => each.line === line)?.items;
   if (items === undefined || ranges.length === 0) return [];
@@ -141,7 +141,7 @@ export function committedParts(order: OrderRow, line: number, ranges: Ranges): r
     .map(({ id, quantity, location }) => ({ id, quantity, ...(location !== undefined && { location }) }));
 }
 
-/** All that the order has committed, before any cancellation. */
+/** Returns all stock that is still committed to the order, ignoring any cancellation. */
 export function stillCommitted(history: OrderHistory): readonly LinePart[] {
   if (history.order.details?.shipping === undefined) return [];
   return orderUnits(history).flatMap(({ unfulfilled }, line) =>
@@ -152,7 +152,10 @@ export function stillCommitted(history: OrderHistory): readonly LinePart[] {
 export const fulfillmentStates = ["unfulfilled", "partial", "fulfilled"] as const;
 export type FulfillmentState = (typeof fulfillmentStates)[number];
 
-/** Undefined if the order is cancelled, or if nothing was shipped and nothing is left to ship. */
+/**
+ * Returns the shipping status, or undefined if the order is cancelled, or if nothing was shipped and nothing is left to
+ * ship.
+ */
 export function fulfillmentOf(history: OrderHistory): FulfillmentState | undefined {
   const shipping = history.order.details?.shipping;
   if (shipping === undefined || history.cancellation !== undefined) return undefined;

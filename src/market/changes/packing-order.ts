@@ -1,4 +1,4 @@
-/** An order as packers see it. Its fields are listed one by one, so that no amount can reach them. */
+/** An order as packers see it. Its fields are listed one by one, so that packers never see an amount of money. */
 import { defaultLocation } from "../items/item-stock.ts";
 import type { OrderHistory } from "../tables/rows.ts";
 import { shownMetadata } from "../values/metadata.ts";
@@ -7,7 +7,10 @@ import { grandTotal, refundable } from "./order-amounts.ts";
 import { committedParts, fulfillmentOf, orderUnits } from "./order-units.ts";
 import { currentMetadata, shownFulfillments, shownUnits } from "./shown-order.ts";
 
-/** Whether the buyer has got the whole payment back. A free order has not, and a gift still ships after an exchange of the rest. */
+/**
+ * Whether the buyer has got the whole payment back. This is false for a free order, and for a free gift whose order was
+ * otherwise exchanged.
+ */
 export function isFullyRefunded(history: OrderHistory): boolean {
   const { order, returns = [] } = history;
   if (grandTotal(order) === 0 || refundable(history) > 0) return false;
@@ -16,7 +19,7 @@ export function isFullyRefunded(history: OrderHistory): boolean {
   return openParts(history).some(({ line }) => shares[line] !== 0);
 }
 
-/** What the unshipped units take from the shelves, at the locations where they are booked. */
+/** Returns the stock that the unshipped units need, at the locations where they are booked. */
 function openParts(history: OrderHistory) {
   const { order, cancellation } = history;
   const units = cancellation ? [] : orderUnits(history);

@@ -35,7 +35,7 @@ export const taxesOf = ({ details }: Pick<PricedLines, "details">): readonly Tax
     amountMinor: amountOf(group),
   }));
 
-/** No amount is negative. */
+/** One part of a payment. None of its amounts is negative. */
 export interface PaymentPart {
   readonly kind: "goods" | "shipping" | "fee";
   /** The amount after the discount, with all taxes. */
@@ -69,7 +69,7 @@ export function paymentParts(order: PricedLines): readonly PaymentPart[] {
   const includedWeights =
     [paidOf(lines), paidOf(parts)].find((weights) => sum(weights) > 0) ??
     order.lines.map(({ quantity }) => quantity);
-  // Each label is spread over what the earlier labels have left, so that both the labels and the lines add up.
+  // Each tax is spread over the amounts that earlier taxes left, so that the totals per tax and per line are both exact.
   let unlabelled = amounts.map(({ orderTax }) => orderTax);
   for (const group of groupTaxes(adjustments)) {
     const byPart = Map.groupBy(group, ({ line, of }) => (of === undefined ? line : lines.length));

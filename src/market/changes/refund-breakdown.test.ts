@@ -25,7 +25,7 @@ const returned = (line: number, refundMinor: number) =>
 const refund = (refundMinor: number, target = {}) => ({ kind: "refund", refundMinor, ...target }) as const;
 const partsOf = ({ taxes: _, ...parts }: Breakdown): number[] => Object.values(parts);
 
-/** Each step is followed by its goods, discount, shipping, fee and taxes. */
+/** Each case lists a refund step, followed by its expected goods, discount, shipping, fee and taxes. */
 function assertBreakdowns(
   order: PricedLines,
   ...cases: readonly (readonly [Omit<Step, "refundId">, string])[]
@@ -46,7 +46,7 @@ const twoRates = orderOf(
   [shipping, tax("A", 400, { line: 0 }), tax("B", 100, { line: 1 }), tax("A", 100, { of: "shipping" })],
 );
 
-test("a refund gives back the taxes of what it is for", () => {
+test("a refund includes the taxes of the refunded parts", () => {
   assertBreakdowns(
     twoRates,
     [refund(510), "400 0 50 0 A=50 B=10"],
@@ -58,7 +58,7 @@ test("a refund gives back the taxes of what it is for", () => {
   );
 });
 
-test("the correction of a reversed return is for the returned units", () => {
+test("a refund that replaces a return's reversed refund is attributed to the returned units", () => {
   assertBreakdowns(
     twoRates,
     [returned(1, 1650), "1000 0 500 0 A=100 B=50"],
@@ -106,7 +106,7 @@ const adjustment = fc.oneof(
 );
 type Wish = readonly [amount: number, returnedLine: number, target: object, reverses: boolean];
 
-/** Makes possible steps of the wishes, and cancels the order. */
+/** Turns the random requests into valid refund steps, and ends with a cancellation. */
 function stepsOf(paid: number, wishes: readonly Wish[]): readonly Step[] {
   const [steps, standing]: [Step[], Step[]] = [[], []];
   const left = (): number => paid - sum(steps.map(({ refundMinor }) => refundMinor));

@@ -26,10 +26,10 @@ interface Portion extends PaymentPart {
   readonly from: PaymentPart;
 }
 
-/** The most that a refund takes from each of some parts, before it turns to others. */
+/** The maximum that a refund takes from each preferred part of the payment, before it takes from other parts. */
 type Limits = ReadonlyMap<PaymentPart, number>;
 
-/** Adds its breakdown to each of an order's steps, which must be complete and in sequence. */
+/** Adds a breakdown to each refund step of an order. The list of steps must be complete and in order. */
 export function withBreakdowns<Given extends Step>(
   order: PricedLines,
   steps: readonly Given[],
@@ -55,7 +55,7 @@ function breakdownOf(portions: readonly Portion[], taxes: readonly Tax[]): Break
   };
 }
 
-/** Deducts `scale` of each of `amounts` from the part. */
+/** Deducts each of `amounts` from the part, after applying `scale` to it. */
 function deduct(from: PaymentPart, amounts: PaymentPart, scale: (amount: number) => number): Portion {
   const [paid, discount, taxes] = [scale(amounts.paid), scale(amounts.discount), amounts.taxes.map(scale)];
   from.paid -= paid;
@@ -64,7 +64,7 @@ function deduct(from: PaymentPart, amounts: PaymentPart, scale: (amount: number)
   return { from, kind: from.kind, paid, discount, taxes };
 }
 
-/** Takes a fraction of all that the part has left. Halves are rounded up. */
+/** Takes a fraction of each remaining amount of the part. Halves are rounded up. */
 function takeFraction(part: PaymentPart, numerator: number, denominator: number): Portion {
   const [times, by] = [BigInt(numerator), BigInt(denominator)];
   return deduct(part, part, (amount) => Number((2n * BigInt(amount) * times + by) / (2n * by)));
@@ -96,7 +96,7 @@ class Balance {
     const { kind, refundId, refundMinor } = step;
     if (kind === "reversal") return this.#reverse(refundId);
     const portions = kind === "return" ? this.#return(step) : this.#refund(step);
-    // A part that was free still has its price and its discount. They go with the last of the money.
+    // A fully discounted part still has a price and a discount. They are attributed to the final refund.
     if (kind === "cancellation" || (refundMinor > 0 && sum(paidOf(this.#parts)) === 0))
       portions.push(...this.#parts.map((part) => takeFraction(part, 1, 1)));
     this.#portions.set(refundId, portions);

@@ -59,7 +59,7 @@ test("an order of one item also shows its name, quantity and price at the top le
   });
 });
 
-test("an order of lines shows them only as lines, and its reference and customer", () => {
+test("an order with several lines shows its lines, reference and customer, but no top-level item", () => {
   const row: OrderRow = { ...single, shape: "lines", reference: 'r"1\\', customer: "🦊\u2028" };
   const state = { order: row, cancellation: undefined };
   const shown = JSON.parse(createRenderer("JPY").order(state)) as Record<string, unknown>;
@@ -70,7 +70,7 @@ test("an order of lines shows them only as lines, and its reference and customer
   for (const field of ["name", "quantity", "price"]) assert.ok(!(field in shown));
 });
 
-test("a cancelled order says so and when; the reply to a repeated order does not", () => {
+test("a cancelled order shows its status and cancellation time, but the reply to a retried order does not", () => {
   const renderer = createRenderer("USD");
   const cancellation = { order: single.number, position: position(90), at: single.at + 1_000 };
   const shown = JSON.parse(renderer.order({ order: single, cancellation })) as Record<string, unknown>;

@@ -18,11 +18,11 @@ type Purchase = Pick<OrderRow, "shape" | "lines" | "totalMinor" | "reference" | 
 /** Who reads a reply. Only `staff` sees hidden items. */
 export type Audience = "staff" | "public" | "public-without-figures";
 
-/** Renders for one market, at first for its staff. */
+/** Renders JSON for one market. The default audience is its staff. */
 export interface Renderer {
   /** The currency of all prices. */
   readonly currency: string;
-  /** Its decimals. */
+  /** The number of decimal places of the currency. */
   readonly digits: number;
   /** The value of `data` for an order that was placed. */
   placed(order: OrderRow, secret?: string, current?: Partial<OrderState>): string;
@@ -30,14 +30,14 @@ export interface Renderer {
   order(state: OrderState): string;
   /** The value of `data` for an item. */
   item(item: ItemRow): string;
-  /** The fields that orders share with what may become one, without braces. */
+  /** Renders the fields that orders and holds share, as JSON without braces. */
   purchase(purchase: Purchase): string;
   for(audience: Audience): Renderer;
 }
 
 const plainText = /^[\x20\x21\x23-\x5b\x5d-\x7e]*$/;
 
-/** A JSON string. Most texts need no escaping, and testing for that is faster than the serialiser. */
+/** Quotes a text as a JSON string. Most texts need no escaping, and testing for that is faster than the serialiser. */
 function quoted(text: string): string {
   return plainText.test(text) ? `"${text}"` : JSON.stringify(text);
 }
@@ -48,7 +48,7 @@ function furtherFields(fields: object): string {
   return text === "" ? "" : `,${text}`;
 }
 
-/** `countedSince` is for the market alone. */
+/** Omits `countedSince`, which is internal. */
 export function shownTerms({ countedSince: _, ...terms }: StoredTerms = {}): object {
   const shown = Object.entries(terms).map(([name, value]) => [
     name,
@@ -105,7 +105,7 @@ function audienceRenderer(currency: string, digits: number, audience: Audience):
   const money = quoted(currency);
   let lastAt = Number.NaN;
   let lastIso = "";
-  // Everything that one log entry did has the same time.
+  // The last result is cached, because all changes of one log entry have the same time.
   const iso = (at: number): string => {
     if (at !== lastAt) {
       lastAt = at;

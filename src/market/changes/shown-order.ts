@@ -1,4 +1,4 @@
-/** The fields of the API's JSON that an order has only with details or later changes. Undefined ones are left out. */
+/** Builds an order's optional JSON fields, which come from its details and later changes. Undefined fields are omitted. */
 import { eventsOfKind, type RecordedEvent } from "../tables/order-events.ts";
 import type { OrderHistory, ReturnRow } from "../tables/rows.ts";
 import { type Metadata, shownMetadata } from "../values/metadata.ts";
@@ -13,7 +13,10 @@ const ifAny = <T>(all: readonly T[]): readonly T[] | undefined => (all.length ==
 export const currentMetadata = (history: OrderHistory): Metadata | undefined =>
   (eventsOfKind(history, "order-changed").at(-1)?.texts ?? history.order.details)?.metadata;
 
-/** The customer with whom the current metadata is erased. An erasure may reach the order before it reaches the last change. */
+/**
+ * Returns the customer whose erasure removes the current metadata. An erasure may process the order before its last
+ * metadata change.
+ */
 export const metadataOwner = (history: OrderHistory): string | undefined =>
   history.order.customer ?? eventsOfKind(history, "order-changed").at(-1)?.texts.customer;
 
@@ -76,7 +79,7 @@ export function shownFulfillments(history: OrderHistory): readonly object[] | un
   }));
 }
 
-/** The further fields of each line. */
+/** Returns the optional JSON fields of each line. */
 export function shownUnits(history: OrderHistory): readonly object[] {
   const shipping = new Set(history.order.details?.shipping?.map(({ line }) => line));
   return orderUnits(history).map(({ unfulfilled, fulfilled }, line) =>

@@ -184,8 +184,8 @@ function recordActor(
 }
 
 /**
- * If the journal's last row says nothing but that this key has acted, the current command shares its entries. The store
- * then copies and serialises them once for all orders of a batch.
+ * If the journal's last row records only this same actor, the current command reuses that row's list of changes. The
+ * store then copies and serialises the list once for all orders of a batch.
  */
 function repeatActor({ market, at, journal }: Transaction, key: NonNullable<Actor["key"]>): boolean {
   const { entries = [] } = journal.at(-1) ?? {};

@@ -67,7 +67,7 @@ test("replies and rows of every kind are the same after encoding and decoding", 
   fc.assert(
     fc.property(commands, (list) => {
       const shop = openShop();
-      // Most generated cancellations refer to no existing order.
+      // Add a valid cancellation, because most generated ones refer to no existing order.
       const first = order(inSession(40), "buy", named("Rope", 1));
       const cancel: Command = { kind: "cancel", id: inSession(41), order: orderNumber(0) };
       const second = order(inSession(48), "buy", named("Rope", 1));
@@ -78,7 +78,7 @@ test("replies and rows of every kind are the same after encoding and decoding", 
         lines: [{ line: 0, quantity: 1 }],
         restock: true,
       };
-      // Most generated items have a name that is taken.
+      // Add a valid item, because most generated items have a name that is taken.
       const item = { name: "Never drawn", priceMinor: 1, quantity: 1 };
       const add: Command = { kind: "add-item", id: inSession(42), item };
       const change: Command = {
@@ -87,7 +87,7 @@ test("replies and rows of every kind are the same after encoding and decoding", 
         item: named("Rope", 1).item,
         priceMinor: 7,
       };
-      // Most generated holds are too large.
+      // Add a valid hold, because most generated holds are too large.
       const hold: Command = {
         kind: "hold",
         id: inSession(44),
@@ -232,7 +232,7 @@ for (const [what, command] of [
   });
 }
 
-test("names of 128 code points outside the basic plane are within the limit", () => {
+test("names of 128 code points outside the Basic Multilingual Plane are within the limit", () => {
   const command = order(inSession(0), "buy", named("😀".repeat(128), 1));
   assert.deepEqual(decodeCommand(encodeCommand(command)), command);
 });

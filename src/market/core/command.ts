@@ -1,6 +1,6 @@
 /**
  * The description of a command. Every change of the market is one command, at one position of a totally ordered log.
- * From the description follow its type, its bytes, and how every reader of the log treats it.
+ * The description determines the command's type, its encoding, and how every reader of the log treats it.
  */
 
 import {
@@ -47,8 +47,8 @@ interface Behaviour<C, Replies, Refusals, Changes> {
   /** Adds to the write set the items that the command may change, and the effects that later commands must expect. */
   affects(command: C, writeSet: WriteSet): void;
   /**
-   * The items that the front-end claims (docs/design/caches.md). Only for a command that names all the items it usually
-   * changes.
+   * The items whose invalidation the front-end acknowledges in advance (docs/design/caches.md). Define it only for a
+   * command that names all the items it usually changes.
    */
   claims?(command: C): readonly ItemReference[];
   /** The estimated cost of applying the command (market/values/work.ts). */
@@ -85,9 +85,9 @@ interface Description<Kind, From, Body, Later, C> {
    * entry.
    */
   workIn?(market: Market, command: C): number;
-  /** Whether a market without requests logs this command too. It then stays idle, and archives the command with its ticks. */
+  /** Whether an idle market logs this command too. Such a command does not count as activity, and is archived like a tick. */
   isRoutine?(command: C): boolean;
-  /** For a command without a body: how many of them the leader proposes after a tick. */
+  /** Returns how many instances of this command the leader proposes after a tick. The command must have no body. */
   due?(market: Market): number;
   /** The body of one command that the leader proposes with a tick, in the same log entry, if any. */
   propose?(market: Market): Omit<C, "kind"> | undefined;

@@ -17,11 +17,11 @@ import type { WriteSet } from "./write-set.ts";
 export interface GateRules {
   /** What replicas tell front-ends and catalogs with every leadership notice. */
   state(market: Market): {
-    /** The position at which anything about the gate last changed; 0: never. */
+    /** The position of the last change to access control, or 0 if there was none. */
     readonly changed: number;
     /** The strictness of the gate, from 0 for an open market. */
     readonly level: number;
-    /** Replicas and catalogs serve no front-end that knows only older rules. */
+    /** The minimum rules version that a front-end must know for replicas and catalogs to serve it. */
     readonly rules: number;
   };
   readonly refusal: RefusalKind;
@@ -35,7 +35,10 @@ export interface GateRules {
 /** A kind of change that no restore undoes, because the shop has acted on it. */
 export interface FinalChange<T = AnyChange> {
   readonly change: ChangeKind<T>;
-  /** The command that makes the change again, if needed. `own`: the restored market's changes with the same `key`. */
+  /**
+   * Returns the command that reapplies the change, if needed. `own` lists the restored market's changes with the same
+   * `key`.
+   */
   keep(dropped: T, own: readonly AnyChange[]): AnyCommand | undefined;
 }
 

@@ -83,7 +83,7 @@ test("a batch with a single order's key is refused", () => {
   assert.equal(shop.runOne(single(lamp)).kind, "replayed");
 });
 
-test("a batch's key can be reused, for all of its places, once the first decided order's answer has expired", () => {
+test("a batch's key can be reused for all its orders once the first stored reply has expired", () => {
   const shop = openShop();
   const [first, second] = batch([lamp, rope]) as [CommandOf<"place">, CommandOf<"place">];
   shop.runOne(first);

@@ -80,7 +80,7 @@ for (const [what, id] of [
   });
 }
 
-test("two keys with the same first word are distinguished", () => {
+test("two keys whose hashes share the first word are distinguished", () => {
   const shop = openShop();
   const other: RequestId = { kind: "client", key: [7, 1, 2, 4], earlier: [] };
   const { replies } = shop.run([
@@ -104,7 +104,7 @@ test("a key is remembered for its lifetime and can be reused one tick later", ()
   assert.equal(next.runOne(command).kind, "replayed");
 });
 
-test("an unknown session is too old", () => {
+test("a request in an unknown session is refused as too old", () => {
   const shop = openShop();
   assert.deepEqual(shop.runOne(order(inSession(0, 77), "buy", named("Lamp", 1))), {
     kind: "too-old",
@@ -112,7 +112,7 @@ test("an unknown session is too old", () => {
   });
 });
 
-test("an acknowledged sequence is too old, and its answer is forgotten", () => {
+test("an acknowledged sequence number is refused as too old, and its stored reply is deleted", () => {
   const shop = openShop();
   const command = order(inSession(0), "buy", named("Lamp", 1));
   shop.runOne(command);
@@ -122,7 +122,7 @@ test("an acknowledged sequence is too old, and its answer is forgotten", () => {
   assert.equal(shop.orders.length, 1);
 });
 
-test("a sequence left open keeps its answer", () => {
+test("a sequence number that an acknowledgement leaves open keeps its stored reply", () => {
   const shop = openShop();
   shop.run([0, 1, 2].map((i) => order(inSession(i), "buy", named("Lamp", 1))));
   shop.runOne(acknowledgement(3, [1]));
@@ -135,7 +135,7 @@ test("a sequence left open keeps its answer", () => {
   assert.equal(shop.runOne(order(inSession(1), "buy", named("Lamp", 1))).kind, "too-old");
 });
 
-test("an open sequence that had not arrived is applied when it arrives", () => {
+test("a delayed request is applied if the acknowledgement left its sequence number open", () => {
   const shop = openShop();
   shop.runOne(acknowledgement(5, [3]));
   assert.equal(shop.runOne(order(inSession(3), "buy", named("Lamp", 1))).kind, "placed");
@@ -166,14 +166,14 @@ test("an acknowledgement of an unknown session is harmless", () => {
   assert.equal(shop.runOne(acknowledgement(9, [], 50)).kind, "done");
 });
 
-test("an acknowledgement far beyond every sequence is as cheap as a close one", () => {
+test("acknowledging a huge sequence number costs no more than acknowledging a small one", () => {
   const shop = openShop();
   shop.runOne(order(inSession(0), "buy", named("Lamp", 1)));
   shop.runOne(acknowledgement(Number.MAX_SAFE_INTEGER));
   assert.equal(shop.sessionAnswers.size, 0);
 });
 
-test("an answer that an entry both creates and forgets is in neither list", () => {
+test("a reply that one log entry both stores and deletes is listed neither as added nor as removed", () => {
   const shop = openShop();
   const { rows } = shop.run([
     order(inSession(0), "buy", named("Lamp", 1)),
@@ -223,7 +223,7 @@ test("at the limit on sessions, the one idle for longest is closed", () => {
   assert.ok(shop.market.sessions.has(sessionId(2)));
 });
 
-test("an item whose name is taken in any spelling, or whose stock is beyond the market's, is refused", () => {
+test("an item whose name is taken in any spelling, or whose stock exceeds the maximum, is refused", () => {
   const shop = openShop(goods);
   const { replies } = shop.run([
     { kind: "add-item", id: underKey(1), item: { name: "lAMP", priceMinor: 1, quantity: 1 } },

@@ -65,13 +65,13 @@ function bytesOf<T>(codec: Codec<T>, value: T): Uint8Array {
 const note = { kind: "note", text: "a", limit: 7 };
 const signedNote = { ...note, author: "b" };
 
-test("a command begins with its code, or with that of its later fields if it has any", () => {
+test("an encoded command starts with its code, or with its second code if it has `later` fields", () => {
   assert.deepEqual([...bytesOf(schema.command, note)], [50, 1, 97, 7]);
   assert.deepEqual([...bytesOf(schema.command, signedNote)], [150, 1, 97, 7, 1, 1, 98]);
   assert.equal(schema.kindOf(signedNote), notes.commands[0]);
 });
 
-test("what no feature describes is refused", () => {
+test("the schema rejects anything that no feature declares", () => {
   for (const codec of [schema.command, schema.reply])
     assert.throws(() => codec.read(new ByteReader(Uint8Array.of(51, 0, 0))), DecodeError);
   assert.throws(() => schema.kindOf({ kind: "other" }), /other/);
@@ -180,7 +180,7 @@ const conflicts: readonly (readonly [what: string, parts: Partial<Feature>, mess
 ];
 
 for (const [what, parts, message] of conflicts) {
-  test(`a second feature cannot have ${what}`, () => {
+  test(`the schema rejects a second feature with ${what}`, () => {
     assert.throws(() => assembleWith(parts), message);
   });
 }

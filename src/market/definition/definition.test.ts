@@ -37,7 +37,7 @@ test("a market file becomes a definition, with defaults and decimal prices", () 
   });
 });
 
-test("an item may have the terms of its sale, each of which must be possible", () => {
+test("an item in a market file may have terms of sale, which are validated", () => {
   const terms = { maxPerOrder: 4, maxPerCustomer: 2, availableFrom: "2027-03-01T10:00+01:00", unit: "box" };
   const parsed = parseDefinition({ ...file, items: [{ ...file.items[0], ...terms }] });
   assert.ok(parsed.ok);
@@ -54,14 +54,14 @@ test("an item may have the terms of its sale, each of which must be possible", (
   );
 });
 
-test("a new market's path must not be one of the API's", () => {
+test("a new market's item path must not collide with an API route", () => {
   for (const resource of ["orders", "holds", "changes"]) {
     const parsed = parseDefinition({ ...file, resource });
     assert.ok(!parsed.ok && parsed.problems[0]?.path === "resource", resource);
   }
 });
 
-test("an item may have a sku, which is not cleaned", () => {
+test("an item's sku is stored without normalisation", () => {
   const parsed = parseDefinition({ ...file, items: [{ ...file.items[0], sku: " 0042  7" }] });
   assert.ok(parsed.ok);
   assert.equal(parsed.definition.items[0]?.sku, " 0042  7");
@@ -286,7 +286,7 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
 };
 
 for (const [what, [value, ...expected]] of Object.entries(mistakes)) {
-  test(`the error for a market file with ${what} says where, what is wrong and what is right`, () => {
+  test(`the error for a market file with ${what} names the place, the problem and the valid form`, () => {
     const parsed = parseDefinition(value);
     assert.ok(!parsed.ok);
     assert.deepEqual(
@@ -336,7 +336,7 @@ test("the built-in markets are valid", () => {
   for (const definition of builtinMarkets.values()) assert.deepEqual(validateDefinition(definition), []);
 });
 
-test("names fold A to Z and nothing else", () => {
+test("case folding of names changes only the letters A to Z", () => {
   assert.equal(foldName("FishCo ÄÉ İ"), "fishco ÄÉ İ");
 });
 
@@ -352,7 +352,7 @@ for (const [name, good] of [
   ["a\nb", false],
   ["\ud800", false],
 ] as const) {
-  test(`${JSON.stringify(name.slice(0, 12))} of ${name.length} is ${good ? "a" : "no"} name`, () => {
+  test(`${JSON.stringify(name.slice(0, 12))} of length ${name.length} is ${good ? "a valid" : "an invalid"} name`, () => {
     assert.equal(nameProblem(name) === undefined, good);
   });
 }

@@ -47,7 +47,7 @@ test("pages of a ranking contain each matching item once, in order, however smal
   );
 });
 
-test("a ranking can pause, and finds texts", () => {
+test("ranking items can be paused, and can filter by text", () => {
   const definitions = Array.from({ length: 5_000 }, (_, i) => {
     return { name: `${i % 2 ? "odd" : "even"} ${i}`, priceMinor: 1, quantity: 5_000 - i };
   });

@@ -113,7 +113,7 @@ test("a search finds the same items as a simple reference implementation", () =>
   );
 });
 
-test("the result of a paused search is consistent with its end, whatever changed meanwhile", () => {
+test("a paused search returns results that match the items at the time when it finishes", () => {
   const manyBlocks = 40;
   const change = fc.record({ at: fc.nat(manyBlocks * blockItems - 1), texts });
   fc.assert(

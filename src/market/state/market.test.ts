@@ -116,7 +116,7 @@ test("after any commands, the state hash is the sum over all rows, and the rows 
   );
 });
 
-test("the division of commands into entries affects neither replies nor state nor published hashes", () => {
+test("how commands are grouped into log entries does not affect replies, state or published hashes", () => {
   // Erasing a customer depends on it: only what earlier entries stored is erased.
   const command = someCommand.filter(({ kind }) => kind !== "forget-customer");
   const many = fc.array(command, { minLength: 1, maxLength: 60 });
@@ -179,7 +179,7 @@ test("a session never fills two orders for one sequence, whatever arrives in wha
   );
 });
 
-test("state hashes are published at multiples and the last few are kept", () => {
+test("state hashes are published at regular positions, and the last few are kept", () => {
   const shop = openShop();
   const count = hashEveryCommands * (hashesKept + 2);
   const seen = new Map<number, string>();
@@ -235,7 +235,7 @@ test("the bootstrap entry carries the definition and every item, and no later on
   assert.equal("definition" in shop.run([tick]).rows, false);
 });
 
-test("restocking fills up low stocks, only at its ticks, and counts as supply", () => {
+test("restocking refills low stocks only at the scheduled ticks, and adds to the supply", () => {
   const shop = openShop();
   shop.runOne(order(inSession(0), "buy", named("Lamp", 8)));
   shop.run([tick, tick]);

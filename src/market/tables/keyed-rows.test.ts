@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { ChangeSet, KeyedRows } from "./keyed-rows.ts";
 import { cell, cells, edits, expectedRows, sampleTables, values } from "./sample-tables.test-support.ts";
 
-test("a row replaces the one with its key, which is returned", () => {
+test("storing a row replaces and returns the previous row with that key", () => {
   const rows = new KeyedRows(cells, [cell(1, "a", 5)]);
   assert.equal(rows.set(cell(1, "b", 6)), undefined);
   assert.deepEqual(rows.set(cell(1, "a", 7)), cell(1, "a", 5));
@@ -18,7 +18,7 @@ test("zero and the empty text are keys like any other", () => {
   assert.deepEqual(rows.all(), [cell(0, "a", 2)]);
 });
 
-test("the first part of a key deletes its whole group, and no empty group remains", () => {
+test("deleting by a key prefix removes all rows of that group, and leaves no empty group", () => {
   const rows = new KeyedRows(cells, [cell(1, "a"), cell(1, "b"), cell(2, "a"), cell(3, "a")]);
   rows.delete([1]);
   rows.delete([2, "a"]);
@@ -37,7 +37,7 @@ test("`all` sorts numbers by value, then texts, unless the table has an order of
   );
 });
 
-test("a change set lists a row once, as it was last, and not at all if it was then removed", () => {
+test("a change set lists only the final state of a row, and omits a row that was later removed", () => {
   const changes = new ChangeSet();
   assert.deepEqual(changes.list(), []);
   assert.equal(changes.put(cells, cell(1, "a", 1)), true);
@@ -62,7 +62,7 @@ for (const table of sampleTables) {
     );
   });
 
-  test(`${table.name}: a change set's removals and then its rows have the effect of all its edits`, () => {
+  test(`${table.name}: applying a change set's removals and then its rows reproduces all edits`, () => {
     fc.assert(
       fc.property(edits(table), edits(table), (earlier, made) => {
         const changes = new ChangeSet();

@@ -29,7 +29,7 @@ test("ids that are not e-mail addresses keep their case", () => {
     assert.equal(customerKey(id), id);
 });
 
-test("a key is its own key, and can be stored", () => {
+test("normalising a customer key again does not change it, and the key can be stored", () => {
   const unit = fc.oneof(anyCharacter, fc.constantFrom(..."İΣςA@. \u200B\u0301\u0307\u0344\u0958"));
   const text = fc.string({ unit, maxLength: 60 });
   const address = fc.tuple(text, text).map(([local, domain]) => `${local}@${domain}.org`);

@@ -25,7 +25,7 @@ test("a clean name does not change", () => {
   fc.assert(fc.property(text, (written) => cleanName(cleanName(written)) === cleanName(written)));
 });
 
-test("a name that a URL cannot contain is refused, but not one that only has such a part", () => {
+test("a name that cannot be a URL path segment is refused, but a name that merely contains one is accepted", () => {
   for (const name of [".", ".."]) assert.match(newNameProblem(name) ?? "", /cannot stand in a URL/);
   for (const name of ["...", ".a", "a/../b"]) assert.equal(newNameProblem(name), undefined);
 });

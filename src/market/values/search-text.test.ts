@@ -17,7 +17,7 @@ for (const [what, ...texts] of [
   });
 }
 
-test("accents are letters of their own", () => {
+test("a search distinguishes accented from unaccented letters", () => {
   assert.notEqual(searchForm("Käse"), searchForm("Kase"));
 });
 
