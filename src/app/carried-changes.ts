@@ -25,7 +25,7 @@ import { findLocation } from "../market/stock/locations.ts";
 import { eventsOfKind, type RecordedEvent } from "../market/tables/order-events.ts";
 import type { OrderState } from "../market/tables/rows.ts";
 
-/** What `restore --undo` can name. */
+/** The groups of changes that `restore --undo` accepts. */
 export const changeGroups = ["cancellations", "returns", "refunds", "fulfillments"] as const;
 export type ChangeGroup = (typeof changeGroups)[number];
 
@@ -45,12 +45,12 @@ interface CarryContext {
   readonly state: OrderState;
   /** All changes of the original command. */
   readonly changes: readonly AnyChange[];
-  /** The position of the change's `target` in the restored market, if that has it. */
+  /** The position of the change's `target` in the restored market, if it exists there. */
   readonly target: Position | undefined;
 }
 
 interface Copy {
-  /** Absent if nothing of the change fits. */
+  /** Absent if no part of the change can be applied to the restored order. */
   readonly command?: OrderCommand | undefined;
   /** Whether the command has the whole effect of the original. */
   readonly isExact: boolean;
@@ -188,7 +188,7 @@ function copyReturn(change: ValueOf<typeof unitsReturned>, { market, state }: Ca
   const paidMinor = refundOfReturn(state.order, change);
   const refundMinor = Math.min(paidMinor, refundable(state));
   const location = change.lines[0]?.location;
-  // Units that were set aside must not go on sale because their location is missing.
+  // Units that were kept off sale must not go on sale because their location is missing.
   const hasLocation = location === undefined || findLocation(market, location) !== undefined;
   // Two markets that ran at once may have given the replacement's number to different orders.
   const keepsExchange = exchangedFor === undefined || !hasOrder(market, exchangedFor);

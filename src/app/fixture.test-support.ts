@@ -74,7 +74,7 @@ export class Shop {
     return applied;
   }
 
-  /** Continues under other limits than those of any version. */
+  /** Overrides limits of the rules with values that no real version has. */
   overrideRules(rules: Readonly<Record<string, number>>): void {
     for (const name of Object.keys(rules))
       if (!(name in this.market.rules)) throw new Error(`no rule ${name}`);
@@ -146,7 +146,7 @@ export function changedItems({ tables }: Pick<RowChanges, "tables">): readonly I
   return (tables.find(({ table: name }) => name === itemsTable.name)?.rows ?? []) as readonly ItemRow[];
 }
 
-/** The same changes with other rows of items. */
+/** Returns a copy of the changes with the item rows replaced. */
 export function withItems(rows: RowChanges, items: readonly ItemRow[]): RowChanges {
   const others = rows.tables.filter(({ table: name }) => name !== itemsTable.name);
   return { ...rows, tables: [...others, { table: itemsTable.name, removed: [], rows: items }] };

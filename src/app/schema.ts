@@ -61,11 +61,14 @@ export const emptyMarket = (): Market => createMarket(schema);
 
 export const restoreMarket = (state: MarketState): Market => replaceMarket(emptyMarket(), state);
 
-/** See market/core/apply.ts. */
+/** Applies one log entry to the market (see market/core/apply.ts). */
 export const apply = (market: Market, batch: Batch<Command>, stored: StoredRows): ApplyResult<Reply> =>
   applyBatch(schema, market, batch, stored) as ApplyResult<Reply>;
 
-/** An older replica could not read a later command, so it may enter the log only when the market has adopted this version. */
+/**
+ * The version of the rules that the market must adopt before this command may enter the log. Older replicas could not
+ * read it.
+ */
 export function requiredRules(command: AnyCommand): number {
   const { since } = schema.kindOf(command);
   return Math.max(
@@ -83,7 +86,7 @@ export function proposedWithTick(market: Market): readonly Command[] {
   });
 }
 
-/** See market/values/work.ts. With a market, it includes what depends on that. */
+/** Estimates a command's work (market/values/work.ts). If `market` is given, work that depends on its state is included. */
 export function commandWork(command: AnyCommand, market?: Market): number {
   const { work, workIn } = schema.kindOf(command);
   return (typeof work === "number" ? work : work(command)) + ((market && workIn?.(market, command)) ?? 0);
@@ -132,7 +135,7 @@ export function encodeBatch(at: number, commands: readonly Uint8Array[]): Uint8A
   scratch.u8(batchVersion);
   scratch.varint(at);
   scratch.varint(commands.length);
-  // Commands are copied once, to where they stay.
+  // Each command is copied only once, directly into the final payload.
   const payload = new Uint8Array(commands.reduce((size, each) => size + each.length, scratch.length));
   payload.set(scratch.peek());
   let offset = scratch.length;

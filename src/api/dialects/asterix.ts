@@ -1,4 +1,7 @@
-/** "Asterix and Double Trouble", a stock bazaar. Its fields are the API's, except for an order's number. */
+/**
+ * The dialect of "Asterix and Double Trouble", a stock bazaar. It has the same fields as the API, except for an order's
+ * number.
+ */
 import { type Dialect, error, findLeader, findOrder, forgetItem, lookUp, place } from "./dialect.ts";
 
 export const asterix: Dialect = {

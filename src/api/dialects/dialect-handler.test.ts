@@ -21,7 +21,7 @@ async function ask(world: World, path: string, init?: RequestInit): Promise<Hear
   return { status: reply.status, headers: reply.headers, text: await reply.text() };
 }
 
-/** Sent as bytes, for which `fetch` adds no content type. */
+/** Sends the body as bytes, so that `fetch` adds no content type. */
 function send(world: World, path: string, body: string, type?: string): Promise<Heard> {
   const headers = type === undefined ? {} : { "content-type": type };
   return ask(world, path, { method: "POST", body: Buffer.from(body), headers });
@@ -30,7 +30,7 @@ function send(world: World, path: string, body: string, type?: string): Promise<
 describe("a front-end that speaks flask", () => {
   const world = shareWorld({ dialect: "flask", token: "sesame" });
 
-  test("answers requests of the dialect even if the API has the same ones, but never under /api", async () => {
+  test("answers in the dialect where dialect and API share a path, but never under /api", async () => {
     const { port } = (await world.get("/api/leader")).body.data as unknown as { readonly port: number };
     assert.deepEqual(JSON.parse((await ask(world, "/leader")).text), { leader: port });
   });
@@ -64,7 +64,7 @@ describe("a front-end that speaks flask", () => {
     assert.match(nameless.text, /^{"order_no":-1,"message":"name/);
   });
 
-  test("shows how an order's type was written, and nothing else of its reference, even to clients without the token", async () => {
+  test("shows clients without the token the original spelling of an order's type, but no other reference", async () => {
     const first = world.market.orders.length;
     await send(world, "/orders", `{"stock_name":"FishCo","trade_type":"Buy","quantity":2}`);
     const order = { name: "FishCo", quantity: 1, reference: "for Obelix", customer: "Getafix" };
@@ -77,7 +77,7 @@ describe("a front-end that speaks flask", () => {
     assert.doesNotMatch((await ask(world, `/api/orders/${first}`)).text, /reference/);
   });
 
-  test("describes the dialect and the API in the API's description", async () => {
+  test("documents both the dialect and the API in OpenAPI", async () => {
     const { info, servers } = JSON.parse((await ask(world, "/openapi.json")).text);
     assert.match(info.description, /GET \/rm\?stock_name/);
     assert.deepEqual(servers, [{ url: "/api" }]);
@@ -98,7 +98,7 @@ describe("a front-end that speaks pygmy", () => {
     assert.equal(world.market.orders.length, length + 2);
   });
 
-  test("ignores requests that follow the last one on a connection", async () => {
+  test("ignores requests that are pipelined after a connection's final request", async () => {
     const { length } = world.market.orders;
     const buy = "GET /buy?item=1 HTTP/1.1\r\nHost: a\r\n\r\n";
     const order =
@@ -107,14 +107,14 @@ describe("a front-end that speaks pygmy", () => {
     assert.equal(world.market.orders.length, length + 1);
   });
 
-  test("sells a book under the title that it shows, whatever other title the item has", async () => {
+  test("sells a book under the title shown by a lookup, even if the item's title field differs", async () => {
     const item = { name: "Dune", title: "Dune, the first book", priceMinor: 100, quantity: 1 };
     const { id } = (await world.post("/api/stocks", item)).body.data as unknown as { readonly id: number };
     const { books } = JSON.parse((await ask(world, `/lookup?item=${id}`)).text);
     assert.equal((await ask(world, `/buy?item=${id}`)).text, `Bought ${books[0].title}`);
   });
 
-  test("gives an order an idempotency key, which repeats the answer", async () => {
+  test("issues an idempotency key for an order, and replays the answer for that key", async () => {
     const { length } = world.market.orders;
     const first = await ask(world, "/buy?item=2");
     const key = present(first.headers.get("idempotency-key"), "the reply's key");
@@ -181,7 +181,7 @@ describe("a front-end that speaks asterix", () => {
     assert.match(text, /malformed %-escape/);
   });
 
-  test("reads an item again that a client drops from the cache, once", async () => {
+  test("rereads an item exactly once after a client evicts it from the cache", async () => {
     const cacheOf = async (name: string) => (await world.get(`/stocks/${name}`)).headers.get("x-cache");
     let tries = 0;
     while ((await cacheOf("FishCo")) !== "hit") assert.ok(++tries < 2_000, "it is never kept");
@@ -212,7 +212,7 @@ test("an order with an unknown outcome has headers that say so and how to retry"
   assert.equal(world.market.orders.length, 1);
 });
 
-test("a dialect keeps or ends a connection after a reply, as the original did, and the API keeps it", async (t) => {
+test("a dialect keeps or closes connections like its original server, while the API keeps them open", async (t) => {
   for (const [dialect, path, replies] of [
     ["asterix", "/orders/0", 2],
     ["toystore", "/orders/0", 1],

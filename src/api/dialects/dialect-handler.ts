@@ -36,7 +36,7 @@ interface DialectHost extends HttpServices {
 type Answer = Dialect["answers"][keyof Dialect["answers"]];
 
 interface Claim {
-  /** The key of `answer` in the dialect. */
+  /** The key of `answer` in the dialect's `answers` table. */
   readonly request: string;
   /** A query parameter that the request must have. */
   readonly parameter: string | undefined;
@@ -95,7 +95,7 @@ export function findClaim(claims: Claims, method: string | undefined, url: strin
   return inPath && { request: inPath.request, answer: inPath.answer, argument: readSegment(segment), query };
 }
 
-/** Returns a function that tells whether the dialect answers a request otherwise than the API or its cache would. */
+/** Returns a function that tells whether the dialect answers a request differently from the API and its cache. */
 export function translatedBy(dialect: Dialect): (method: string, url: string) => boolean {
   const claims = readClaims(dialect);
   return (method, url) =>
@@ -145,7 +145,7 @@ export function createDialectHandler(
         if (isFields(body)) execute(http, answer(argument, { body, query, currency }));
         else respondProblem(http, malformed(`the body must be a JSON object; got ${describeValue(body)}`));
       };
-      // Which call it is depends on the body, which is not read for everybody.
+      // The body decides which API call this is. Check the caller first, so that unauthorized bodies are never read.
       admit(host.gate, http, { keys: "any", strangers: "open" }, () =>
         readJson(http, execution, { acceptsForms: true }),
       );

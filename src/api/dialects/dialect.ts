@@ -1,7 +1,7 @@
 /**
- * What dialects are written with. A dialect is a table that maps the requests of a published system's clients
- * to calls of the API, and the API's replies to that system's. It decides nothing: its requests have the same
- * ids, outbox, cache and errors as any others, because they are calls of the API.
+ * The building blocks of dialects. A dialect is a table that maps the requests of a published system's clients to calls
+ * of the API, and the API's replies to that system's. It decides nothing: its requests have the same ids, outbox, cache
+ * and errors as any others, because they are calls of the API.
  */
 
 import type { Refusal as MarketRefusal } from "../../app/schema.ts";
@@ -30,7 +30,7 @@ export interface RequestData {
 
 export interface Dialect {
   /**
-   * The built-in market that it was made for. Another market works too if it has the same resource and allows
+   * The built-in market that the dialect was made for. Another market works too if it has the same resource and allows
    * orders of the same types.
    */
   readonly market: "stocks" | "numbered-stocks" | "toys" | "books";
@@ -40,9 +40,9 @@ export interface Dialect {
    * reading.
    */
   readonly connection: "kept" | "closed";
-  /** Its items have the API's form, so cached replies can be sent unchanged. */
+  /** Set if the dialect's items have the API's form, so cached replies can be sent unchanged. */
   readonly itemsAsInApi?: true;
-  /** `argument`: the one in the path or the query. */
+  /** The handler of each request. `argument` is the request's path or query parameter. */
   readonly answers: Readonly<Record<DialectRequest, (argument: string, requested: RequestData) => Action>>;
 }
 
@@ -63,7 +63,7 @@ export type Action = CallAction | { readonly reply: (forget: Forget) => DialectR
 
 type ApiReason = Reason | MarketRefusal["reason"];
 
-/** What a published client may send of an order. Its other fields are ignored. */
+/** The order fields that a published system's client may send. Other fields are ignored. */
 const orderFields = [
   "name",
   "sku",
@@ -98,7 +98,7 @@ export interface ApiError {
   readonly message: string;
 }
 
-/** What dialects use of the API's `data`. */
+/** The fields of the API's `data` that dialects read. */
 export interface Item {
   readonly id: number;
   readonly name: string;
@@ -143,13 +143,11 @@ function toReply(status: number, body: ReplyBody): DialectReply {
 /** The optional parts of a call. */
 interface Details<Data> {
   readonly body?: Fields;
-  /**
-   * Puts names into the API's `data` as the client wrote them, because it compares them with what it sent.
-   */
+  /** Restores the client's own spelling of names in the API's `data`, because the client compares them with what it sent. */
   readonly renamed?: (data: Data) => Data;
 }
 
-/** If a refusal is translated, a header has the API's reason. */
+/** Builds an API call whose reply is translated. A translated refusal carries the API's reason in a header. */
 function call<Data>(
   name: ApiCall,
   at: string,
@@ -179,15 +177,15 @@ function itemCalled(item: string): (data: Item) => Item {
   return (data) => (isId(item) ? data : withName(data, item));
 }
 
-/** `item`: a name, or an id in digits; `query`: the API's. */
+/** Looks up an item by name, or by an id in digits. `query` is passed on to the API. */
 export function lookUp(item: string, mapping: ReplyMapping<Item>, query = ""): Action {
   const at = encodeURIComponent(item) + (query === "" ? "" : `?${query}`);
   return call("item", at, mapping, { renamed: itemCalled(item) });
 }
 
 /**
- * `price`: a decimal in the market's `currency`. `delta`: how many units are added. The API refuses values
- * that are not such numbers.
+ * Changes an item. `price` is a decimal in the market's `currency`, and `delta` is the number of units to add. The API
+ * refuses values that are not such numbers.
  */
 export function change(
   item: string,
@@ -201,12 +199,12 @@ export function change(
   return call("change", encodeURIComponent(item), mapping, { body, renamed: itemCalled(item) });
 }
 
-/** The first page of a topic's items: 100. */
+/** Lists the first 100 items of a topic. */
 export function search(topic: string, mapping: ReplyMapping<readonly Item[]>): Action {
   return call("items", `?topic=${encodeURIComponent(topic)}`, mapping);
 }
 
-/** `order`: the API's fields. The quantity may be a text of digits. Other fields are ignored. */
+/** Places an order with the API's fields, and ignores other fields. The quantity may be a string of digits. */
 export function place(order: Fields, mapping: ReplyMapping<Order> = {}): Action {
   const body: Record<string, unknown> = {};
   for (const field of orderFields) if (order[field] !== undefined) body[field] = order[field];
@@ -221,7 +219,7 @@ export function place(order: Fields, mapping: ReplyMapping<Order> = {}): Action 
   return call("place", "", mapping, { body, renamed });
 }
 
-/** The line of an order of one item. These systems cannot show an order of several: then it is empty. */
+/** Returns an order's only line. Published systems cannot show an order with several lines, so the result is then empty. */
 export function onlyLine({ lines }: Order): Partial<Line> {
   return lines.length === 1 ? (lines[0] ?? {}) : {};
 }
@@ -234,7 +232,7 @@ export function findLeader(mapping: ReplyMapping<Leader>): Action {
   return call("leader", "", mapping);
 }
 
-/** `describe` is called with whether anything was cached. */
+/** Drops an item from the cache. `describe` builds the reply, given whether the item was cached. */
 export function forgetItem(item: string, describe: (kept: boolean) => ReplyBody): Action {
   const cacheable: CacheableRead = isId(item)
     ? { kind: "id", id: Number(item) }
@@ -255,7 +253,7 @@ export function fixedReply(words: ReplyBody): Action {
   return { reply: () => toReply(200, words) };
 }
 
-/** An error in the form that these systems share. */
+/** Builds an error in the format that the published systems share. */
 export function error(code: number, message: string): Refusal {
   return { status: code, body: { error: { code, message } } };
 }

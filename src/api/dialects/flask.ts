@@ -1,4 +1,4 @@
-/** The stock bazaar on Flask. */
+/** The dialect of the stock bazaar that was written with Flask. */
 import {
   type Dialect,
   error,
@@ -11,7 +11,7 @@ import {
 } from "./dialect.ts";
 
 /**
- * Its clients write `Buy` or `buy`, and compare what they wrote with the order that they get back. If they
+ * This dialect's clients write `Buy` or `buy`, and compare what they wrote with the order that they get back. If they
  * wrote anything but the API's spelling, it is stored as the order's reference.
  */
 function side(written: unknown): { readonly type: unknown; readonly reference?: string } {

@@ -33,7 +33,7 @@ const book = {
 
 const ofItem = (item: string): Action => lookUp(item, book);
 
-/** In the original, `order` told one catalog, which told the other. Here the log does that. */
+/** In the original, the order service notified one catalog, which notified the other. Here the log updates all catalogs. */
 function update(item: string, { body: { delta, cost }, currency }: RequestData): Action {
   if (delta === undefined && cost === undefined) return ofItem(item);
   return change(item, { delta, price: cost }, currency, book);

@@ -22,7 +22,7 @@ export const period = {
   until: parameter("Only what happened before this time.", time),
 };
 
-/** `query`: the parameters of an export, besides `format`. */
+/** Adds an export to a list route. `query` declares the export's parameters other than `format`. */
 export function withExport<Part, const Query extends Entries>(
   list: Route<Part>,
   query: Query,

@@ -14,7 +14,7 @@ import type { Views } from "./writes/change-context.ts";
 
 export type FeatureSample = Pick<Sample, "labels" | "value"> & { readonly name: string };
 
-/** What a feature may do between requests. */
+/** The hooks through which a feature does background work in a front-end. */
 export interface Background {
   /** Called every few milliseconds, with the monotonic clock. */
   tick?(nowMs: number): void;
@@ -32,12 +32,12 @@ export interface Background {
 }
 
 export interface FeatureApi<Part = never, Started = unknown> extends Partial<Views> {
-  /** Creates what the feature keeps in a front-end. Its routes get that as their second argument. */
+  /** Creates the feature's state in a front-end. The feature's routes receive that state as their second argument. */
   start?(context: RouteContext): Started & Background;
   readonly routes: readonly Route<Part>[];
-  /** For each of its kinds of change: the fields that the feed shows besides the common ones. */
+  /** The feature-specific fields that the feed shows for each kind of change. */
   readonly changes?: { readonly [Kind in JournalChange["kind"] | "change-carried"]?: Entries };
-  /** Its metrics by their names, besides the counters of its routes. */
+  /** The feature's metrics, keyed by name. The counters of its routes are not listed here. */
   readonly metrics?: Readonly<Record<string, Family>>;
   /** Requests that the service sends, as in the section `webhooks` of OpenAPI. */
   readonly sends?: Readonly<Record<string, object>>;

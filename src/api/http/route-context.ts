@@ -20,7 +20,7 @@ export interface RouteContext extends ChangeContext, ReadServices, Pick<ProcessH
   readonly maxQuantity: number;
   /** The most client connections that this front-end serves at a time. */
   readonly connectionsMax: number;
-  /** Since when polls have been waiting without a break, here or at the public port. It is `now()` if none waits. */
+  /** The time since which polls have been queued continuously, here or at the public port. It is `now()` if none is queued. */
   readonly backlogSinceMs: () => number;
   readonly items: ItemReader;
   readonly lease: HeldLease;

@@ -1,6 +1,6 @@
 /**
- * The description of a call of the API. From it follow the checks of a request, the types of its handler, OpenAPI with the
- * reference page, the metrics, and the client's types.
+ * Declares the API's routes. Request validation, handler types, OpenAPI, the reference page, metrics and the client's
+ * types are all derived from these declarations.
  */
 
 import * as v from "valibot";
@@ -46,7 +46,7 @@ export interface Call<Parameter = unknown, Query = unknown, Body = unknown, Via 
 interface Description {
   readonly summary: string;
   readonly allow: Allow;
-  /** The version of the rules that the call needs. A command that is submitted is checked anyway. */
+  /** The minimum version of the rules that the route needs. Submitted commands are checked even without this field. */
   readonly since?: number;
   /** A body that the handler reads itself, by its media type. */
   readonly unreadBody?: Readonly<Record<string, Reader>>;
@@ -56,7 +56,10 @@ interface Description {
   readonly errors?: readonly (Reason | Refusal["reason"] | ErrorKind)[];
   /** Commands that the handler submits without the request's key, and whose refusals it passes on. */
   readonly refusalsOf?: readonly Command["kind"][];
-  /** For a change with an idempotency key: what it submits, which gives its refusals, and the metric of its outcomes. */
+  /**
+   * Set if the route makes a change with an idempotency key. Lists its commands, which determine its refusals, and its
+   * outcome metric.
+   */
   readonly changes?: {
     readonly commands: readonly IdentifiedCommand["kind"][];
     readonly counter: ChangeCounter;
@@ -67,7 +70,7 @@ interface Description {
 
 interface Request<Parameter, Query, Body, Direct> {
   readonly parameter?: PathParameter<Parameter>;
-  /** Every read of the market's state has it, if only as `{}`. */
+  /** The query parameters. Every route that reads the market's state must set this, even if only to `{}`. */
   readonly query?: Query;
   /** A JSON body. If the schema accepts `{}`, the client need not send one. */
   readonly body?: Reader<Body>;
@@ -75,7 +78,7 @@ interface Request<Parameter, Query, Body, Direct> {
   readonly isDirect?: Direct;
 }
 
-/** `Part`: what the route's feature keeps in each front-end. */
+/** A route with its handler. `Part` is the state that the route's feature keeps in each front-end. */
 export interface Route<Part = unknown> extends Description, Request<unknown, Entries, unknown, boolean> {
   readonly method: Method;
   /** A path has at most one parameter, as in `/orders/:number/cancel`. `{items}` stands for the market's word for its items. */
@@ -169,7 +172,7 @@ export type NewCommand = WithoutId<IdentifiedCommand>;
 
 export type AnyCall = Call<unknown, unknown, unknown, HttpContext>;
 
-/** The outcomes of the call's route so far. */
+/** Returns the outcome counters of the call's route. */
 export function outcomesOf({ context, route: { changes, path } }: AnyCall): ChangeCounts {
   return countsOf(context.metrics, present(changes, `the changes of ${path}`).counter);
 }
@@ -195,7 +198,7 @@ export function submit(call: AnyCall, command: NewCommand, options: Submitting =
   );
 }
 
-/** Who makes the request's commands. Older rules know no actors, and refuse a command that has a note. */
+/** The actor to record in the request's commands. Older rules have no actors, and refuse a command that has a note. */
 export function actorOf(
   { replicas }: ChangeContext,
   { caller: { actor } }: HttpContext,

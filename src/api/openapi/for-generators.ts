@@ -28,7 +28,7 @@ export function forGenerators(document: Fields): Fields {
     const { oneOf, ...own } = node;
     // A `oneOf` below `not` is a condition, and has no class.
     if (!Array.isArray(oneOf) || key === "not") return withFormat(mapValues(node, visit));
-    // Beside an object's own fields, it only says which of them go together.
+    // Beside `properties`, a `oneOf` only says which of the fields go together.
     if ("properties" in own) return { ...mapValues(own, visit), allOf: [{ oneOf }] };
     return mapValues({ ...merge(oneOf, schemas), ...own, allOf: [{ anyOf: oneOf }] }, visit);
   };

@@ -36,13 +36,13 @@ const values = ["", "0", "1", "5", "1000", "1001", "-1", "1.5", "x", "stale", "a
 const fish = { name: "FishCo", quantity: 1 };
 const noHold = "0".repeat(32);
 
-/** What the text is to a schema of numbers. */
+/** Converts a query parameter's text to the type that its schema expects. */
 function typed(value: string, { type }: Schema): unknown {
   return type === "integer" && /^-?[0-9.]+$/.test(value) ? Number(value) : value;
 }
 
 describe("the API's description", () => {
-  // Other formats are for readers here.
+  // The other formats are only documentation, and are not validated here.
   const ignored = Object.fromEntries(
     ["uri", "uri-reference", "email", "media-range", "regex", "int32", "int64"].map((name) => [name, true]),
   );
@@ -68,7 +68,7 @@ describe("the API's description", () => {
     }
   });
 
-  test("has only schemas from which generators make usable classes", () => {
+  test("has only schemas that code generators can turn into usable classes", () => {
     const problems: string[] = [];
     const visit = (node: unknown, path: string): void => {
       if (typeof node === "boolean" && /\/(properties\/\w+|items|not|\w+Of\/\d+)$/.test(path))
@@ -102,7 +102,7 @@ describe("the API's description", () => {
     }
   });
 
-  test("becomes a page with examples that are accepted unchanged", async () => {
+  test("has request examples that the API accepts unchanged", async () => {
     const page = await (await fetch(`${world.url}/openapi.html`)).text();
     const functions = ["resolve", "example"].map(
       (name) => new RegExp(`^function ${name}\\b.*?^}`, "ms").exec(page)?.[0],
@@ -117,7 +117,7 @@ describe("the API's description", () => {
     await world.post("/stocks", { name: "Rare", priceMinor: 1, quantity: 0 }, local);
     for (const [path, calls] of Object.entries(api.paths)) {
       for (const [method, { requestBody }] of Object.entries(calls)) {
-        // A webhook's example names a host that is not here.
+        // The webhook example names an external host, so it is skipped.
         if (requestBody === undefined || path.startsWith("/webhooks")) continue;
         const [[type, { schema }] = assert.fail("a body without content")] = Object.entries(
           requestBody.content,
@@ -151,7 +151,7 @@ describe("the API's description", () => {
         .filter((parameter) => parameter.in === "query")
         .flatMap((parameter) => values.map((value) => ({ path, parameter, value })))
         .filter(({ parameter: { name }, value }) => {
-          // A cursor is whatever was given: there is nothing to say of it but that it is a text.
+          // A cursor is opaque, so its schema can only say that it is a string.
           if (name === "after" && path !== "/orders") return false;
           // A read would wait for a position that was not reached yet.
           return name !== "atLeast" || !(Number(value) > 5);

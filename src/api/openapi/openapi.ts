@@ -93,7 +93,10 @@ const withToken: readonly Reason[] = [
 const withBody: readonly Reason[] = ["too-large", "unsupported-media-type", "too-many-requests"];
 const withKey: readonly Reason[] = ["idempotency-key-reused", "idempotency-key-expired", "outcome-unknown"];
 
-/** Every change has these, even if it has no such error: generated clients of earlier versions may name them. */
+/**
+ * Every write route lists these statuses, even if it never sends them, because previously generated clients may refer
+ * to them.
+ */
 const changeStatuses = [404, 409];
 
 function reasonsOf(route: Route<never>): readonly string[] {
@@ -251,7 +254,7 @@ export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: 
   );
   for (const { topic, route } of routes) {
     const path = route.path.replace("{items}", resource);
-    // The market's items have this word: see processes/frontend/server/router.ts.
+    // A path is taken if the market uses the same word for its items (see processes/frontend/server/router.ts).
     const isTaken = path === route.path && path.split("/")[1] === resource;
     const key = (isTaken ? "/-" : "") + path.replace(/:(\w+)/, "{$1}");
     const made = operation(route, isTaken ? `/own${path}` : path, errorResponses(route, kinds));

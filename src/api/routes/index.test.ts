@@ -34,7 +34,7 @@ test("every refusal has its status, reason and details", () => {
   }
 });
 
-test("a refusal by a limit names the limit and the way out", () => {
+test("a refusal for exceeding a limit names the limit and says what to do", () => {
   assert.match(
     refusal({ reason: "out-of-range", what: "the number of customers" }).message,
     /at most 1,000,000 .* retire the items of past sales/,

@@ -4,10 +4,10 @@ import { readRecords, type TableRecord } from "./cells/table-records.ts";
 import { decodeText, type TextEncoding } from "./cells/text-encoding.ts";
 import type { TableHeader } from "./table-header.ts";
 
-/** The process does other work after so many characters, because a row may be empty, or have millions. */
+/** The reader yields to the event loop after this many characters. It does not count rows, which may be empty or huge. */
 const charactersPerTurn = 32 * 1024;
 
-/** Stands between records or rows where their reader should pause. */
+/** A marker between records or rows, at which the consumer should yield to the event loop. */
 export const endOfTurn = Symbol("end of turn");
 
 export type InTurns<Element> = Iterable<Element | typeof endOfTurn>;

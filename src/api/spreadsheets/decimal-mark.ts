@@ -9,8 +9,8 @@ import { type InTurns, visitRecords } from "./data-records.ts";
 import type { TableHeader } from "./table-header.ts";
 
 /**
- * Clear numbers decide about the others. An ambiguous one is clear, too, if it was exported and one reading of it is
- * what the item had.
+ * Unambiguous numbers decide the mark for the whole file. In an exported row, an ambiguous number also decides it if
+ * one reading equals the exported value.
  */
 export async function findDecimalMark(
   records: InTurns<TableRecord>,
@@ -50,7 +50,7 @@ export async function findDecimalMark(
   const [exportedMark, otherExported] = exportedMarks;
   if (exportedMark !== undefined && otherExported === undefined) return exportedMark;
   const [mark = ".", other] = marks;
-  // Where prices have three decimals, `1.250` is hardly a thousand, even beside `2,5`.
+  // If prices have three decimals, `1.250` is unlikely to mean 1250, even if the file also has `2,5`.
   const isDoubtful = decimals === 3 && [...priceMarks].some((found) => found !== mark);
   const isOpen = marks.size === 0 || other !== undefined || otherExported !== undefined || isDoubtful;
   return ambiguous !== undefined && isOpen ? ambiguous : mark;

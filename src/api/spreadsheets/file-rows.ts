@@ -13,7 +13,7 @@ import type { ShopRows } from "./shop-rows.ts";
 import type { TableHeader } from "./table-header.ts";
 import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
 
-/** A row that is no item. The file's notes say why. */
+/** A row that does not describe an item. The file's notes say why. */
 export interface SkippedRow {
   readonly line: number;
   readonly isSkipped: true;
@@ -65,7 +65,7 @@ export function* readRows(records: InTurns<TableRecord>, reading: Reading): InTu
   }
 }
 
-/** Returns what is wrong, as sentences; `undefined` for a row that says nothing. */
+/** Parses a record, or returns an error message. Returns `undefined` for a row without item data. */
 function readRecord(
   { line, cells, isUnclosed }: TableRecord,
   { header, format, reader, notes }: Reading,
@@ -89,7 +89,7 @@ function readRecord(
   return "The row has neither a name nor a sku. Add one, or delete the row.";
 }
 
-/** Makes one row of those that an item has for its locations. They are all kept in memory. */
+/** Merges each item's per-location rows into one row. This keeps all rows in memory. */
 export async function joinLocations(
   rows: InTurns<FileRow>,
   pause: () => Promise<void>,

@@ -17,7 +17,7 @@ type Identity = Omit<RowSource, "plain" | "coded">;
 
 export class FileSources {
   readonly #keys = new Set<string>();
-  /** `null`: several sources have the sku. */
+  /** The source of each sku, or `null` if several sources share the sku. */
   readonly #skus = new Map<string, string | null>();
   readonly #hasTokens: boolean;
   readonly #system: string;
@@ -27,7 +27,7 @@ export class FileSources {
     this.#hasTokens = format.hasTokens === true;
   }
 
-  /** `undefined` if only its sku or name identifies the item. */
+  /** Returns the item's identity in its shop, or `undefined` if only its sku or name identifies it. */
   of(item: ShopItem, cells: ColumnCells): Identity | undefined {
     const written = this.#asWritten(item, cells);
     const { variant } = item;

@@ -10,7 +10,7 @@ import { isWorkbook, readWorkbook } from "./xlsx/workbook.ts";
 export interface TableOptions {
   /** The market's currency. */
   readonly currency: string;
-  /** What the user said about the file. */
+  /** Settings that the user gave to override detection. */
   readonly encoding?: string;
   readonly sheet?: string;
   readonly namedColumns?: NamedColumns;
@@ -51,8 +51,8 @@ function tableIn(
 const utf8 = { label: "utf-8", skipped: 0, isAssumed: false } as const;
 
 /**
- * How likely a sheet has the items: 3 for a shop's table, 2 for one with several known columns or with a question about
- * them, and less for lists of categories and for instructions.
+ * Scores how likely a sheet is to contain the items: 3 for a shop's table, 2 for one with several known columns or with
+ * a question about them, and less for lists of categories and for instructions.
  */
 function likelihood(table: FoundTable | FileProblem): number {
   if ("problem" in table) return table.line === undefined ? 0 : 2;

@@ -57,7 +57,7 @@ export function headerProblem(
   return undefined;
 }
 
-/** Words of remarks that do not change a number. */
+/** Words in a heading's bracketed remark that do not change the meaning of the column's numbers. */
 const harmlessWords = new Set(
   [
     "net gross netto brutto excl excluding ex exkl exklusive inc incl including inkl inklusive with without mit ohne",
@@ -67,7 +67,7 @@ const harmlessWords = new Set(
   ].flatMap((words) => words.split(" ")),
 );
 
-/** Whether a remark beside `price` or `quantity` certainly leaves the numbers what they are. */
+/** Whether a remark beside `price` or `quantity` certainly does not change the meaning of the numbers. */
 function isHarmless(remark: string, currency: string | undefined): boolean {
   const words = remark.replace(/\d+(?:[.,]\d+)?\s*%/g, " ").match(/[\p{L}\p{N}\p{M}]+|\p{Sc}/gu) ?? [];
   return words.every(

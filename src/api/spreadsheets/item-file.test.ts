@@ -64,11 +64,11 @@ const sameItems: Readonly<Record<string, string | Uint8Array>> = {
 };
 
 for (const [how, file] of Object.entries(sameItems))
-  test(`a file of items is read alike: ${how}`, async () => {
+  test(`a file yields the same items however it was saved: ${how}`, async () => {
     assert.deepEqual(withoutLines(await read(file)), expected);
   });
 
-test("what a file does not tell is asked, and the answer is followed", async () => {
+test("the user is asked about an ambiguous file, and the answer is applied", async () => {
   const file = "name;price\nA;1,234\nB;2\n";
   assert.match(await problemIn(file), /^2: "1,234" may be 1234 or 1\.234, .* comma or a point\.$/);
   assert.deepEqual(withoutLines(await read(file, { decimalMark: "." }))[0], {
@@ -77,11 +77,11 @@ test("what a file does not tell is asked, and the answer is followed", async () 
   });
   const kuwait = { currency: "KWD", decimals: 3, decimalMark: "," } as const;
   assert.deepEqual(withoutLines(await read(file, kuwait))[0], { name: "A", priceMinor: 1_234 });
-  // One clear number decides for the whole file.
+  // One unambiguous number decides the decimal mark for the whole file.
   assert.deepEqual(withoutLines(await read(`${file}C;3,5\n`, kuwait))[0], { name: "A", priceMinor: 1_234 });
 });
 
-test("in an exported file, prices that were not edited tell the decimal mark", async () => {
+test("in an exported file, unedited prices determine the decimal mark", async () => {
   const dinars = { currency: "KWD", decimals: 3 } as const;
   const item = { id: itemId(1), name: "A", quantity: 1, volume: 0, supplied: 1, changed: position(1) };
   const before = (priceMinor: number): string => describeExported({ ...item, priceMinor }, "here");
@@ -144,7 +144,7 @@ for (const [file, cause] of refusals)
     assert.match(await problemIn(file), cause);
   });
 
-test("remarks beside a column's name are understood, or harmless", async () => {
+test("bracketed remarks in a heading are applied, or ignored if harmless", async () => {
   for (const heading of ["Price (in cents)", "Preis (in Cent)", "price [cents]"])
     assert.deepEqual(withoutLines(await read(`name,${heading}\nA,1799\n`)), [
       { name: "A", priceMinor: 1_799 },
@@ -166,18 +166,18 @@ test("a dollar sign is only accepted for currencies that are written with it", a
   assert.equal(await problemIn(file, { currency: "CAD" }), "none");
 });
 
-test("an error in the last digits of a calculated price does not count", async () => {
+test("floating-point error in the last digits of a calculated price is ignored", async () => {
   const rows = await read("name,price\nA,2.6100000000000003\nB,4.029999999999999\nC,1204.0700000000002\n");
   assert.deepEqual(
     rows.map((row) => "priceMinor" in row && row.priceMinor),
     [261, 403, 120_407],
   );
-  // A long whole part leaves no digits that an error could be in.
+  // With a long integer part, trailing digits cannot be dismissed as floating-point error.
   const [long] = await read("name,price\nA,12345678901234.0000000000\n");
   assert.ok(long !== undefined && "priceMinor" in long && long.priceMinor === 1_234_567_890_123_400);
 });
 
-test("no file makes the reader fail, whatever is in it", async () => {
+test("the reader never throws, whatever a file contains", async () => {
   const part = fc.constantFrom(
     ...[..."\u0000\"';,\t\r\n 1,.-E+#=€é"],
     "name",
@@ -194,20 +194,20 @@ test("no file makes the reader fail, whatever is in it", async () => {
   await fc.assert(fc.asyncProperty(file, async (bytes) => void (await read(bytes))));
 });
 
-test("another encoding is read if it is named", async () => {
+test("a file in another encoding is read if the user names the encoding", async () => {
   const file = Buffer.from("name\n\xcf\xf0\xe8\xe2\xe5\xf2\n", "latin1");
   assert.deepEqual(withoutLines(await read(file, { encoding: "windows-1251" })), [{ name: "Привет" }]);
   assert.match(await problemIn(file, { encoding: "klingon" }), /no encoding "klingon"/);
 });
 
-test("rows that span the pieces of a large file are read whole", async () => {
+test("rows that span chunk boundaries in a large file are read completely", async () => {
   const rows = Array.from({ length: 9_000 }, (_, i) => `"Ä ""${i}""\nsecond",${i}.25\r\n`);
   const read1 = withoutLines(await read(`name,price\r\n${rows.join("")}`));
   assert.equal(read1.length, rows.length);
   assert.ok(read1.every((row, i) => "name" in row && row.name === `Ä "${i}" second`));
 });
 
-test("texts that look like formulas are neutralized, and every text comes back as it was", () => {
+test("texts that look like formulas are neutralized, and every text survives a round trip", () => {
   assert.equal(neutralizeFormulas("=1+1;-2"), "'=1+1;'-2");
   const characters = fc.constantFrom(..."'=+-@; ab");
   fc.assert(
@@ -219,7 +219,7 @@ test("texts that look like formulas are neutralized, and every text comes back a
   );
 });
 
-test("long descriptions and line breaks are made to fit, and reported", async () => {
+test("long descriptions are shortened and line breaks removed, with a warning", async () => {
   const file = `name,description\n"Tea\r\npot","${'a ""b"" '.repeat(100_000)}"\nCup,"two\nlines"\nMug,${"😀".repeat(129)}\n`;
   const opened = await openItemFile(Buffer.from(file), dollars, async () => {});
   assert.ok(!("problem" in opened));
@@ -236,7 +236,7 @@ test("long descriptions and line breaks are made to fit, and reported", async ()
   assert.match(await problemIn(`name\n"${"a".repeat(5_000_000)}"\n`), /^2: A quotation mark/);
 });
 
-test("`product` is the name, unless the file has options or the user says otherwise", async () => {
+test("a `product` column is read as the item name, unless the file has options or the user says otherwise", async () => {
   const first = async (file: string): Promise<unknown> => withoutLines(await read(file))[0];
   const options = [{ name: "size", value: "42" }];
   assert.deepEqual(await first("Product\nAir\n"), { name: "Air" });
@@ -256,7 +256,7 @@ test("`product` is the name, unless the file has options or the user says otherw
   });
 });
 
-test("the rows of an item at several locations are joined, but shelves are no locations", async () => {
+test("an item's rows for several locations are merged, but shelf labels are not treated as locations", async () => {
   const file = "name,price,location,quantity\nA,1,north,2\nB,1,,3\n";
   assert.deepEqual(withoutLines(await read(`${file}a,,Default,4\nA,1,south,0\n`))[0], {
     ...{ name: "A", priceMinor: 100, quantity: 4 },
@@ -273,7 +273,7 @@ test("the rows of an item at several locations are joined, but shelves are no lo
   );
 });
 
-test("pairs come back as they were written, whatever is in them", () => {
+test("name=value pairs survive a round trip, whatever characters they contain", () => {
   const text = fc
     .string({ unit: fc.constantFrom(..."a;=\\ "), minLength: 1 })
     .filter((one) => one === one.trim());
@@ -284,7 +284,7 @@ test("pairs come back as they were written, whatever is in them", () => {
   );
 });
 
-test("the reader pauses between long rows, and among many empty ones", async () => {
+test("the reader yields to the event loop between long rows, and within long runs of empty rows", async () => {
   for (const filler of [`B,${"x".repeat(40_000)}\n`, "\n".repeat(40_000)]) {
     const file = Buffer.from(`name,description\n${filler.repeat(4)}A,a\n`);
     const opened = await openItemFile(file, dollars, async () => {});

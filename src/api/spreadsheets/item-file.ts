@@ -40,15 +40,15 @@ export interface ItemFileOptions extends TableOptions {
   readonly hasLocations?: boolean;
   /** The market's rules are older than shipping, so what a shop's file says about it is not read. */
   readonly lacksShipping?: boolean;
-  /** What the user said about the file. */
+  /** Settings that the user gave to override detection. */
   readonly decimalMark?: DecimalMark;
   readonly location?: string;
-  /** Names and products are read as these titles. The keys are in the form of `nameKey`. */
+  /** Replacement titles for the file's names and products, keyed by `nameKey`. */
   readonly formerTitles?: ReadonlyMap<string, string>;
 }
 
 export interface ItemFile {
-  /** The system whose file it is. */
+  /** The shop system that exported the file, if one was recognised. */
   readonly shop: ShopFormat | undefined;
   readonly sources: FileSources | undefined;
   readonly sheet: string | undefined;
@@ -63,21 +63,21 @@ export interface ItemFile {
   readonly meaningAt: (location: string) => QuantityMeaning;
   /** Whether the names in the column `location` are certainly meant as locations, also if the market lacks them. */
   readonly addsLocations: boolean;
-  /** Known when the rows have been read. */
+  /** The headings that were ignored. Valid only after all rows have been read. */
   ignoredColumns(): readonly string[];
   /** The unread headings of a plain table, any of which may tell variants apart. */
   readonly possibleOptions: readonly string[];
-  /** The quantities may mean no and yes. */
+  /** Whether the quantities are only 0 and 1, and may mean no and yes. */
   readonly mayBeYesNo: boolean;
-  /** Warnings about what was not read, although it may be meant. They are known when the rows have been read. */
+  /** Warnings about ignored data that the user may have meant to import. Complete only after all rows have been read. */
   readonly doubts: readonly string[];
-  /** Filled while the rows are read. */
+  /** Collects warnings while the rows are read. */
   readonly notes: FileNotes;
   /** The skus are under a heading such as `Product ID`. Another system may have given the same ids to other items. */
   readonly hasMereIds: boolean;
-  /** It is a shop's file of products, and nobody has said at which location its units are. */
+  /** Whether the quantities may be totals over all locations, as in a shop's product file for which no location was given. */
   readonly mayHaveTotals: boolean;
-  /** They can be read once. */
+  /** Yields the file's rows. They can be iterated only once. */
   rows(): InTurns<FileRow>;
 }
 

@@ -14,7 +14,7 @@ const { nameCodePoints, optionsPerItem } = requestLimits;
 /** This many characters of a text are searched for its first words. */
 export const charactersRead = 8_000;
 
-/** What follows a shortened name keeps so many code points. */
+/** Maximum number of code points kept of the suffix that follows a shortened name. */
 const endingCodePoints = 80;
 
 export const ignore: Note = () => {};
@@ -22,7 +22,7 @@ export const ignore: Note = () => {};
 export const tidy = (text: string): string =>
   cleanName(withoutInvisibles(oneLine(withoutNumberSign(text).slice(0, charactersRead))));
 
-/** If it is too long, the start is shortened, because the ending tells it from others. */
+/** Joins a name and its suffix. If the result is too long, the name is shortened, because the suffix makes it unique. */
 export function withEnding(start: string, ending: string, note = ignore): string {
   const whole = start + ending;
   if (fitted(whole, "name", note) === whole) return whole;
@@ -33,10 +33,10 @@ export function withEnding(start: string, ending: string, note = ignore): string
 export const withCode = (name: string, code: string, note = ignore): string =>
   withEnding(name, ` (${tidy(code)})`, note);
 
-/** A cell's text as an item would have it for its name. */
+/** Normalises a cell's text as the market would store it in an item's name. */
 export const storedName = (text: string): string => restoreFormulas(shortened(tidy(text))).normalize("NFC");
 
-/** The names that the item would have as the first of its name, and as a later one. */
+/** The item's possible names: one if it is the first row with its title, and another if an earlier row has that title. */
 export function possibleNames(
   { id, hint = id, variant }: ShopItem,
   cells: ColumnCells,

@@ -1,11 +1,11 @@
-/** Joins the rows of a file that has one for each item and location. They need not follow each other. */
+/** Merges the rows of a file that has one row per item and location. An item's rows need not be adjacent. */
 import { foldName } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { FileProblem } from "./cells/file-problem.ts";
 import type { ItemFileRow } from "./columns/item-row.ts";
 
 export class LocationRows {
-  /** One for each item, with its first line. */
+  /** One merged row per item, with the line number of the item's first row. */
   readonly rows: ItemFileRow[] = [];
   readonly #bySku = new Map<string, number>();
   readonly #byName = new Map<string, number>();
@@ -29,7 +29,7 @@ export class LocationRows {
   }
 }
 
-/** Returns one row for both, or how they disagree, as the end of a sentence. */
+/** Merges two rows. If they conflict, returns the end of an error message. */
 function join(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
   const {
     line: _,

@@ -41,7 +41,7 @@ for (const [what, [file, rows, warning]] of Object.entries(tables))
     assert.match(read.warnings.join("\n"), warning);
   });
 
-test("rows that are items by themselves keep their names", async () => {
+test("rows that are not variants keep their names", async () => {
   const { rows, warnings } = await readFile("name,sku,parent,size,price\nTop,T,,,5\nSmall top,T1,T,S,5");
   assert.deepEqual([rows, warnings], [["Top [T] 500", "Small top [T1] 500"], []]);
 });

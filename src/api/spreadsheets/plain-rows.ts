@@ -29,7 +29,7 @@ const keyOf = (name: string): string => shortened(nameKey(oneLine(name)));
 export class PlainRows {
   readonly #header: TableHeader;
   readonly layout: TableLayout;
-  /** An export says exactly what its items are. */
+  /** Whether the file is a market's export, whose rows need no adjustment. */
   readonly #isExport: boolean;
   readonly #names = new Map<string, { sku: string; readonly label: string; hasSeveralSkus: boolean }>();
   readonly #parents = new Set<string>();
@@ -62,7 +62,7 @@ export class PlainRows {
     this.#hasVariants ||= label !== first.label;
   }
 
-  /** If some rows make sense only as variants of others, the table is to be read as this shop's file. */
+  /** Returns a shop format to read the table with, if some rows make sense only as variants of others. */
   asShop(): ShopHeader | undefined {
     const hasVariants = this.#hasVariants || [...this.#parents].some((key) => this.#priceless.has(key));
     return hasVariants && !this.#header.columns.has("product") ? this.layout.shop : undefined;

@@ -8,7 +8,7 @@ import { type ItemFile, type ItemFileOptions, openItemFile } from "./item-file.t
 export interface ReadFile {
   readonly format?: string | undefined;
   readonly sheet?: string | undefined;
-  /** Such as `Air - 42 [A42] 9990 3 north:2 of Air (size=42)`, or a problem with its line. */
+  /** Each row as text, such as `Air - 42 [A42] 9990 3 north:2 of Air (size=42)`, or an error with its line number. */
   readonly rows: readonly string[];
   readonly warnings: readonly string[];
 }

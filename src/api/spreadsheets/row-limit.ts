@@ -14,7 +14,7 @@ function hasTooMany(byte: number, bytes: Uint8Array): boolean {
   return count === itemsMax;
 }
 
-/** The rows that an item has for its locations count as one. */
+/** Returns an error if the file has too many items. An item's per-location rows count as one item. */
 export async function rowLimitProblem(
   bytes: Uint8Array,
   records: InTurns<TableRecord>,

@@ -205,12 +205,12 @@ for (const [name, { format, file, options, rows, warnings = [] }] of Object.entr
     for (const [i, warning] of warnings.entries()) assert.match(read.warnings[i] ?? "", warning);
   });
 
-test("between prices with and without tax, the user is asked", async () => {
+test("the user is asked to choose between prices with and without tax", async () => {
   const { rows } = await readFile(prestaShopList.join("\n"));
   assert.match(rows.join(), /^1: Both "Price \(tax excl.\)" .* --column price="Price \(tax incl.\)"/);
 });
 
-test("a file is a plain table if it only resembles a shop's, or if the user chooses other names", async () => {
+test("a file is read as a plain table if it only resembles a shop's, or if the user chooses another name column", async () => {
   const books = await readFile("Name,Type,Regular price,Published\nEmma,novel,9,1815\n");
   assert.deepEqual([books.format, books.rows], [undefined, ["Emma 900"]]);
   const drill = await readFile("SKU,Name,Type,Regular price,Parent\nD,Drill,variable speed,9,Tools\n");

@@ -38,7 +38,7 @@ import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
 
 const { optionsPerItem } = requestLimits;
 
-/** The first owner of a name keeps it as it is. For later ones, and if it has only digits, a code is added. */
+/** Makes names unique. The first item keeps its name. A code is appended to duplicates, and to names that have only digits. */
 class UniqueNames {
   readonly #owners = new Map<string, string>();
 
@@ -66,7 +66,7 @@ function variantOf(
 }
 
 export class ShopRows {
-  /** The places of the columns that the format has looked at. */
+  /** The indexes of the columns that the format has looked at. */
   readonly placesRead = new Set<number>();
   readonly sources: FileSources;
   readonly #shop: ShopHeader;

@@ -27,15 +27,16 @@ export interface TableHeader extends ColumnChoice {
 /** The possible separators. If several would do, the first is preferred. */
 const separators = [",", ";", "\t", "|"] as const;
 
-/** A title and notes above the table have fewer lines. */
+/** The header is searched for in this many records, which leaves room for a title and notes above the table. */
 const recordsSearched = 50;
 
-/** This many rows tell whether a column counts units, or says yes and no. */
+/** This many rows are examined to decide whether a column holds quantities or yes/no values. */
 const rowsExamined = 500;
 
 /**
  * The header is the first row that has the headings of a shop's format, or else names the most columns. `start`: the
- * beginning of the file's text, with at least its header. `currency`: the market's. `known`: the separator, if it is certain.
+ * beginning of the file's text, with at least its header. `currency`: the market's currency. `known`: the separator, if
+ * it is certain.
  */
 export function findHeader(
   start: string,
@@ -91,7 +92,10 @@ export function findHeader(
   return { ...best, ...choice, stores, shop, restrictions, namedOption };
 }
 
-/** A shop's variants are named after its own column of names. With another, the file is read as a plain table. */
+/**
+ * Recognises a shop's format. If the user chose another name column, the file is read as a plain table, because variant
+ * names depend on the shop's column.
+ */
 function shopOf(headings: readonly string[], named: NamedColumns): ShopHeader | undefined {
   const shop = recognizeShop(headings);
   const [place] = placesOf(named.get("name") ?? "", headings);

@@ -10,7 +10,7 @@ const headed = (...lines: readonly string[]) =>
     .split(" ")
     .map((heading) => ["", heading] as const);
 
-/** Their order is that of the options in a variant's name. */
+/** The usual option columns, in the order in which they appear in a variant's name. */
 const usualOptions = [
   ...numbered("Option # Name", "Option # Value", [..."123"]),
   ...numbered("Option Name #", "Option Value #", [..."123"]),
@@ -37,7 +37,7 @@ export interface TableLayout extends RowLayout {
   readonly parent: readonly string[];
   readonly optionCell: readonly string[];
   readonly shop: ShopHeader;
-  /** The places of the columns that tell variants apart. */
+  /** The indexes of the columns that distinguish variants. */
   readonly places: readonly number[];
 }
 

@@ -5,7 +5,7 @@ import { connect } from "./connection.ts";
 /** Lets all promises that are due settle. */
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** The page's requests for a stream, each of which sends what the test writes and never ends by itself. */
+/** Mocks the page's stream requests. Each stream sends what the test writes, and never ends by itself. */
 function mockStreams(t: TestContext): readonly ReadableStreamDefaultController<Uint8Array>[] {
   const streams: ReadableStreamDefaultController<Uint8Array>[] = [];
   t.mock.method(globalThis, "fetch", async (_: string, { signal }: { readonly signal: AbortSignal }) => {

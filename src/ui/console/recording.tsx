@@ -7,7 +7,7 @@ import { Replay } from "./screens/replay-screen.tsx";
 
 const recording = JSON.parse(document.getElementById("recording")?.textContent ?? "{}") as Recording;
 
-/** Nothing can be changed in the past. */
+/** A recording is read-only, so every action is rejected. */
 const nothing = (): Promise<never> => Promise.reject(new Error("This is a recording."));
 const actions: Actions = {
   go: () => undefined,

@@ -19,7 +19,7 @@ const { pageAt } = createHtmlPages(async () => ({ sections: [], pages: new Map()
 const open = (path: string, method = "GET") =>
   fetch(new URL(path, world.url), { method, headers: { accept } });
 
-test("a browser gets a page that shows what runs, and all links from it work", async () => {
+test("a browser gets a start page that lists the running processes, and all its links work", async () => {
   const first = await open("/");
   assert.match(await first.text(), /The market “stocks” runs here/);
   const seen = new Set(["/"]);
@@ -93,7 +93,7 @@ test("the page is shown even if the supervisor does not answer", async () => {
   assert.match(String(page?.html), /href="api\/toys".*The supervisor does not answer/s);
 });
 
-test("programs get 404 for the pages, and so does everybody for paths without a page", async () => {
+test("clients other than browsers get 404 for HTML pages, and every client gets 404 for unknown pages", async () => {
   for (const path of ["/", "/api", "/README.md", "/docs/client.md"]) {
     const reply = await fetch(world.url + path, { headers: { accept: "*/*" } });
     assert.equal(reply.status, 404, path);

@@ -16,7 +16,7 @@ test("headings get GitHub's anchors, also if they have code or are repeated", ()
   );
 });
 
-test("only links to pages and to the web are links, and only installed pictures are shown", () => {
+test("links are rendered only to manual pages and the web, and only installed pictures are shown", () => {
   for (const [markdown, html] of Object.entries({
     "[a](stock.md#limits)": '<a href="stock.md#limits">a</a>',
     "[a](#limits)": '<a href="#limits">a</a>',
@@ -29,7 +29,7 @@ test("only links to pages and to the web are links, and only installed pictures 
     assert.equal(render(markdown).html, `<p>${html}</p>\n`);
 });
 
-test("HTML stays text, except for folded answers", () => {
+test("HTML is escaped, except for the collapsible answers in lessons", () => {
   for (const markdown of [
     "<script>a()</script>",
     "GET /orders/<number>",
@@ -46,7 +46,7 @@ test("HTML stays text, except for folded answers", () => {
   );
 });
 
-test("a table of text has the labels that a phone shows, and one of figures has none", () => {
+test("a table of text gets cell labels for the phone layout, and a table of figures does not", () => {
   const table = (cell: string): string => render(`| | a "b" | c |\n|---|--:|---|\n| x | 1 | ${cell} |`).html;
   assert.match(table("2"), /"table".*<tr><td><\/td><th align="right">.*<td align="right">1<\/td>/s);
   assert.match(table("word ".repeat(20)), /"table text".*<td align="right" data-label="a &quot;b&quot;">1</s);

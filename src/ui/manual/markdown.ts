@@ -14,7 +14,7 @@ export interface Article {
   readonly headings: readonly Heading[];
 }
 
-/** What the relative addresses in a page lead to. */
+/** Resolves the relative links and pictures of a page. */
 export interface Surroundings {
   /** Links to other files, such as sources, are shown as text, because those are not served. */
   isPage(target: string): boolean;

@@ -2,9 +2,9 @@
 import type { ClusterStatus } from "../../protocol/process.ts";
 
 export interface AccessStatus {
-  /** The different kinds in force: several during a change or an upgrade, and none if no front-end tells. */
+  /** The kinds of access in force: several during a change or an upgrade, and none if no front-end reports one. */
   readonly kinds: readonly string[];
-  /** Each one once. */
+  /** The front-ends' warnings, without duplicates. */
   readonly warnings: readonly string[];
 }
 

@@ -1,4 +1,7 @@
-/** What the order replicas report about the archive. Each host is judged alone, because hosts need not share one. */
+/**
+ * What the order replicas report about the archive. Each host is assessed separately, because hosts need not share an
+ * archive.
+ */
 import { isoTime } from "../../lib/iso-time.ts";
 import { type ArchiveStatus, combinedStatus, lagMaxMs } from "../../protocol/archive.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
@@ -8,7 +11,7 @@ export interface ArchiveNote {
   readonly title: string;
   readonly meaning: string;
   readonly advice: string;
-  /** Absent: a warning. */
+  /** If absent, the severity is `warning`. */
   readonly severity?: "notice";
   /** Set if the cause is not in the archive. */
   readonly topic?: "processes";
@@ -26,7 +29,7 @@ function lossAdvice(advice: string, isAcknowledged = false): Pick<ArchiveNote, "
 
 const thenAcknowledge = (advice: string): string => `${advice} Then run \`bazaar archive acknowledge\`.`;
 
-/** The lag counts only what a replica has waited to write. It says what the archive lacks only if the rest is there. */
+/** Describes what the archive lacks. The lag covers only pending writes, so it is the answer only if the rest is restorable. */
 function lackText({ isRestorable, fullCopyAtMs, lagMs, problem }: ArchiveStatus): string {
   if (isRestorable === false)
     return fullCopyAtMs === undefined
@@ -98,7 +101,7 @@ function notesOf(name: string, status: ArchiveStatus): ArchiveNote[] {
   return notes;
 }
 
-/** `lines`: one for each archive; none if the market has none. */
+/** Summarises the market's archives. `lines` has one entry per archive. */
 export function archiveStatus({ processes, leader }: ClusterStatus): {
   readonly lines: readonly string[];
   readonly notes: readonly ArchiveNote[];

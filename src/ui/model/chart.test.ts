@@ -7,7 +7,7 @@ const sample = (at: number, ordersPerSecond: number | null): Sample => {
   return { at, ordersPerSecond, p50Ms: null, p99Ms: null, gapMs: null };
 };
 
-test("what was not measured is a hole in the line, and not zero", () => {
+test("a missing measurement is drawn as a gap in the line, not as zero", () => {
   const samples = [
     sample(0, 5),
     sample(1_000, 10),

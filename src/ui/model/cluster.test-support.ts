@@ -21,7 +21,7 @@ function row(role: ProcessRow["role"], id: number, changes: Changes): ProcessRow
   return { ...own, ...state, ...changes[name] } as ProcessRow;
 }
 
-/** Three replicas, of which order-3 leads, a catalog and a front-end. `changes`: by the name of a process. */
+/** Three replicas, of which order-3 leads, a catalog and a front-end. `changes` is keyed by process name. */
 export function clusterOf(changes: Changes = {}, others: Partial<ClusterStatus> = {}): ClusterStatus {
   const replicas = [1, 2, 3].map((id) => row("order", id, changes));
   return {

@@ -35,9 +35,7 @@ function words(request: FaultRequest): readonly string[] {
   }
 }
 
-/**
- * The same as lines for a shell. `command` and `data` are those of the market's frame (frames.ts).
- */
+/** Formats a fault as shell commands. `command` and `data` come from the market's frame (frames.ts). */
 export function commandLines(
   request: FaultRequest,
   { command, data }: { readonly command: string; readonly data: string },

@@ -4,7 +4,7 @@
  */
 import type { ClusterStatus } from "../../protocol/process.ts";
 
-/** An event as `watch` tells it. */
+/** An event as `watch` prints it. */
 export interface ShownEvent {
   /** Unix milliseconds, with a fraction. */
   readonly at: number;
@@ -30,9 +30,9 @@ export interface Sample {
 
 /** What the console may change. The server enforces it; the page only shows it. */
 export interface Rights {
-  /** Orders, and changes of items. */
+  /** Whether the console may place orders and change items. */
   readonly control: boolean;
-  /** Faults and shoppers. */
+  /** Whether the console may inject faults and run simulated shoppers. */
   readonly lab: boolean;
 }
 
@@ -52,7 +52,7 @@ export interface PromiseVerdict {
   readonly verdict: "holds" | "not-judged" | "broken";
   /** What was examined, such as `412 operations`. */
   readonly evidence: string;
-  /** When it was last judged, in Unix milliseconds. */
+  /** When the guarantee was last checked, in Unix milliseconds. */
   readonly judgedAt: number | null;
   /** The smallest history that shows a broken promise, as text. */
   readonly history?: string;
@@ -60,7 +60,7 @@ export interface PromiseVerdict {
 
 export interface ShopperState {
   readonly running: boolean;
-  /** Rounds a second, all clients together. */
+  /** Rounds per second, summed over all clients. */
   readonly rate: number;
   readonly placed: number;
   /** How many of the placed orders the checkers have examined. */
@@ -69,7 +69,7 @@ export interface ShopperState {
   readonly errors: number;
 }
 
-/** An order whose client the console knows: how long it waited. */
+/** The latency of an order, as measured by one of the console's clients. */
 export interface TimedOrder {
   readonly number: number;
   readonly item: string;
@@ -80,9 +80,9 @@ export interface TimedOrder {
   readonly by: string;
 }
 
-/** What does not change while the console runs. */
+/** Facts about the market that do not change while the console runs. */
 export interface MarketFacts {
-  /** The path of its items in the API, such as `stocks`. */
+  /** The path of the market's items in the API, such as `stocks`. */
   readonly resource: string;
   readonly rights: Rights;
   /** All topics of events. */
@@ -96,7 +96,7 @@ export interface MarketFacts {
 }
 
 export type Frame =
-  /** `market`: its name. */
+  /** `market` is the market's name. */
   | ({ readonly kind: "market"; readonly at: number; readonly market: string } & MarketFacts)
   | { readonly kind: "status"; readonly at: number; readonly cluster: ClusterStatus }
   | { readonly kind: "events"; readonly at: number; readonly events: readonly ShownEvent[] }
@@ -104,7 +104,7 @@ export type Frame =
   | { readonly kind: "promises"; readonly at: number; readonly promises: readonly PromiseVerdict[] }
   | { readonly kind: "shoppers"; readonly at: number; readonly shoppers: ShopperState }
   | { readonly kind: "orders"; readonly at: number; readonly orders: readonly TimedOrder[] }
-  /** Something to tell the user until the next notice. Empty: nothing any more. */
+  /** A message to show until the next notice. An empty text clears it. */
   | { readonly kind: "notice"; readonly at: number; readonly message: string }
   /** The market has stopped. */
   | { readonly kind: "ended"; readonly at: number };

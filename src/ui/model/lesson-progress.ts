@@ -1,6 +1,6 @@
 /** How far the reader has come with one lesson. */
 export interface LessonProgress {
   readonly isDone: boolean;
-  /** What was seen of its steps, as sentences. */
+  /** What was observed in the lesson's steps so far, as sentences. */
   readonly seen: readonly string[];
 }

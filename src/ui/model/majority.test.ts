@@ -8,7 +8,7 @@ const cut = (a: string, b: string) => [
   { from: b, to: a },
 ];
 
-test("the strength counts replicas that work and reach each other", () => {
+test("only replicas that are running and connected count towards the majority", () => {
   assert.deepEqual(strengthOf(clusterOf()), { replicas: 3, connected: 3, needed: 2, spare: 1 });
   const cases = [
     [{ "order-1": { life: "paused" } }, 0],
@@ -33,7 +33,7 @@ test("with an external log, one working replica is enough", () => {
   assert.match(consequenceOf(clusterOf(changes, others), kill), /^Orders stop .* no order replica is left/);
 });
 
-test("the published protocol is never called safe", () => {
+test("the published systems' replication protocol is never reported as safe", () => {
   const fault = { verb: "kill", name: "catalog-1", stayDown: false } as const;
   assert.match(consequenceOf(clusterOf({}, { engine: "course" }), fault), /^Nothing is safe/);
 });

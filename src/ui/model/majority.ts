@@ -7,9 +7,9 @@ export type ProcessRow = ClusterStatus["processes"][number];
 
 export interface Strength {
   readonly replicas: number;
-  /** Replicas that work and, if they keep the log themselves, reach each other through one of them. */
+  /** The number of working replicas. If they store the log themselves, only those connected through one common replica count. */
   readonly connected: number;
-  /** How many of these orders need. */
+  /** The number of connected replicas that are needed to accept orders. */
   readonly needed: number;
   /** How many more may fail while orders continue; negative: orders wait. */
   readonly spare: number;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { plainMessage } from "./plain-message.ts";
 
-test("advice for programs is left out, and advice for people stays", () => {
+test("an error message loses its advice for programs, and keeps its advice for people", () => {
   const plain = (message: string, reason = "other") => plainMessage({ reason, message });
   assert.doesNotMatch(plain("No leader; use ?consistency=stale.", "unavailable"), /consistency/);
   assert.match(

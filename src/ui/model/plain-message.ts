@@ -1,4 +1,4 @@
-/** The API's errors advise programs. People get the part that concerns them. */
+/** Rewrites API errors for people, and drops the advice that is meant for programs. */
 
 export interface ApiError {
   /** The HTTP status. */
@@ -25,7 +25,7 @@ const byReason: Readonly<Record<string, string>> = {
   "stock-changed": "The stock has changed since you began. Close this, and count again.",
 };
 
-/** Names a route, a parameter, a header, a flag or a command. */
+/** Matches text that names a route, a parameter, a header, a flag or a command. */
 const forPrograms = /`|[?&]\w+=|\b(GET|POST|PATCH|DELETE) \/|Idempotency-Key|(^|\s)--[a-z]/;
 
 const fieldNames: Readonly<Record<string, string>> = {

@@ -19,7 +19,7 @@ test("without a majority, orders are called safe only if every replica has repor
   assert.match(majority({ state: "recovering", awaits: "log" })?.remedy?.advice ?? "", /restore the market/);
 });
 
-test("an archive's lag counts as its loss only if the rest is known to be restorable", () => {
+test("an archive's lag is reported as the possible data loss only if the rest is known to be restorable", () => {
   const meaningOf = (status: object): string => {
     const archive = { location: "/archive", lagMs: 0, ...status };
     return problemsOf(clusterOf({ [`${clusterOf().leader}`]: { archive } }))[0]?.meaning ?? "";
@@ -62,7 +62,7 @@ test("each fault is named, with the command that ends it", () => {
   ]);
 });
 
-test("what clients notice comes first, and what ends by itself last", () => {
+test("problems that affect clients are listed first, and self-resolving problems last", () => {
   const cluster = clusterOf(
     { "order-1": { life: "starting" }, "order-2": { life: "down" }, "order-3": { state: "follower" } },
     { leader: null },
@@ -80,7 +80,7 @@ test("a host that does not answer is a problem, although none of its processes i
   ]);
 });
 
-test("orders need a majority only of replicas that keep the log", () => {
+test("a majority is required only if the replicas store the log themselves", () => {
   const changes = { "order-1": { life: "down" }, "order-2": { life: "down" } } as const;
   assert.deepEqual(titles(clusterOf(changes, { engine: "postgres" })), [
     "order-1 is down",

@@ -21,15 +21,15 @@ export const topics = [
 export type Topic = (typeof topics)[number];
 
 export interface Problem {
-  /** Absent: `processes`. */
+  /** The default is `processes`. */
   readonly topic?: Topic;
-  /** `critical`: clients notice it. `notice`: it ends by itself. */
+  /** A `critical` problem affects clients. A `notice` resolves by itself. */
   readonly severity: "critical" | "warning" | "notice";
   readonly title: string;
   readonly meaning: string;
   readonly remedy?: {
     readonly advice: string;
-    /** What carries out the advice, if a command can. */
+    /** The request that carries out the advice, if there is one. */
     readonly request?: FaultRequest;
   };
 }
@@ -39,13 +39,16 @@ const normalLag = 10_000;
 
 const isOrder = ({ role }: ProcessRow): boolean => role === "order";
 
-/** Nothing is known of the files of a replica that does not run, and any replica may be one of the few that have an order. */
+/**
+ * Whether every replica reports an intact log. A stopped replica's files are unknown, and it may be one of the few that
+ * have an order.
+ */
 const areLogsIntact = ({ processes }: ClusterStatus): boolean =>
   processes
     .filter(isOrder)
     .every(({ state, inDoubt }) => state !== undefined && state !== "recovering" && !inDoubt);
 
-/** Whether the replicas that still have their logs are no majority, so that the others can never recover theirs. */
+/** Whether the replicas that still have their logs are fewer than a majority, so that the others can never recover theirs. */
 export function hasLostLog(cluster: ClusterStatus): boolean {
   const { replicas, needed } = strengthOf(cluster);
   return (
@@ -138,7 +141,7 @@ function archiveProblems(cluster: ClusterStatus): readonly Problem[] {
   }));
 }
 
-/** The different words with which the external engine fails, for any process. */
+/** The distinct error messages that any process reports for the external log engine. */
 export function engineProblems({ engineProblem, processes }: ClusterStatus): readonly string[] {
   const all = [...processes.map((row) => row.engineProblem), engineProblem];
   return [...new Set(all.filter((words) => words !== undefined))];
@@ -193,7 +196,7 @@ function hostProblems({ silentHosts = [] }: ClusterStatus): readonly Problem[] {
 export const hostText = ({ host }: { readonly host?: string }): string =>
   host === undefined ? "this host" : `the host ${host}`;
 
-/** Each as the subject of a sentence. */
+/** Names each draining host, in a form that can begin a sentence. */
 export function drainingHosts({ processes }: ClusterStatus): readonly string[] {
   return [...new Set(processes.filter(({ draining }) => draining).map(hostText))];
 }
@@ -249,7 +252,7 @@ function effectOf({ role, name, life }: ProcessRow, cluster: ClusterStatus): str
   }
 }
 
-/** For each state in which a process does not come back by itself: what is said of it, what to do, and the subcommand for that. */
+/** The description, advice and subcommand for each state from which a process does not recover by itself. */
 const outages = {
   paused: ["is paused", "Let it continue.", "resume"],
   down: ["is down", "Start it.", "start"],

@@ -6,7 +6,7 @@ const event = (process: string, given: RecordedEvent["event"], at = 0): Recorded
   return { at, process, event: given, kind: given.kind, topic: "", tone: "quiet", text: "" };
 };
 
-test("the state at any time follows from the events before it", () => {
+test("the cluster's state at any time is computed from the earlier events", () => {
   const started = ["order-1", "order-2", "frontend-1"].flatMap((name) => [
     event(name, { kind: "process-started", pid: 7 }),
     event(name, { kind: "process-ready", tookMs: 1 }),
@@ -39,7 +39,7 @@ test("the state at any time follows from the events before it", () => {
   ]);
 });
 
-test("the rate of orders follows from their counts", () => {
+test("the order rate is computed from successive order counts", () => {
   const orders = [
     { at: 1_000, orders: 0, position: 0 },
     { at: 3_000, orders: 50, position: 70 },
@@ -52,7 +52,7 @@ test("the rate of orders follows from their counts", () => {
   ]);
 });
 
-test("a process that is killed and exits is one failure, and one that exits by itself another", () => {
+test("a kill and the resulting exit count as one failure, and a spontaneous exit as another", () => {
   const exited = { kind: "process-exited", code: 1, signal: null, restartInMs: 0 } as const;
   const events = [
     event("order-1", { kind: "process-started", pid: 7 }),

@@ -19,13 +19,13 @@ export interface Recording {
   readonly resource: string;
   /** The events, sorted by time. */
   readonly events: readonly RecordedEvent[];
-  /** The orders at the time of each event. Empty if they are not known. */
+  /** The order count at the time of each event. Empty if they are not known. */
   readonly counts: readonly OrderCount[];
-  /** The orders at regular times. */
+  /** The order count at regular intervals. */
   readonly orders: readonly OrderCount[];
 }
 
-/** Kinds of events that are failures, or were caused to look like one. */
+/** The kinds of events that are real or injected failures. */
 export const failureKinds: ReadonlySet<string> = new Set([
   "process-killed",
   "process-paused",
@@ -35,13 +35,13 @@ export const failureKinds: ReadonlySet<string> = new Set([
   "disk-full",
 ]);
 
-/** The places of events that a person would call a failure. A process that was killed also exits: that is one. */
+/** The indexes of the events that are failures. A kill and the resulting exit count as one failure. */
 export function failuresIn(events: readonly RecordedEvent[]): readonly number[] {
   const killed = new Set<string>();
   return [...events.keys()].filter((place) => {
     const { process, event } = events[place] as RecordedEvent;
     if (event.kind === "process-killed") killed.add(process);
-    // Without a delay and a loss, the links are healed.
+    // An event with neither delay nor loss means that the links were healed.
     if (event.kind === "link-slowed") return event.delayMs > 0 || event.loss > 0;
     if (event.kind !== "process-exited") return failureKinds.has(event.kind);
     const wasKilled = killed.delete(process);
@@ -70,7 +70,7 @@ function firstRow(name: string): ProcessRow {
   };
 }
 
-/** The process after an event of its own. */
+/** Applies one of a process's events to its status row. */
 function rowAfter(row: ProcessRow, event: TimelineEvent["event"]): ProcessRow {
   switch (event.kind) {
     case "process-started":

@@ -16,12 +16,12 @@ const sales: readonly ListedSale[] = [
   { name: "past", status: "ended", items: ["Cap"], products: [] },
 ];
 
-test("a sale covers its items, its products' variants, and what uses them, until it ends", () => {
+test("a sale covers its items, its products' variants, and the items that use them, until it ends", () => {
   const found = Array.from(salesByItem(items, sales), ([item, { name }]) => [item, name]);
   assert.deepEqual(Object.fromEntries(found), { Set: "drop", "Shoe 42": "drop", "Early bird": "show" });
 });
 
-test("an item that shares its stock with a sale or a waiting list is not outside the queues", () => {
+test("an item counts as queued for if it shares stock with an item in a sale or with a waiting list", () => {
   assert.deepEqual(outsideQueues(items, sales, new Set()), [{ name: "Cap" }]);
   assert.deepEqual(outsideQueues(items, [], new Set(["Set", "Hall"])), [{ name: "Cap" }]);
 });

@@ -13,7 +13,7 @@ export interface SaleItem {
   readonly uses?: readonly { readonly name: string }[] | undefined;
 }
 
-/** The sale that has not ended, by the name of each item that it covers, or that uses such an item. */
+/** Maps item names to their current sale. It includes the items that a sale covers, and the items that use them. */
 export function salesByItem(
   items: readonly SaleItem[],
   sales: readonly ListedSale[],
@@ -32,7 +32,10 @@ export function salesByItem(
   return byItem;
 }
 
-/** The items whose orders take no unit that buyers wait for, also not of a shared stock. `awaited`: those with a waiting list. */
+/**
+ * The items that can be ordered without taking units that buyers queue for, even through a shared stock. `awaited`
+ * lists the items with a waiting list.
+ */
 export function outsideQueues<Item extends SaleItem>(
   items: readonly Item[],
   sales: readonly ListedSale[],

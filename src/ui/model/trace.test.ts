@@ -19,7 +19,7 @@ const elected = {
   text: "was elected",
 } as const;
 
-test("the reason for a slow order names the fault and who answered it then", () => {
+test("the explanation of a slow order names the fault and the replica that finally answered", () => {
   const events = [killed, elected];
   assert.match(
     reasonFor({ timing: timing(900), events }),
@@ -30,7 +30,7 @@ test("the reason for a slow order names the fault and who answered it then", () 
   assert.match(reasonFor({ events }), /client is unknown/);
 });
 
-test("a lease counts from its grant until it ends, or the replica's process does", () => {
+test("a lease counts as held from its grant until it ends or the granting replica restarts", () => {
   const granted = (at: number, holder: string, session: number, process = "order-3") =>
     ({ at, process, event: { kind: "lease-granted", holder, session } }) as const;
   const events = [

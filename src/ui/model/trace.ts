@@ -1,11 +1,11 @@
-/** Where one order went. */
+/** Traces one order's path through the cluster. */
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 import type { ShownEvent, TimedOrder } from "./frames.ts";
 
 export interface LogEntry {
   readonly index: number;
   readonly term: number;
-  /** Unix milliseconds, by the clock of the leader that appended it. */
+  /** When the entry was appended, in Unix milliseconds by the leader's clock. */
   readonly at: number;
 }
 
@@ -14,7 +14,7 @@ export interface OrderTrace {
   readonly order: unknown;
   /** The order's position in the log, counted in commands. */
   readonly position?: number;
-  /** `undefined`: the log has no longer, or cannot be searched quickly. `unknown` says why. */
+  /** Undefined if the log no longer has the entry, or cannot be searched quickly. `unknown` gives the reason. */
   readonly entry?: LogEntry;
   readonly unknown?: string;
   /** The replica that appended the entry. */
@@ -38,7 +38,7 @@ export interface OrderTrace {
 /** A lease that had expired is reported as ended when the next entry is appended, or just after. */
 const reportedWithinMs = 5;
 
-/** The front-ends that held a lease from `leader` at that time. `events`: by time. */
+/** The front-ends that held a lease from `leader` at that time. `events` must be sorted by time. */
 export function leaseHolders(
   events: readonly TimelineEvent[],
   leader: string,
@@ -58,7 +58,7 @@ export function leaseHolders(
 
 const orderly = new Set(["entries-committed", "items-invalidated", "lease-granted", "peer-connected"]);
 
-/** Longer than this, an order did not take its usual way. */
+/** An order that takes longer than this counts as slow. */
 export const slowMs = 100;
 
 /** Why an order was slow, as one sentence. */

@@ -46,7 +46,7 @@ export const emptyView: ViewState = {
 };
 
 const eventsMax = 2_000;
-/** Ten minutes at one a second. */
+/** Ten minutes of samples, at one per second. */
 const samplesMax = 600;
 const ordersMax = 200;
 
@@ -54,7 +54,7 @@ export function reduce(state: ViewState, frame: Frame): ViewState {
   switch (frame.kind) {
     case "market": {
       const { kind: _, market: __, ...market } = frame;
-      // A new connection repeats everything that is still known.
+      // After a reconnect the server resends all that it has, so the view starts empty.
       return { ...emptyView, ...market };
     }
     case "status":

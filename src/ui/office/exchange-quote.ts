@@ -17,9 +17,9 @@ import {
 } from "./quote.ts";
 
 export interface ReturnedLine extends QuotedLine {
-  /** Its index in the order. */
+  /** The line's index in the order. */
   readonly line: number;
-  /** How many of its units were returned earlier. */
+  /** How many of the line's units were returned earlier. */
   readonly before: number;
 }
 
@@ -45,7 +45,8 @@ export function valued(order: PricedLines, returned: ReturnedLine): ValuedLine {
     }) as const;
   const steps = withBreakdowns(order, [step(0, before), step(before, quantity)]);
   const { refundMinor: paidMinor, breakdown } = present(steps[1], "the return");
-  // The breakdown leaves its rounding in the goods, whose price cannot change here. So the discount takes it, or else the taxes.
+  // The breakdown puts its rounding difference on the goods, whose price is fixed here. Move it to the discount, or
+  // else to the taxes.
   const surcharge = paidMinor - listPrice(returned);
   const discountMinor = Math.max(0, (breakdown.discountMinor && addedTax(breakdown.taxes)) - surcharge);
   const weights = breakdown.taxes.map((tax) => addedTax([tax]));

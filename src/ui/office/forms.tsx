@@ -9,9 +9,9 @@ export interface FieldProps {
   readonly label: string;
   readonly name: string;
   readonly value?: string | number | null | undefined;
-  /** `lines`: a text area. Otherwise that of an `input`. */
+  /** `lines` renders a text area. Any other value is the `type` of an `input`. */
   readonly type?: "text" | "number" | "date" | "datetime-local" | "url" | "password" | "checkbox" | "lines";
-  /** Makes it a choice. */
+  /** If set, the field is a drop-down list with these options. */
   readonly options?: readonly (readonly [value: string, text: string])[];
   readonly hint?: string;
   readonly required?: boolean;
@@ -56,7 +56,7 @@ export const WriteOffField = (): JSX.Element => (
   />
 );
 
-/** Puts its values into the address, so that a search can be bookmarked. */
+/** A filter form that puts its values into the URL, so that a search can be bookmarked. */
 export function Filters(props: {
   readonly path: string;
   readonly fields: readonly FieldProps[];
@@ -83,14 +83,14 @@ export function Filters(props: {
   );
 }
 
-/** What the typed values would do, and the function that does exactly that. */
+/** A preview of the form's effect, and the function that applies exactly that effect. */
 export interface Review {
   readonly summary: ComponentChildren;
   run(): Promise<string>;
 }
 
 type Action =
-  /** `run` resolves to what was done. `edited` has only the fields that were changed. */
+  /** `run` resolves to a success message. `edited` has only the fields that were changed. */
   | { run(values: Values, edited: Values): Promise<string> }
   /** The dialog shows the review first, and runs it when the same values are sent again. */
   | { review(values: Values): Promise<Review> };
@@ -107,7 +107,7 @@ type DialogProps = Action & {
   readonly children?: ComponentChildren;
 };
 
-/** A button that asks before it acts. The dialog keeps what was known when it opened, whatever is read meanwhile. */
+/** A button that opens a dialog before it acts. The dialog keeps the data that it opened with, even if the screen reloads. */
 export function DialogButton(props: DialogProps): JSX.Element {
   const [opened, setOpened] = useState<DialogProps>();
   const { label, title, kind } = props;
@@ -180,10 +180,10 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
     }
     setBusy(false);
   };
-  // The outcome of a request that is under way must be seen.
+  // The dialog stays open during a request, so that the user sees the outcome.
   const onCancel = (event: Event): void => void (isBusy && event.preventDefault());
   const onClose = (): void => {
-    // What has failed may have been done all the same, so the screen is read again.
+    // A failed request may still have taken effect, so the screen is reloaded.
     if (failure) done("");
     closed();
   };

@@ -1,4 +1,4 @@
-/** Active holds: who has most, and each of them. */
+/** The screen of active holds, with the customers who hold the most. */
 import type { JSX } from "preact";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { formatInteger, plural } from "../shared/format.ts";

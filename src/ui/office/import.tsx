@@ -1,4 +1,4 @@
-/** Items from a file. Every choice shows anew what would change, until the import is confirmed. */
+/** The screen that imports items from a file. Each change of an option refreshes the preview, until the import is confirmed. */
 import type { JSX, TargetedEvent } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { plainMessage } from "../model/plain-message.ts";
@@ -24,7 +24,7 @@ const usualColumns: Choices = {
   product: "Variant of",
   location: "Location",
 };
-/** The market refuses larger ones. */
+/** The market refuses larger files. */
 const fileBytesMax = 64 * 1024 * 1024;
 const encodings = ["utf-8", "windows-1252", "windows-1250", "windows-1251", "iso-8859-15", "shift_jis"];
 
@@ -233,7 +233,7 @@ export function Import(): JSX.Element {
   const choose = async (input: HTMLInputElement): Promise<void> => {
     const [file] = input.files ?? [];
     if (file === undefined) return;
-    // A copy, because the user may mend the file meanwhile, and then chooses it again.
+    // Copy the file, because the user may edit it on disk meanwhile and then choose it again.
     const copy = file.size > fileBytesMax ? file : new File([await file.arrayBuffer()], file.name);
     input.value = "";
     setChosen({ file: copy, key: performance.now() });

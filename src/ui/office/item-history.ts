@@ -17,14 +17,14 @@ export interface FeedChange {
   readonly refund?: { readonly refundMinor: number };
   readonly counted?: boolean;
   readonly transfer?: Api["Transfer"];
-  /** What a `change-carried` repeats. */
+  /** For a `change-carried` entry, the original change that a restore carried over. */
   readonly original?: Pick<FeedChange, "kind" | "order" | "returned" | "fulfillment" | "refund">;
 }
 
 export const asOriginal = (change: FeedChange): FeedChange => ({ ...change, ...change.original });
 
 const shownMax = 50;
-/** The first window has so many positions. One that needs more pages than `pages` is too wide. */
+/** The first search window spans `positions` log positions. A window that needs more than `pages` pages is too wide. */
 const search = { positions: 2_000, growth: 4, pages: 4, requests: 60 } as const;
 
 /**
@@ -37,7 +37,7 @@ export async function latestChanges(
   end: number,
 ): Promise<{ readonly changes: readonly FeedChange[]; readonly isAll: boolean }> {
   let requests = 0;
-  /** `undefined`: too wide. `from` is lower than asked if a restore has skipped that position. */
+  /** Returns `undefined` if the window is too wide. `from` is lower than requested if a restore has skipped that position. */
   const readWindow = async (start: number, high: number) => {
     const found: FeedChange[] = [];
     let [from, after, pages] = [start, start, 0];

@@ -1,4 +1,4 @@
-/** Items, or the variants of one product with the terms that they share. */
+/** Lists all items, or the variants of one product with their shared terms. */
 import type { ComponentChildren, JSX } from "preact";
 import { formatInteger } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";
@@ -94,7 +94,7 @@ export function ItemList(): JSX.Element {
   const { data: defaults } = useCurrent("defaults", async () =>
     may("stock") ? (await request<Partial<Item>>("GET", "item-defaults")).data : {},
   );
-  // A new variant ships like the others, whichever of them the list shows.
+  // A new variant inherits the shipping setting of the product's other variants, even if the list does not show them.
   const { data: inherited } = useCurrent(`variants of ${product}`, async (): Promise<Partial<Item>> => {
     if (!product) return {};
     const { data } = await request<Item[]>("GET", withQuery("items", { product, limit: pageRows }));

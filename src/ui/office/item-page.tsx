@@ -18,7 +18,7 @@ type Stock = Api["LocationStock"];
 
 const refreshMs = 5_000;
 
-/** Empty if the item has only what it uses. */
+/** The item's own stock at each location. Empty if the item only uses the stock of other items. */
 function ownStocks({ locations, uses, ownQuantity, quantity, held, committed = 0 }: Item): readonly Stock[] {
   const own = uses === undefined ? quantity : ownQuantity;
   return locations ?? (own === undefined ? [] : [{ name: "default", quantity: own, held, committed }]);

@@ -1,4 +1,4 @@
-/** The keys of staff and programs, and what strangers may do. */
+/** The screen that manages keys, and the access of callers without a key. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { ActionButton, Section } from "../shared/parts.tsx";

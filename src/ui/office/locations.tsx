@@ -1,4 +1,4 @@
-/** The places where units lie. */
+/** The screen that manages stock locations. */
 import type { JSX } from "preact";
 import type { Values } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";

@@ -1,6 +1,6 @@
 /**
- * Starts the back office, which front-ends serve at `/office`. Staff sign in with a key, which this tab keeps and sends with
- * each request, so the market decides what they may do. The place is in the address's fragment.
+ * Starts the back office, which front-ends serve at `/office`. Staff sign in with a key, which this tab keeps and sends
+ * with each request, so the market decides what they may do. The URL's fragment selects the screen.
  */
 import { type ComponentChildren, type JSX, render, type TargetedEvent } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
@@ -146,7 +146,7 @@ function BackOffice(): JSX.Element {
   };
   const signOut = (why: string): void => {
     sessionStorage.removeItem(storedAs);
-    // The next person may not have the right to this screen.
+    // The next user to sign in may not have permission for this screen.
     if (why === "") addresses.go("/");
     setSession({ secret: null, failure: why });
   };

@@ -13,7 +13,7 @@ test("a proxy's error leaves the outcome of a change unknown", async (t) => {
     await assert.rejects(request("POST", "orders/1/refund", {}), /not known whether this was done/);
 });
 
-test("a change keeps its key until its outcome is known, or the attempt ends", async (t) => {
+test("a change keeps its idempotency key until its outcome is known, or the attempt ends", async (t) => {
   const answers = [undefined, 504, 503, 200, 409, 504, 504, 200];
   const keys: unknown[] = [];
   t.mock.method(globalThis, "fetch", async (_: string, { headers }: { headers: Record<string, string> }) => {

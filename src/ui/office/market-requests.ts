@@ -1,8 +1,8 @@
-/** Sends the requests of the area Sell. */
+/** Sends the API requests of the Sell area. */
 import { isBazaarError } from "../../client/bazaar-error.ts";
 import { type MarketApi, Refused, type Reply } from "./office.ts";
 
-/** A paused front-end accepts requests and does not answer. Files may take longer. */
+/** The request timeout, needed because a paused front-end accepts requests but never answers. File transfers may take longer. */
 const answerMs = 15_000;
 
 function noAnswer(method: string, path: string, isFile: boolean): Refused {
@@ -11,9 +11,9 @@ function noAnswer(method: string, path: string, isFile: boolean): Refused {
   return new Refused({ reason: isFile ? "import-unknown" : "outcome-unknown", message: "" });
 }
 
-/** `base`: the address of the market's `/api/-/`. `onRefusal` hears of every error that the market answers. */
+/** `base` is the URL of the market's `/api/-/`. `onRefusal` is called with every error that the market returns. */
 export function marketApi(base: string, secret: string, onRefusal?: (status: number) => void): MarketApi {
-  /** The keys of the present attempt, by their requests. */
+  /** The idempotency keys of the current attempt, keyed by request. */
   let unsettled: Map<string, string> | undefined;
   const request = async <Data>(method: string, path: string, body?: object): Promise<Reply<Data>> => {
     const isFile = body instanceof Blob;

@@ -1,6 +1,6 @@
 /**
- * What the screens of the area Sell work with. They use only the market's API, so they are the same in the console of
- * the market's machine and in the back office, where staff sign in with a key.
+ * The context and hooks for the screens of the Sell area. The screens use only the market's API, so they are the same
+ * in the console of the market's machine and in the back office, where staff sign in with a key.
  */
 import { createContext } from "preact";
 import { useContext, useEffect, useRef } from "preact/hooks";
@@ -20,7 +20,7 @@ export interface Reply<Data> {
   readonly position: number;
 }
 
-/** Its message is for people. */
+/** A failed request. Its message can be shown to the user. */
 export class Refused extends Error {
   readonly facts: ApiError & {
     readonly next?: string;
@@ -33,19 +33,22 @@ export class Refused extends Error {
   }
 }
 
-/** `path` follows `/api/-/`. `body` is sent as JSON unless it is a `Blob`, and a table comes as one. Rejects with `Refused`. */
+/**
+ * `path` follows `/api/-/`. `body` is sent as JSON unless it is a `Blob`, and an exported table is returned as a
+ * `Blob`. Rejects with `Refused`.
+ */
 export type Request = <Data>(method: string, path: string, body?: object) => Promise<Reply<Data>>;
 
 export interface MarketApi {
   readonly request: Request;
   /**
-   * Until the returned function is called, a change whose outcome is unknown keeps its idempotency key, so that another
-   * try does it once. Afterwards the same request is a new change.
+   * Until the returned function is called, a change whose outcome is unknown keeps its idempotency key, so that a retry
+   * cannot apply it twice. Afterwards the same request is a new change.
    */
   beginAttempt(): () => void;
 }
 
-/** How places become addresses. A place is a path with a query, such as `/orders?customer=ann`. */
+/** Converts places to URLs. A place is a path with a query, such as `/orders?customer=ann`. */
 export interface Addresses {
   href(place: string): string;
   go(place: string): void;
@@ -59,7 +62,7 @@ export interface Office extends Addresses, MarketApi {
   /** Counts the changes that this page has made. */
   readonly changes: number;
   may(...scopes: readonly Scope[]): boolean;
-  /** Says that a change was made. Everything that is shown is read again. */
+  /** Shows a success message, and reloads all displayed data. */
   done(message: string): void;
   money(minor: number): string;
 }
@@ -68,7 +71,7 @@ export const OfficeContext = createContext<Office | undefined>(undefined);
 
 export const useOffice = (): Office => present(useContext(OfficeContext), "the office");
 
-/** Leaves out empty values. */
+/** Appends query parameters to a path, and omits empty values. */
 export function withQuery(
   path: string,
   values: Readonly<Record<string, string | number | null | undefined>>,
@@ -78,7 +81,7 @@ export function withQuery(
   return query === "" ? path : `${path}?${query}`;
 }
 
-/** Like `useLoaded`, and loads again after each change. */
+/** Loads data with `useLoaded`, and reloads it after each change that this page makes. */
 export function useCurrent<Data>(key: string, load: () => Promise<Data>, everyMs?: number): Loaded<Data> {
   const { changes } = useOffice();
   const loaded = useLoaded(key, load, everyMs);
@@ -102,7 +105,10 @@ export interface Rows<Row> {
 
 const requestsMax = 20;
 
-/** Loads at least `wanted` rows of a list, if it has them: a page may be short although more follow. `pathOf` gets the `next`. */
+/**
+ * Loads at least `wanted` rows of a list, if it has them: a page may be short although more follow. `pathOf` receives
+ * the previous page's `next` cursor.
+ */
 export function useList<Row>(
   pathOf: (next?: string | number) => string,
   wanted: number,

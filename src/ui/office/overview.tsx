@@ -1,4 +1,4 @@
-/** Revenue, orders and units of any days, what sells best, and what runs low. */
+/** The overview screen: revenue, orders and units for a date range, best sellers, and low stock. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { formatInteger } from "../shared/format.ts";
@@ -33,7 +33,7 @@ const cashNames = {
 
 const refreshMs = 15_000;
 const lowShown = 10;
-/** The first and the last day, given today. */
+/** Preset date ranges. Each computes its first and last day from today's date. */
 const presets = {
   Today: (day) => [day, day],
   Yesterday: (day) => [addDays(day, -1), addDays(day, -1)],
@@ -83,7 +83,7 @@ function Taxes({
   );
 }
 
-/** A sum, above a bar for each period. The pointer or the arrow keys choose a bar to read. */
+/** Shows a total above a bar chart with one bar per period. The pointer or the arrow keys choose a bar to read. */
 function Bars(props: {
   readonly title: string;
   readonly field: keyof Sums;
@@ -137,7 +137,7 @@ export function Overview(): JSX.Element {
   const [from = "", to = ""] = ["from", "to"]
     .map((name) => {
       const given = query.get(name) ?? query.get("from");
-      // A preset is kept as such, so that its bookmark moves with the date.
+      // The URL stores the preset's name instead of its dates, so that a bookmark stays relative to today.
       const days = presets[(query.get("days") ?? "Today") as keyof typeof presets] ?? presets.Today;
       return isDay(given) ? given : days(today())[name === "from" ? 0 : 1];
     })

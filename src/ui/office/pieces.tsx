@@ -1,4 +1,4 @@
-/** Small parts of the screens of Sell. */
+/** Small components that the screens of the Sell area share. */
 import type { ComponentChildren, JSX } from "preact";
 import type { Loaded } from "../shared/market-data.ts";
 import { ActionButton, Empty, Outdated, Table } from "../shared/parts.tsx";
@@ -18,7 +18,7 @@ export function Link(props: {
   );
 }
 
-/** An address that is too long for its cell breaks before the `@`. */
+/** An email address that is too long for its cell breaks before the `@`. */
 const breakable = (text: string): ComponentChildren =>
   text.split(/(?=@)/).map((part, i) => (
     <>
@@ -65,7 +65,7 @@ export function Await<Data>(props: {
   );
 }
 
-/** `number` aligns it at its end. `extra` hides it on a phone. */
+/** A table column. The class `number` right-aligns it, and `extra` hides it on a phone. */
 export type Column<Row> =
   | readonly [title: string, cell: (row: Row) => ComponentChildren, kind?: string]
   | false;
@@ -103,7 +103,7 @@ export function List<Row>(props: {
   );
 }
 
-/** `cursor`: the parameter of the address that has the list's `next`. */
+/** Links between the pages of a list. `cursor` names the URL parameter that carries the list's `next`. */
 export function Pager(
   props: Pick<Rows<unknown>, "next"> & { readonly path: string; readonly cursor: string },
 ): JSX.Element {
@@ -176,7 +176,7 @@ export function actorText(by: Api["Actor"] | undefined): string {
   return by.buyer === undefined ? ({ local: "this machine" }[by.key] ?? by.key) : `the buyer ${by.buyer}`;
 }
 
-/** `path`: of a table in the API. */
+/** A button that downloads a table. `path` is the table's path in the API. */
 export function ExportButton(props: {
   readonly label: string;
   readonly file: string;
@@ -187,7 +187,7 @@ export function ExportButton(props: {
   return <ActionButton label={props.label} run={run} />;
 }
 
-/** A secret that the market tells only once. */
+/** Displays a secret that the market reveals only once. */
 export function Secret(props: {
   readonly title: string;
   readonly secret: string;

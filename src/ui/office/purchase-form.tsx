@@ -41,7 +41,7 @@ function TaxFields({ row }: { readonly row: number }): JSX.Element {
   );
 }
 
-/** `taxes`: how many taxes have fields at first. */
+/** `taxes` is the number of tax rows that the form shows initially. */
 export function PurchaseFields(props: { readonly label: string; readonly taxes: number }): JSX.Element {
   const [taxes, setTaxes] = useState(props.taxes);
   return (
@@ -70,7 +70,7 @@ export function PurchaseFields(props: { readonly label: string; readonly taxes: 
 export const readItem = async (request: Request, item: string | number): Promise<Api["Item"]> =>
   (await request<Api["Item"]>("GET", `items/${encodeURIComponent(item)}`)).data;
 
-/** The typed items, with their present prices. */
+/** Looks up the items that the user entered, with their current prices. */
 export async function readLines(request: Request, values: Values): Promise<readonly QuotedLine[]> {
   const lines: QuotedLine[] = [];
   for (const { name: typed, units } of linesOf(values.items).map(unitsOfLine)) {

@@ -24,7 +24,7 @@ function exchange(old: QuotedLine[], adjustments: Adjustment[], lines: QuotedLin
   return adjustmentsOf(lines, values, 2, carriedOver(order, returned, lines));
 }
 
-test("a manual order takes two included rates, each on its own discounted items", () => {
+test("a manual order can have two included tax rates, each computed on its own discounted items", () => {
   const values = {
     ...{ shipping: "5,95", discount: "10%" },
     ...{ "tax-0": "19 %", "label-0": "VAT 19", "included-0": "on", "taxed-0": "shirt m\nShipping" },
@@ -47,7 +47,7 @@ test("a manual order takes two included rates, each on its own discounted items"
   ]);
 });
 
-test("an item gets two taxes only if that is clearly meant", () => {
+test("two taxes apply to one item only if the input is unambiguous", () => {
   const amounts = (values: Values) =>
     adjustmentsOf([shirt, book], { "tax-0": "19%", "tax-1": "7%", ...values }, 2).map(
       ({ amountMinor }) => amountMinor,
@@ -62,7 +62,7 @@ test("an item gets two taxes only if that is clearly meant", () => {
   assert.deepEqual(amounts({ ...included, ...bothOnBook, "tax-0": "0.50", "tax-1": "0.40" }), [50, 40]);
 });
 
-test("an exchange keeps the rate of VAT, and a discount that never grows", () => {
+test("an exchange keeps the VAT rate, and never increases the discount", () => {
   const paid = [code(-1_190), vat(19, 1_710, 0)];
   const swap = (priceMinor: number, values?: Values) =>
     exchange([shirt], paid, [{ ...large, priceMinor }], values);
@@ -72,7 +72,7 @@ test("an exchange keeps the rate of VAT, and a discount that never grows", () =>
   assert.deepEqual(swap(11_900, { "tax-0": "0" }), [code(-1_190)]);
 });
 
-test("in an exchange, each product and the shipping keep their own tax, and an unclear one must be entered", () => {
+test("in an exchange, each product and the shipping keep their own tax, and an ambiguous tax must be entered by hand", () => {
   const paid = [vat(19, 1_900, 0), vat(7, 70, 1), shipping(595), vat(19, 95)];
   const atlas = { ...book, id: 4, name: "Atlas" };
   assert.deepEqual(exchange([shirt, book], paid, [atlas, large], { shipping: "2.38" }), [

@@ -22,7 +22,7 @@ export interface TaxBase {
   readonly valueMinor: number;
 }
 
-/** What an exchange takes over from the returned units. */
+/** The adjustments that an exchange carries over from the returned units. */
 export interface Carried {
   readonly discounts: readonly Adjustment[];
   taxesOn(bases: readonly TaxBase[]): readonly Adjustment[];

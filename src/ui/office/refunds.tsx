@@ -16,7 +16,7 @@ type OfOrder = { readonly order: Order };
 export const taxText = ({ label = "Tax", included }: TaxName): string =>
   included ? `${label}, included` : label;
 
-/** What a refund can be for. Each has the fields that the request needs. */
+/** The possible purposes of a refund, each with the fields that its request needs. */
 function purposesOf({
   lines,
   adjustments = [],

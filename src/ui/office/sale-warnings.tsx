@@ -3,7 +3,7 @@ import { useCurrent, useOffice, withQuery } from "./office.ts";
 
 type Warning = Readonly<Record<"kind" | "name" | "title" | "meaning" | "advice", string>>;
 
-/** A running sale can become slow as its sizes run out. */
+/** The warnings are reloaded this often, because a running sale can become slow as its sizes sell out. */
 const refreshMs = 10_000;
 
 /** Warnings about bundles and sales. `item`: an item's id. `sale`: leaves out the warnings about other sales. */

@@ -1,4 +1,4 @@
-/** Sales with a waiting room: the list, a new one, and one as it runs. */
+/** The screens for sales with a waiting room: the list, the form for a new sale, and a running sale. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { greatestLimit } from "../../market/items/greatest-limit.ts";
@@ -15,7 +15,7 @@ type Sale = Api["Sale"];
 type Item = Api["Item"];
 
 const refreshMs = { sale: 1_000, items: 3_000, list: 5_000 } as const;
-/** Each of a sale's items and products takes a request. */
+/** Maximum number of a sale's items and products that are looked up, because each takes a request. */
 const namesRead = 20;
 
 interface SaleOf {
@@ -284,7 +284,7 @@ function SaleList(): JSX.Element {
               rows={all.toReversed()}
               empty="There is no sale yet."
               columns={[
-                // A name that was used again leads to its newest sale.
+                // If several sales have had the same name, the link leads to the newest.
                 [
                   "Sale",
                   (sale) =>

@@ -29,7 +29,7 @@ export function SearchBox(): JSX.Element {
   );
 }
 
-/** The rows that any of the requests finds, each once. A text that cannot be a SKU, for example, finds none. */
+/** Merges the rows that the requests find, without duplicates. A malformed query, such as an invalid SKU, finds none. */
 function useFound<Row>(paths: readonly string[], keyOf: (row: Row) => number) {
   const { request } = useOffice();
   const find = (path: string): Promise<readonly Row[]> =>

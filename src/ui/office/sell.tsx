@@ -1,4 +1,4 @@
-/** The area Sell: which screens a caller gets, and the one that an address names. */
+/** The Sell area. It selects the screens that a caller may see, and routes a URL to its screen. */
 import type { FunctionComponent, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Empty } from "../shared/parts.tsx";
@@ -29,7 +29,7 @@ import { Webhooks } from "./webhooks.tsx";
 interface SellScreen {
   readonly path: string;
   readonly title: string;
-  /** One of these is needed. This only spares refusals: the market checks every request. */
+  /** The caller needs one of these scopes to see the screen. This only avoids errors: the market checks every request. */
   readonly scopes: readonly Scope[];
   readonly Page: FunctionComponent;
   readonly DetailPage?: FunctionComponent<{ readonly id: string }>;

@@ -12,7 +12,7 @@ type Order = Pick<Api["PackingOrder"], "number" | "lines" | "fulfillments">;
 export const unshipped = ({ lines }: Order) =>
   lines.flatMap((each, line) => (each.unfulfilled ? { ...each, line, quantity: each.unfulfilled } : []));
 
-/** Asks where a parcel leaves, if the market has several locations. `unnamed`: the text of the empty choice. */
+/** Asks from which location a parcel ships, if the market has several locations. `unnamed`: the text of the empty choice. */
 export function useLocationField(unnamed: string): JSX.Element | false {
   const { data = [] } = useRead<readonly Api["Location"][]>("locations");
   const options = data.map(({ name }) => [name, name] as const);

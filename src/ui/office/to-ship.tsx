@@ -89,7 +89,7 @@ function OneOrder({ number }: { readonly number: string }): JSX.Element {
 function OpenOrders(): JSX.Element {
   const locationField = useLocationField("As in the pick list");
   const { query, request, may } = useOffice();
-  // Without a timer, so that no order joins between printing the list and marking it.
+  // The list does not refresh by itself, so that no order is added between printing it and marking it shipped.
   const list = useList<Order>(
     (after = query.get("after") ?? "") => withQuery("to-ship", { limit: pageRows, after }),
     pageRows,

@@ -1,4 +1,4 @@
-/** Who waits for sold-out items, oldest first. */
+/** The screen that lists the customers who wait for sold-out items, oldest first. */
 import type { JSX } from "preact";
 import { formatInteger, plural } from "../shared/format.ts";
 import { when } from "./days.ts";

@@ -1,4 +1,4 @@
-/** The addresses that get every change, and how their deliveries go. */
+/** The screen that lists webhooks and the state of their deliveries. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { ActionButton } from "../shared/parts.tsx";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { minorOf } from "./format.ts";
 
-test("a typed price has at most the decimals of its currency, and an empty one is no price", () => {
+test("a typed price is refused if it is empty or has more decimals than its currency", () => {
   const cases = [
     ["9.5", 2, 950],
     ["9,05", 2, 905],

@@ -23,8 +23,8 @@ export const plural = (count: number, one: string, many = `${one}s`): string =>
   `${formatInteger(count)} ${count === 1 ? one : many}`;
 
 /**
- * A price as typed, with a point or a comma, in minor units of a currency with so many decimals. `undefined`: it is no
- * such price.
+ * Parses a typed price, with a decimal point or comma, into minor units. Returns `undefined` if it is invalid for this
+ * many decimals.
  */
 export function minorOf(text: string, decimals: number): number | undefined {
   const [, units, fraction = ""] = /^(\d+)(?:[.,](\d+))?$/.exec(text.trim()) ?? [];

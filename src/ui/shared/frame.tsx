@@ -1,4 +1,4 @@
-/** What surrounds every screen: a header, and the way to the other screens. On a phone, that is behind a button. */
+/** The layout around every screen: a header and the navigation. On a phone, the navigation is behind a button. */
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 

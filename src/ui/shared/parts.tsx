@@ -1,4 +1,4 @@
-/** Small parts that several screens share. */
+/** Small components that several screens share. */
 
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -7,7 +7,7 @@ import type { Rights } from "../model/frames.ts";
 import type { ViewState } from "../model/view-state.ts";
 import type { Actions } from "./actions.ts";
 
-/** What every screen gets. */
+/** The props that every screen receives. */
 export interface ScreenProps {
   readonly state: ViewState;
   readonly actions: Actions;
@@ -29,7 +29,7 @@ export function Section(props: {
   );
 }
 
-/** Lines for a shell. */
+/** Displays shell commands. */
 export function Command({ lines }: { readonly lines: readonly string[] }): JSX.Element {
   return <code class="command">{lines.join("\n")}</code>;
 }
@@ -37,7 +37,7 @@ export function Command({ lines }: { readonly lines: readonly string[] }): JSX.E
 /** A button for something that takes a moment: shows that it is under way, and why it failed. */
 export function ActionButton(props: {
   readonly label: string;
-  /** Instead of the label, for what may take long. */
+  /** Replaces the label while a slow action is running. */
   readonly busyLabel?: string;
   readonly run: () => Promise<unknown>;
   readonly kind?: "danger" | "primary" | "plain";
@@ -77,7 +77,7 @@ export function ActionButton(props: {
   );
 }
 
-/** How to carry out a request: by a click if the console may, and in any case by a command. */
+/** Offers a fix as a shell command, and also as a button if the console has the permission. */
 export function Remedy(
   props: ScreenProps & { readonly request: FaultRequest; readonly label: string },
 ): JSX.Element {
@@ -90,7 +90,7 @@ export function Remedy(
   );
 }
 
-/** A choice between texts, with its label. `options`: each with its value. */
+/** A labelled drop-down list. Each option has a value and a text. */
 export function Select(props: {
   readonly label: string;
   readonly value: string;
@@ -116,7 +116,7 @@ export function Select(props: {
 export function Table(props: {
   readonly label: string;
   readonly columns: readonly string[];
-  /** The CSS class of each column's heading. `number` aligns it at its end. */
+  /** The CSS class of each column's heading. `number` right-aligns the heading. */
   readonly classes?: readonly string[];
   readonly children?: ComponentChildren;
 }): JSX.Element {
@@ -138,7 +138,7 @@ export function Table(props: {
   );
 }
 
-/** Says that the data below could not be read again. `failure`: why; empty: it is current. */
+/** Warns that the data below could not be refreshed. `failure` is the reason, and is empty while the data is current. */
 export function Outdated({ failure }: { readonly failure: string }): JSX.Element | null {
   return failure === "" ? null : (
     <p class="failure" role="alert">
@@ -151,7 +151,7 @@ export function Empty({ children }: { readonly children?: ComponentChildren }): 
   return <p class="empty">{children}</p>;
 }
 
-/** Tells how to open a console with this right, unless this one has it. `text` leads up to the command. */
+/** Explains how to open a console with a permission that this console lacks. `text` introduces the command. */
 export function MissingRight(props: {
   readonly state: ViewState;
   readonly right: keyof Rights;

@@ -1,4 +1,4 @@
-/** Lets the browser save this as a file of the user. */
+/** Makes the browser download this content as a file. */
 export function saveFile(name: string, content: Blob): void {
   const link = document.createElement("a");
   link.href = URL.createObjectURL(content);

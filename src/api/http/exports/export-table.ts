@@ -7,7 +7,7 @@ export interface ExportOptions {
   readonly format: "csv" | "jsonl";
 }
 
-/** The text of a table, in pieces. `market`: what identifies the market in exported files. */
+/** Generates a table's text in chunks. `market` identifies the market in exported files. */
 export type ExportTable<Options> = (
   reads: TableReads,
   renderer: Renderer,

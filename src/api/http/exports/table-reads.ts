@@ -29,7 +29,7 @@ export type OrderSelection = Omit<Extract<ListQuery, { kind: "orders" }>, "kind"
 export const isIn = ({ since = 0, until = Number.POSITIVE_INFINITY }: Period, at: number): boolean =>
   at >= since && at < until;
 
-/** Nobody could answer in time. */
+/** Thrown when no replica or catalog answers in time. */
 export class TableUnavailable extends Error {
   override readonly name = "TableUnavailable";
 }
@@ -38,7 +38,7 @@ type Rows = Extract<ReadResult, { kind: "rows" }>;
 
 export class TableReads {
   readonly #services: ReadServices;
-  /** The state that the export shows. */
+  /** The log position of the state that the export shows. */
   readonly #at: Position;
 
   private constructor(services: ReadServices, at: Position) {
@@ -46,7 +46,7 @@ export class TableReads {
     this.#at = at;
   }
 
-  /** The tables as they are now: they include everything that was acknowledged before. */
+  /** Opens the tables at a position that includes every change acknowledged before the call. */
   static async open(services: ReadServices): Promise<TableReads> {
     const deadlineMs = services.now() + orderTimes.readDeadlineMs;
     const at = await new Promise<Position | undefined>((resolve) =>
@@ -66,7 +66,7 @@ export class TableReads {
     return found;
   }
 
-  /** Retired items are included, which are missing from lists. */
+  /** Yields all items, including the retired ones that lists omit. */
   async *items(): AsyncGenerator<readonly ItemRow[], void> {
     const count = exportLimits.itemsPerPage;
     for (let last = 0; ; ) {
@@ -106,7 +106,7 @@ export class TableReads {
     return found;
   }
 
-  /** Whether the market has others than `default`. */
+  /** Whether the market has any location other than `default`. */
   async hasLocations(): Promise<boolean> {
     return (await this.rows({ kind: "locations" }, locationRow, stockSince)).length > 1;
   }
@@ -126,7 +126,7 @@ export class TableReads {
     return readOrders((await this.#ask({ kind: "order", number })).rows)[0];
   }
 
-  /** Reads ranges of numbers, which grow where few orders match or a restore has skipped numbers. */
+  /** Reads the orders in ranges of order numbers. A range widens where few orders match or a restore has skipped numbers. */
   async *orders(selection: OrderSelection): AsyncGenerator<readonly OrderState[], void> {
     const { after = -1, before, ...conditions } = selection;
     const { time: period = {} } = conditions;
@@ -197,7 +197,7 @@ export class TableReads {
     return low;
   }
 
-  /** The position of the last order before all orders of this time or later; 0 if there is none. */
+  /** The position of the last order that precedes every order placed at or after `since`, or 0 if there is none. */
   async #positionBefore(since: number): Promise<number> {
     const count = ((await this.#newestOrder({}))?.number ?? -1) + 1;
     const first = await this.#firstOrder({ since: since - exportLimits.clockDifferenceMs }, count);

@@ -48,7 +48,7 @@ export interface Attribution {
   readonly note?: string;
 }
 
-/** Who has made this change of the row, and why. Undefined if neither is known. */
+/** The actor and the note recorded for this change. Undefined if neither is known. */
 export function attributionOf(
   { changes }: ChangeRow<JournalChange>,
   change: JournalChange,

@@ -15,7 +15,7 @@ export interface OrderPage {
   /** Orders are shown as they were at this position. */
   readonly position: Position;
   readonly more: boolean;
-  /** Where to continue, if the search did not come to an end. */
+  /** Where to continue if the replica stopped before the search was complete. */
   readonly next?: number | undefined;
   readonly limit: number;
   /** Only orders of exactly this customer are shown. A search also finds other spellings. */

@@ -25,7 +25,7 @@ class FakeRequest extends NodeHttpContext {
   }
 }
 
-/** More than the calls between the start of a request and its refusal. */
+/** Runs `act` under `calls` extra stack frames, more than lie between the start of a real request and its refusal. */
 function within(calls: number, act: () => void): void {
   if (calls === 0) act();
   else within(calls - 1, act);
@@ -48,7 +48,7 @@ test("all waiting requests are answered even if none of them can be served", () 
   for (const { statuses } of waiting) assert.deepEqual(statuses, [503]);
 });
 
-test("requests that have waited too long are refused, whatever came before them", () => {
+test("requests that have waited too long are refused, whatever their position in the queue", () => {
   const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: 3 }, new ChangeMonitor());
   const [running, late, early, last] = [
     new FakeRequest(0),
@@ -107,7 +107,7 @@ test("a request that is about to expire is refused, and one with more time runs"
   assert.deepEqual([ran, requests[1]?.statuses], [[0, 2], [503]]);
 });
 
-test("while single changes are slow, searches start at intervals, in the order in which they came", () => {
+test("while single writes are slow, searches are throttled and start in arrival order", () => {
   const clock = { nowMs: 0 };
   const turns = new ConcurrencyLimiter({ ...listLimits, assumedStepMs: 1 }, slowChanges());
   const ran: string[] = [];
@@ -121,7 +121,7 @@ test("while single changes are slow, searches start at intervals, in the order i
   assert.deepEqual(ran, ["a", "b"]);
 });
 
-test("while single changes are slow, lists of orders run one at a time, with a pause after each", () => {
+test("while single writes are slow, lists of orders run one at a time, with a pause after each", () => {
   const clock = { nowMs: 0 };
   const turns = new ConcurrencyLimiter(listLimits, slowChanges());
   const requests = Array.from({ length: 5 }, () => new FakeRequest(0, () => clock.nowMs));

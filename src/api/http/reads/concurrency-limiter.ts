@@ -54,7 +54,7 @@ export class ConcurrencyLimiter {
     this.#waiting.splice(place, 0, waiter);
   }
 
-  /** How many of the waiting requests have too little time left. */
+  /** Counts how many of the waiting requests have too little time left. */
   #late(nowMs: number): number {
     const firstInTime = this.#waiting.findIndex(({ deadlineMs }) => deadlineMs > nowMs + timeLeftMinMs);
     return firstInTime === -1 ? this.#waiting.length : firstInTime;

@@ -27,7 +27,7 @@ export function consistencyOf(
   return { stale: consistency === "stale", atLeast: position(atLeast) };
 }
 
-/** The error for a read that nobody could answer in time. */
+/** The error for a read that no process could answer in time. */
 export function readProblem({ stale, atLeast }: Consistency): Problem {
   if (atLeast !== undefined) return positionNotReached(atLeast);
   return stale ? noReplicaData : readTimedOut;

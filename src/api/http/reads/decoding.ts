@@ -30,15 +30,12 @@ export function readOrders(rows: Uint8Array): readonly OrderState[] {
   return readRows(rows, orderStateRow);
 }
 
-/**
- * The order that was requested, if there is one. Also undefined if the answer is damaged, which counts as
- * none.
- */
+/** Decodes the requested order. Returns undefined if there is none, or if the replica's answer is corrupt. */
 export function tryReadOrder(rows: Uint8Array): OrderState | undefined {
   return unlessDamaged(() => readOrders(rows))?.[0];
 }
 
-/** Undefined if the answer is damaged, which counts as none. */
+/** Decodes a replica's rows. Returns undefined if they are corrupt, which callers treat as no answer. */
 export function tryReadRows<Row>(rows: Uint8Array, codec: RowCodec<Row>): readonly Row[] | undefined {
   return unlessDamaged(() => readRows(rows, codec));
 }

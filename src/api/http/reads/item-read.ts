@@ -24,24 +24,21 @@ export interface CacheablePage {
   readonly isPublic?: true | undefined;
 }
 
-/**
- * What was read: an item's row or none, or a page's rows; and the position of the state that it was read
- * from.
- */
+/** The result of a read: an item's row (if found) or a page's rows, and the log position that they reflect. */
 export interface Content {
   readonly position: Position;
   readonly rows: readonly ItemRow[];
   readonly more: boolean;
-  /** See `ReadResult`. */
+  /** The process that answered. It is set only while requests are traced. */
   readonly from?: string | undefined;
 }
 
 export interface ItemRead {
   readonly http: NodeHttpContext;
   readonly query: Query;
-  /** The rows of a page; 1 for an item. One more is requested, which shows whether there is a next page. */
+  /** The page size, or 1 for a single item. One extra row is requested, to detect whether there is a next page. */
   readonly limit: number;
-  /** What the answer is cached as. Undefined: reads of this kind are not cached. */
+  /** The cache key of the answer. Undefined if reads of this kind are not cached. */
   readonly cacheable: CacheableRead | undefined;
   readonly consistency: Consistency;
   /** Sends the answer. `headers` are those that every read has. */

@@ -1,4 +1,4 @@
-/** What all reads use, and what they have in common. */
+/** The services and helpers that all read handlers share. */
 
 import type { FeatureQuery } from "../../../app/schema.ts";
 import type { Codec } from "../../../lib/codec.ts";
@@ -34,12 +34,12 @@ export interface ReadServices {
   now(): number;
 }
 
-/** Any state, or one that includes this position. */
+/** Requires a state that includes this position. Without a position, any state is accepted. */
 export function freshnessAt(position: Position | undefined): Freshness {
   return position === undefined ? { kind: "stale" } : { kind: "at-least", position };
 }
 
-/** A state that includes both positions. */
+/** Requires a state that includes both positions. */
 export function freshnessAtBoth(at: Position, atLeast: Position | undefined): Freshness {
   return freshnessAt(atLeast !== undefined && atLeast > at ? atLeast : at);
 }
@@ -62,7 +62,7 @@ export function ageHeader({ replicas }: ReadServices): readonly string[] {
   return ["age", String(Math.floor(replicas.leaderlessMs / 1_000))];
 }
 
-/** The headers of a read that the cache has no part in. `aged`: the answer may be older than what others were told. */
+/** The headers of a read that bypasses the cache. `aged` means that the answer may be stale. */
 export function uncachedHeaders(services: ReadServices, http: NodeHttpContext, aged: boolean): string[] {
   const { reads, cache } = http.metrics;
   reads.answered++;
@@ -70,7 +70,7 @@ export function uncachedHeaders(services: ReadServices, http: NodeHttpContext, a
   return ["x-cache", "bypass", ...orderTierTiming(http), ...(aged ? ageHeader(services) : [])];
 }
 
-/** Reads rows of a feature's query from a state that includes everything that was acknowledged before, and answers with what `show` makes of them. */
+/** Runs a feature's query as a linearizable read, and answers the request with the rows as rendered by `show`. */
 export function readCurrent<Row>(
   services: ReadServices,
   http: NodeHttpContext,
@@ -105,21 +105,21 @@ export function listBody<Row>(
   return `{"data":[${shown.map(render).join()}]${last === undefined ? "" : `,"next":"${cursorOf(last)}"`}}`;
 }
 
-/** Nobody could answer in time. */
+/** Sends the error for a read that no process answered in time. */
 export function failRead(http: NodeHttpContext, consistency: Consistency): void {
   failWith(http, readProblem(consistency));
 }
 
-/** The same for a read that cannot be repeated with another consistency, and so gives other advice. */
+/** Fails a read with the given error. Use it for reads that the client cannot retry with a weaker consistency. */
 export function failWith(http: NodeHttpContext, unavailable: Problem): void {
   http.metrics.reads.unavailable++;
   respondProblem(http, unavailable, orderTierTiming(http));
 }
 
 /**
- * Before a list is requested at a position that the client named: finds out whether any process reaches it by
- * the read's deadline, and otherwise fails the read. The process that is asked for the list must not wait for a
- * position that the client made up, because it would seem to be stopped.
+ * Waits until some process has reached the position that the client named, and fails the read if none does by the
+ * deadline. Call this before requesting a list: a process that waited for a made-up position would appear to be
+ * stalled.
  */
 export function whenReached(
   { replicas, now }: ReadServices,

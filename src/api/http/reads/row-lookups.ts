@@ -1,11 +1,11 @@
 /**
- * Looks up one row that can end, as an order does when it is cancelled, and never changes after that. So what
- * any state shows as ended has ended. But that it has not ended, or does not exist, may only be said of a state that
- * includes everything that anyone was told before the read began:
+ * Looks up one row that never changes once it has ended, such as a cancelled order. Even a stale state can therefore
+ * show that a row has ended. To report a row as active or missing, the state must include every change that was
+ * acknowledged before the read began. The lookup uses:
  *
  * 1. With a lease: the state of any replica that has reached the last position that this front-end
  *    acknowledged. No leader is involved.
- * 2. Without one: the state of any replica that has reached a barrier of the leader.
+ * 2. Without a lease: the state of any replica that has reached a barrier of the leader.
  * 3. If neither is possible, because no majority answers: the state of any replica. Then `RowLookup.inOldState`
  *    says what may be shown.
  *
@@ -30,8 +30,8 @@ export interface RowLookup<Row> {
   /** The row in a replica's answer, if there is one. Throws `DecodeError`. */
   readonly decode: (rows: Uint8Array) => Row | undefined;
   /**
-   * What a row is worth if others may have been told of a newer state: it is `final`; it may be shown with an `Age`; or
-   * it may not be shown, unless the reader asked for stale data.
+   * How a row from a possibly stale state may be used. A `final` row can no longer change, and an `aged` row is shown
+   * with an `Age` header. An `unusable` row is shown only if the client asked for stale data.
    */
   readonly inOldState: (row: Row) => "final" | "aged" | "unusable";
   readonly answer: (found: FoundRow<Row>) => void;
@@ -40,9 +40,9 @@ export interface RowLookup<Row> {
 /** What a replica answered. */
 export interface FoundRow<Row> {
   readonly row: Row | undefined;
-  /** The position of its state. */
+  /** The log position of the replica's state. */
   readonly position: Position;
-  /** Whether the answer may be older than what others were told. */
+  /** Whether the answer may be stale. */
   readonly aged: boolean;
 }
 
@@ -126,14 +126,14 @@ export class RowLookups {
     };
   }
 
-  /** Shows what some replica last knew. */
+  /** Answers from any replica's last known state, which may be stale. */
   #readLastKnown<Row>(lookup: RowLookup<Row>): void {
     const { http, query, consistency } = lookup;
     const { stale } = consistency;
     const freshness = freshnessAt(consistency.atLeast);
     this.#services.replicas.ask(query, freshness, "replica", readDeadlineMs(http), (result) => {
       const found = decodeAnswer(lookup, result);
-      // That nothing was found does not mean that nothing is there.
+      // A row that is missing from a stale state may exist in the current state.
       const worth = found?.row === undefined ? "unusable" : lookup.inOldState(found.row);
       if (found === undefined || (worth === "unusable" && !stale)) failRead(http, consistency);
       else lookup.answer({ ...found, aged: stale || worth !== "final" });

@@ -35,7 +35,7 @@ function recordOf({ requests }: World, id: string | undefined): Partial<RequestR
   return rest;
 }
 
-test("without an access log, a reply repeats a usable id, and any other is ignored", async (t) => {
+test("without an access log, a reply echoes a valid X-Request-Id and ignores an invalid one", async (t) => {
   const world = await worldFor(t);
   const longest = "x".repeat(128);
   for (const way of Object.values(ways)) {
@@ -59,7 +59,7 @@ describe("the access log", () => {
   const posted = { method: "POST", route: "/orders" };
 
   for (const [how, way] of Object.entries(ways)) {
-    test(`leads from an id to its order, its repetition and its refusal, answered ${how}`, async () => {
+    test(`records an order, its retry and a refusal under their request ids, when answered ${how}`, async () => {
       const keyed = order(
         `${way}Idempotency-Key: key-${way.length}\r\nX-Request-Id: first-${way.length}\r\n`,
       );
@@ -75,7 +75,7 @@ describe("the access log", () => {
       assert.deepEqual(recordOf(world, newId), { ...posted, status: 400, reason: "malformed" });
     });
 
-    test(`has the order of a client that left before the reply, answered ${how}`, async () => {
+    test(`records the order of a client that disconnected before the reply, when answered ${how}`, async () => {
       const replica = present(world.replicas[0], "the replica");
       const [id, before] = [`left-${way.length}`, replica.submissions];
       replica.silent = true;
@@ -92,7 +92,7 @@ describe("the access log", () => {
     });
   }
 
-  test("has the orders of a batch, and the route of a cached read", async () => {
+  test("records the orders of a batch, and the route of a cached read", async () => {
     const first = world.market.orders.length;
     await world.post("/orders/batch", { orders: [fish, { name: "Nobody", quantity: 1 }, fish] }, named("b"));
     assert.deepEqual(recordOf(world, "b").orders, [[first, first + 1]]);
@@ -102,7 +102,7 @@ describe("the access log", () => {
     assert.deepEqual([route, cache], ["/stocks/:name", "hit"]);
   });
 
-  test("has no secret and no customer, wherever a request carries them", async () => {
+  test("never records secrets or customers, wherever a request carries them", async () => {
     const authorization = "Bearer sesame";
     const wish = { ...fish, customer: "zoe", reference: "zoe" };
     const { body } = await world.post("/orders", wish, { "idempotency-key": "zoe" });
@@ -121,7 +121,7 @@ describe("the access log", () => {
   });
 });
 
-test("a record has at most a hundred ranges of orders, and counts the others", () => {
+test("a log record lists at most 100 ranges of order numbers, and only counts the remaining orders", () => {
   const records: RequestRecord[] = [];
   const log = new AccessLog({ write: (record) => records.push(record), routeOf: () => "", now: () => 0 });
   const logged = present(log.begin("a", "POST"), "the request");

@@ -13,14 +13,14 @@ import type { TracedRequest } from "../../../protocol/request-events.ts";
 import type { Caller } from "./caller.ts";
 import type { MeteredRoute } from "./metrics.ts";
 
-/** A batch's orders are mostly consecutive. Those beyond so many ranges are only counted. */
+/** Maximum number of order-number ranges in a batch's record. Further orders are only counted. */
 const rangesMax = 100;
 /** A change whose client has left may still be executed. Its record waits this long for the result. */
 const lateResultMs = 60_000;
 /** The status that nginx logs for a client that left before the reply. HTTP does not define it. */
 const clientLeft = 499;
 
-/** What becomes known about a request while it is served. */
+/** Collects the fields of a request's log record while the request is served. */
 export class LoggedRequest {
   readonly id: string;
   readonly method: string;
@@ -35,7 +35,7 @@ export class LoggedRequest {
   order: number | undefined;
   /** The order numbers of a batch, unsorted. */
   orders: number[] | undefined;
-  /** Whether its route changes the market. A dialect may order by `GET`. */
+  /** Whether the request's route changes the market. A dialect may order by `GET`. */
   isChange = false;
 
   constructor(id: string | undefined, method: string, startedMs: number, trace: TracedRequest | undefined) {
@@ -45,7 +45,7 @@ export class LoggedRequest {
     this.startedMs = startedMs;
   }
 
-  /** `segment`: the path's parameter. */
+  /** Records the route that matched. `segment` is the path parameter. */
   routed({ method, path }: MeteredRoute, segment: string): void {
     this.route = path;
     this.isChange = method !== "GET";
@@ -83,14 +83,14 @@ function valueIn(head: string, name: string): string | undefined {
 }
 
 export interface AccessLogHost {
-  /** Must not block. Undefined: there is no access log. */
+  /** Writes a record, and must not block. Undefined if there is no access log. */
   readonly write: ((record: RequestRecord) => void) | undefined;
   readonly tracer?: {
     /** Returns `undefined` if the request is not traced. */
     begin(): TracedRequest | undefined;
     end(trace: TracedRequest, logged: LoggedRequest, record: RequestRecord, url: string): void;
   };
-  /** The pattern of the route of a `GET`. The cache answers without looking for it. */
+  /** Finds the route pattern of a `GET`. Cached replies need this, because they skip routing. */
   routeOf(url: string): string | undefined;
   /** Monotonic milliseconds. */
   now(): number;
@@ -117,7 +117,10 @@ export class AccessLog {
     this.#write(logged, url, status, (name) => valueIn(head, name));
   }
 
-  /** Logs a request of Node's server, whoever answers it. The caller must set a header, or Node keeps none to be read. */
+  /**
+   * Logs a request that Node's server handles. The caller must set a header first, or Node does not retain the reply's
+   * headers.
+   */
   follow(
     request: IncomingMessage,
     response: ServerResponse,
@@ -148,7 +151,7 @@ export class AccessLog {
     return logged;
   }
 
-  /** The request that `follow` was given. */
+  /** Returns the log record of a request that was passed to `follow`. */
   of(request: IncomingMessage): LoggedRequest | undefined {
     return this.#requests.get(request);
   }

@@ -1,53 +1,53 @@
-/** Who sends a request, and who may. The feature `access` decides that; every way to an answer asks its gate. */
+/** Callers and their permissions. The `access` feature implements the gate, which every request must pass. */
 import type { Actor } from "../../../market/changes/actor.ts";
 import type { Audience } from "../../../market/changes/renderer.ts";
 import type { Problem } from "./problem.ts";
 
 export type Scope = "read" | "checkout" | "stock" | "admin" | "fulfill";
 
-/** Who may make a call. `admin` may make all. */
+/** Declares who may call a route. A key with the `admin` scope may call every route. */
 export interface Allow {
   /** A key needs one of these scopes. `any`: every key will do. */
   readonly keys: readonly Scope[] | "any";
-  /** The handler must show and change only what is the buyer's own. */
+  /** Set if buyers may call the route. The handler must then restrict a buyer to their own data. */
   readonly buyers?: true;
   /**
-   * The strictest market in which a caller without credentials may. `tokenless` is an open one without `BAZAAR_TOKEN`.
-   * `private` lets everybody pass unchecked.
+   * The strictest kind of access under which a caller without credentials is allowed. `tokenless` means an open market
+   * without `BAZAAR_TOKEN`. With `private`, every caller passes unchecked.
    */
   readonly strangers: "private" | "shop" | "open" | "tokenless" | "never";
 }
 
 export const everybody: Allow = { keys: "any", buyers: true, strangers: "private" };
-/** What a shop shows to its visitors. */
+/** Allows every key, buyers, and a shop's anonymous visitors. */
 export const visitors: Allow = { keys: "any", buyers: true, strangers: "shop" };
 /** The callers who see hidden items and sales figures. */
 export const staff: Allow = { keys: ["read", "checkout", "stock"], strangers: "open" };
-/** Keys with one of these scopes, and strangers while the market is open and has no token. */
+/** Allows keys with one of these scopes, and anonymous callers if the market is open and has no token. */
 export const operators = (...keys: readonly Scope[]): Allow => ({ keys, strangers: "tokenless" });
-/** The same, and all strangers of an open market. */
+/** Allows keys with one of these scopes, and anonymous callers if the market is open. */
 export const openly = (...keys: readonly Scope[]): Allow => ({ keys, strangers: "open" });
 
 const amountReaders = operators("read", "checkout");
 const packers = operators("fulfill");
 
 export interface Caller {
-  /** Goes into the caller's commands. Undefined for a stranger. */
+  /** The actor that is recorded in the caller's commands. Undefined for an anonymous caller. */
   readonly actor: Actor | undefined;
-  /** When its credentials expire, in Unix milliseconds. Only a reply that never ends needs to check it. */
+  /** When the caller's credentials expire, in Unix milliseconds. Only streaming replies need to check this. */
   readonly expiresMs?: number;
-  /** The current setting of the market whose gate has admitted it. */
+  /** The market's current setting for hiding sales figures. */
   readonly market?: { readonly hidesFigures: boolean };
-  /** Why the caller may not make such a call now. Undefined: it may. */
+  /** Returns the error if the caller lacks this permission, and otherwise undefined. */
   lacks(allow: Allow): Problem | undefined;
-  /** The same for a request that has lasted long, during which the caller's key may have been revoked. */
+  /** Checks the permission again during a long request, because the caller's key may have been revoked meanwhile. */
   stillLacks?(allow: Allow): Promise<Problem | undefined>;
 }
 
-/** Whether it is a buyer, a packer, or a stranger in a market that is not open. */
+/** Whether the caller is a buyer, a packer, or a stranger in a market that is not open. */
 export const isPublic = (caller: Caller): boolean => caller.lacks(staff) !== undefined;
 
-/** Whether it is a key that may ship, and may not see the amounts of orders. */
+/** Whether the caller has a key that may ship orders but may not see their amounts. */
 const isPacker = (caller: Caller): boolean =>
   caller.lacks(amountReaders) !== undefined && caller.lacks(packers) === undefined;
 
@@ -65,9 +65,12 @@ export interface Arrival {
 }
 export interface Peer {
   readonly remoteAddress?: string | undefined;
-  /** When connections run short, this one is among the last to be closed. */
+  /** Marks this connection as one of the last to close when connections run short. */
   spare?(): void;
-  /** The client will be silent for long. If connections run short, the next reply ends this one, unless it is spared. */
+  /**
+   * Marks the client as about to be idle for long. If connections run short, this one is closed after the next reply,
+   * unless `spare` was called.
+   */
   release?(): void;
 }
 
@@ -78,7 +81,7 @@ export const nobody: Caller = {
 };
 
 export interface Gate {
-  /** The caller, if it may pass without waiting. Otherwise nothing is counted, and `decide` must be asked. */
+  /** Returns the caller if it can be admitted without waiting. Otherwise the request is not counted, and needs `decide`. */
   pass(request: Arrival, peer: Peer, allow: Allow): Caller | undefined;
   /** Calls `then` exactly once: usually at once, or within a few seconds. */
   decide(request: Arrival, peer: Peer, allow: Allow, then: (verdict: Caller | Problem) => void): void;

@@ -6,7 +6,7 @@ import { raw } from "../../../processes/frontend/testing/fake-world.test-support
 import { NodeHttpContext, respond } from "./http-context.ts";
 import { createMetrics } from "./metrics.ts";
 
-test("a reply that is ready before its turn follows its request's `100 Continue`, as text and as bytes", async (t) => {
+test("a pipelined reply that is ready early is sent after its `100 Continue`, for text and binary bodies", async (t) => {
   const context = { metrics: createMetrics([], []), now: () => performance.now() };
   const text = '{"data":[]}';
   const bodies = [text, text, Buffer.from(text)];

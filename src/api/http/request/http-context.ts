@@ -25,7 +25,7 @@ export interface HttpContext {
   readonly now: () => number;
   /** When the request's head had been read. */
   readonly startedMs: number;
-  /** The API's route that answers it. Replies are timed by route. */
+  /** The API's route that answers the request. Replies are timed by route. */
   readonly route: MeteredRoute | undefined;
   /** Set by the gate, before the route is called. */
   readonly caller: Caller;
@@ -41,18 +41,18 @@ export interface HttpContext {
   readonly logged?: LoggedRequest | undefined;
   /** Whether the reply has begun. */
   readonly isAnswered: boolean;
-  /** Whether a reply with so many bytes may be sent (unread-replies.ts). */
+  /** Whether a reply of this size fits within the limit on unread replies (unread-replies.ts). */
   admits(bytes: number): boolean;
   /** Sends the reply. Only `respond` calls this, once. `headers` excludes those that every reply has. */
   send(status: number, body: string | Uint8Array, headers: string[], type: string): void;
 }
 
-/** The same for a request whose body arrived together with its head. */
+/** The context of a request whose body arrived together with its head. */
 export interface BufferedHttpContext extends HttpContext {
   readonly body: Buffer;
 }
 
-/** What the requests of a front-end share. */
+/** The services that all requests of a front-end share. */
 export interface HttpServices extends Pick<HttpContext, "metrics" | "now"> {
   readonly accessLog?: AccessLog | undefined;
 }
@@ -165,8 +165,8 @@ export function respond(
 }
 
 /**
- * The same for a body that may be too long to send at once: the next part is written when the client has read
- * the last one, and after `pause`. Resolves when everything is written or the client has gone.
+ * Sends a long reply in parts. The next part is written when the client has read the last one, and after `pause`.
+ * Resolves when everything is written or the client has gone.
  */
 export async function respondInParts(
   http: NodeHttpContext,
@@ -252,7 +252,7 @@ export function isLastReplySent({ request }: Pick<NodeHttpContext, "request">): 
   return request.socket.writableEnded;
 }
 
-/** When a read fails, however often it is retried. */
+/** The deadline of a read, including all its retries. */
 export function readDeadlineMs({ startedMs }: HttpContext): number {
   return startedMs + orderTimes.readDeadlineMs;
 }
@@ -266,7 +266,7 @@ export function respondData(http: HttpContext, data: string, headers: string[] =
   respond(http, 200, `{"data":${data}}`, headers);
 }
 
-/** RFC 6750, section 3: at least one parameter, and `error` only if the request had a token. */
+/** Builds `WWW-Authenticate`. RFC 6750, section 3, requires a parameter, and allows `error` only if the request had a token. */
 function challenge({ reason }: Problem): string {
   return `Bearer realm="bazaar"${reason === "invalid-token" ? ', error="invalid_token"' : ""}`;
 }
@@ -322,7 +322,7 @@ export function header(request: HttpContext["request"], name: string): string | 
   return value;
 }
 
-/** What follows the whole milliseconds, for each number of microseconds: to print a fraction takes long. */
+/** The precomputed decimal fraction for each number of microseconds, because formatting fractions is slow. */
 const fractions = Array.from({ length: 1_000 }, (_, microseconds) => decimal(microseconds, 3).slice(1));
 
 /** Milliseconds with up to three decimals, for `Server-Timing`. */

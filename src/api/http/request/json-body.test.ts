@@ -1,4 +1,4 @@
-/** Bodies: how deep they nest, how many are held at once, and those that do not arrive in time. */
+/** Tests the limits on request bodies: nesting depth, the number held at once, and timeouts. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -23,7 +23,7 @@ function depthOf(value: unknown): number {
   return 1 + Math.max(0, ...Object.values(value).map(depthOf));
 }
 
-test("the measured depth is that of the value, whatever its strings contain", () => {
+test("the measured JSON nesting depth ignores brackets inside strings", () => {
   const texts = fc.string({ unit: fc.constantFrom(...'[]{}"\\,: aé') });
   const values = fc.letrec((tie) => ({
     value: fc.oneof(
@@ -51,7 +51,7 @@ test("the measured depth is that of the value, whatever its strings contain", ()
   );
 });
 
-test("brackets that are never closed count", () => {
+test("unclosed brackets count towards the nesting depth", () => {
   assert.equal(nestsDeeper(bytes("[".repeat(33)), 32), true);
   assert.equal(nestsDeeper(bytes('{"a":'.repeat(33)), 32), true);
   assert.equal(nestsDeeper(bytes("[]".repeat(1_000)), 32), false);
@@ -59,7 +59,7 @@ test("brackets that are never closed count", () => {
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test("one large body is read at a time, the next when it is answered, and beyond a limit they are refused", async () => {
+test("large bodies are handled one at a time, and refused when their queue is full", async () => {
   const bodies = new LargeBodyQueue();
   const begun: number[] = [];
   const answers: (() => void)[] = [];
@@ -82,7 +82,7 @@ test("one large body is read at a time, the next when it is answered, and beyond
   assert.equal(arrive(20), true);
 });
 
-test("incomplete bodies have a common limit, beyond which large ones are refused and small ones are not", async (t) => {
+test("once partly received bodies reach their memory limit, large bodies are refused and small ones accepted", async (t) => {
   const world = await worldFor(t);
   const heldBytes = (): unknown =>
     world.frontend.metrics?.().find(({ name }) => name === "bazaar_partial_body_bytes")?.value;
@@ -118,7 +118,7 @@ test("incomplete bodies have a common limit, beyond which large ones are refused
 const body = '{"name":"FishCo","quantity":1}';
 const head = `POST /orders HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n`;
 
-/** Everything that comes, when the connection is closed; `more` is sent as soon as something came. */
+/** Resolves to everything received once the connection closes. Sends `more` as soon as the first bytes arrive. */
 async function answerTo(socket: Socket, more: string): Promise<string> {
   let answer = "";
   socket.on("data", (chunk) => {
@@ -129,7 +129,7 @@ async function answerTo(socket: Socket, more: string): Promise<string> {
   return answer;
 }
 
-test("an order on a connection that timed out before anything came is not placed", async (t) => {
+test("an order is not placed if its connection timed out before the first byte arrived", async (t) => {
   // Only the timeouts of this front-end are short.
   const usual = { ...httpLimits };
   Object.assign(httpLimits, { headersTimeoutMs: 100, requestTimeoutMs: 100 });
@@ -142,7 +142,7 @@ test("an order on a connection that timed out before anything came is not placed
   assert.equal(world.market.orders.length, 0);
 });
 
-test("a body whose rest comes after its request timed out is not read", async (t) => {
+test("a body that is completed after its request timed out is ignored", async (t) => {
   const host = { metrics: createMetrics([], []), now: () => performance.now() };
   const timeouts = { headersTimeoutMs: 100, requestTimeoutMs: 100 };
   let read = 0;

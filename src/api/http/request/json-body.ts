@@ -31,7 +31,7 @@ function isJsonType(type: string | undefined): boolean {
   return type === "application/json" || (type !== undefined && jsonType.test(type));
 }
 
-/** `acceptsForms`: for clients that send JSON with a form's content type, or with none. */
+/** Checks the content type. `acceptsForms` also allows JSON that is sent with a form's content type, or with none. */
 function typeProblem({ request }: HttpContext, acceptsForms: boolean): Problem | undefined {
   const type = header(request, "content-type");
   if (!isJsonType(type) && !(acceptsForms && (type === undefined || formType.test(type))))
@@ -60,7 +60,7 @@ export function isCrossOrigin({ request, response }: NodeHttpContext): boolean {
 }
 
 interface BodyOptions {
-  /** Given to `read` if the client sent no body. Absent: that is an error. */
+  /** The value passed to `read` if the client sent no body. Without this option, a missing body is an error. */
   readonly empty?: unknown;
   readonly acceptsForms?: boolean;
 }

@@ -22,7 +22,7 @@ export class JsonNesting {
   readonly #limit: number;
   #depth = 0;
   #inText = false;
-  /** How far the text was read. A character after a backslash counts before it has arrived. */
+  /** The offset up to which the text was scanned. An escaped character is skipped even if it has not arrived yet. */
   #read = 0;
 
   constructor(limit: number) {

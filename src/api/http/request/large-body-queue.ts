@@ -4,7 +4,7 @@
  */
 
 const limits = {
-  /** Parsed, and not answered yet. */
+  /** Maximum number of bodies that are parsed but not yet answered. */
   active: 1,
   /** Maximum number of bodies that wait to be parsed. */
   waiting: 16,

@@ -1,4 +1,4 @@
-/** The limits of a front-end fit each other, and those of other folders. */
+/** Checks that the front-end's limits are consistent with each other, and with limits defined elsewhere. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { wireLimits } from "../../../lib/net/frame-limits.ts";

@@ -9,24 +9,24 @@ export const outboxLimits = {
   /** Orders in flight. Beyond this, new orders are refused at once with 429. */
   pendingOrders: 100_000,
   /**
-   * Their encoded bytes; also refused with 429. One request may exceed the limit, by at most the size of its
-   * own body.
+   * Encoded bytes of the orders in flight. Beyond this, new orders are refused with 429. One request may exceed the
+   * limit, by at most the size of its own body.
    */
   pendingBytes: 32 * 1024 * 1024,
   /** Bytes of submissions in one frame. More are sent in further frames. */
   frameBytes: 2 * 1024 * 1024,
-  /**
-   * Delay before a submission is resent that a replica refused before appending it. It is resent earlier if a
-   * leader becomes known.
-   */
+  /** Delay before resending a submission that a replica refused to append. It is resent earlier if a leader becomes known. */
   retryMs: 20,
-  /** The same if the leader refused it for lack of space, which may last. */
+  /** Delay before resending a submission that the leader refused for lack of space, which may persist. */
   refusedRetryMs: 200,
 } as const;
 
-/** Batches of orders. Work is measured as in market/values/work.ts. */
+/** Limits on batches of orders. Work is measured as in market/values/work.ts. */
 export const batchLimits = {
-  /** Work of one batch. Beyond this: 413. Without used items and locations, the largest has about a twentieth of it. */
+  /**
+   * Maximum work of one batch; more is refused with 413. Without bundles and locations, the largest batch needs about 5
+   * % of this.
+   */
   work: 4_500_000,
   /** Work of one batch that is submitted at once. Half as much while single changes are contended (lib/pacing.ts). */
   partWork: workPerTurn / 2,
@@ -55,7 +55,7 @@ export const batchLimits = {
 export const queryLimits = {
   /** Reads in flight. Beyond this, new reads are refused at once with 503. */
   pending: 50_000,
-  /** Delay before a read is sent again that a replica could not answer. */
+  /** Delay before resending a read that a replica could not answer. */
   retryMs: 20,
   /**
    * A process that has not answered after this is treated as slow, if other processes may answer too. A read
@@ -81,15 +81,15 @@ export const queryLimits = {
    */
   leasedOrderMs: 500,
   /**
-   * How long the current status of an order is looked for, since the request came. After it, the last known
-   * status is shown.
+   * How long after a request's arrival the front-end tries to read an order's current status. It then shows the last
+   * known status.
    */
   currentOrderMs: 2_000,
   /** Read requests in one frame. More are sent in further frames. */
   requestsPerFrame: 500,
 } as const;
 
-/** Lists of items and orders. */
+/** Limits on lists of items and orders. */
 export const listLimits = {
   /**
    * How many lists of each kind (items, orders) this front-end works on at once. `waiting` more may wait;
@@ -104,21 +104,24 @@ export const listLimits = {
   continueMs: 1_000,
 } as const;
 
-/** The feed of changes. */
+/** Limits on the feed of changes. */
 export const changeLimits = {
   /** Readers that are served at once, most of which wait for something new. Beyond this they get a 503. */
   concurrent: 200,
   /** The longest time that a reader may wait for changes. */
   waitSeconds: 30,
-  /** The same while the host is draining. Without any wait, a reader that still comes here would ask without a pause. */
+  /** The longest wait for changes while the host is draining. With no wait at all, readers would poll in a tight loop. */
   drainingWaitMs: 1_000,
   /** A replica may stop searching for the changes of an item. The front-end continues for this long. */
   continueMs: 1_000,
-  /** A change that names a customer is passed on only this soon after it was read. The reply to an erasure waits as long. */
+  /**
+   * A change that names a customer may be sent for only this long after it was read. The reply to an erasure is delayed
+   * equally long.
+   */
   freshMs: 250,
 } as const;
 
-/** Exports of whole tables. */
+/** Limits on exports of whole tables. */
 export const exportLimits = {
   /** Maximum number of exports at once. Further ones are refused with 503. */
   concurrent: 2,
@@ -134,7 +137,7 @@ export const cacheLimits = {
   defaultBytes: 64 * 1024 * 1024,
   /** After this long without a read, the lease is released and the cache emptied. */
   unusedMs: 30_000,
-  /** Lease requests whose grants are still accepted. Grants for older requests have expired. */
+  /** The number of recent lease requests whose grants are still accepted. Grants for older requests have expired. */
   requestsRemembered: 8,
   /**
    * Delay before an unanswered request for a new session is repeated. Not shorter: if both requests were
@@ -180,15 +183,15 @@ export const httpLimits = {
   connectionTimeoutMs: 60_000,
   /** Open connections. Fewer if the limit on open files is lower (client-connections.ts). */
   connections: 20_000,
-  /** With more than this share of them open, a reply that tells a buyer to wait long ends its connection. */
+  /** With more than this share of `connections` open, a reply that tells a buyer to wait long ends its connection. */
   crowdedShare: 1 / 2,
   /** At the limit, a connection that has been idle for this long can be closed for a new one. */
   evictableAfterMs: 1_000,
-  /** If idle connections that are not spared take more than this share, the oldest can be closed sooner. */
+  /** If idle connections without `spare` priority exceed this share of `connections`, the oldest can be closed sooner. */
   newcomersShare: 1 / 8,
   /**
-   * With more than this share of them busy, the number of waiting polls and handshakes stops growing. It exceeds the share of
-   * live streams, and leaves more than `newcomersShare`.
+   * With more than this share of `connections` busy, the number of waiting polls and handshakes stops growing. It
+   * exceeds the share of live streams, and leaves more than `newcomersShare`.
    */
   busyShare: 13 / 16,
   /** Connections that wait in the kernel to be accepted. A client that finds this queue full retries only after a second. */
@@ -200,7 +203,7 @@ export const httpLimits = {
    * once.
    */
   connectionsRefusedAtOnce: 64,
-  /** Such a connection is closed after this, even if no request came. */
+  /** A connection beyond the limit is closed after this time, even if it has sent no request. */
   refusedConnectionMs: 1_000,
   /** Minimum time between two warnings about refused connections. */
   refusalWarningEveryMs: 60_000,
@@ -213,7 +216,7 @@ export const httpLimits = {
   partialBodyBytes: 64 * 1024 * 1024,
   /** Replies of at least this size count as unread until their clients have received them. */
   largeReplyBytes: 64 * 1024,
-  /** The same for replies that wait behind another reply on their connection. */
+  /** A reply that is queued behind another on its connection counts as unread from this size on. */
   waitingReplyBytes: 4 * 1024,
   /** All unread replies together. Beyond this, reads with large replies are refused with 503. */
   unreadReplyBytes: 128 * 1024 * 1024,
@@ -225,7 +228,7 @@ export const httpLimits = {
    * How long a client may go on writing after its connection was refused, so that it can read the refusal.
    */
   lingerMs: 2_000,
-  /** The body of a buyer, whom the operator does not know. It is enough for a hold of a hundred lines. */
+  /** Maximum body size for buyers, who are untrusted. It is enough for a hold of a hundred lines. */
   buyerBodyBytes: 64 * 1024,
   /** Larger bodies are handled one at a time (large-body-queue.ts). */
   largeBodyBytes: 256 * 1024,
@@ -240,14 +243,14 @@ export const httpLimits = {
 export const clockTimes = {
   /** Interval of the one timer, which checks all deadlines. */
   tickMs: 10,
-  /** The same while no request is in progress. */
+  /** The timer's interval while no request is in progress. */
   restMs: 50,
-  /** The same after nothing was sent to a replica for twice this time. */
+  /** The timer's interval once nothing has been sent to a replica for twice this time. */
   idleMs: 1_000,
   /** While requests wait and the leader is silent, the replicas are woken at this interval. */
   wakeMs: 50,
   /** How long a stopping process waits for orders in flight. */
   stopMs: 3_000,
-  /** How long it then waits for its last acknowledgement. */
+  /** How long a stopping process then waits for its last acknowledgement. */
   finalAcknowledgementMs: 500,
 } as const;

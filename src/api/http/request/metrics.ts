@@ -1,4 +1,4 @@
-/** What a front-end counts. */
+/** The counters and histograms of a front-end. */
 
 import { present } from "../../../lib/assert.ts";
 import { DurationHistogram } from "../../../lib/duration-histogram.ts";
@@ -44,7 +44,7 @@ export interface Metrics {
   readonly durations: Map<MeteredRoute | undefined, DurationHistogram>;
 }
 
-/** A route of the table. */
+/** Identifies a route in metrics. */
 export type MeteredRoute = { readonly method: string; readonly path: string };
 
 /** All series begin at 0, because a rate can only be computed from an existing series. */

@@ -66,7 +66,7 @@ export interface ErrorKind {
   readonly status: number;
   /** Says when the error occurs, in complete sentences. The API reference shows it. */
   readonly meaning: string;
-  /** The schemas of its further fields. */
+  /** The schemas of the error's further fields. */
   readonly facts?: v.ObjectEntries | undefined;
 }
 
@@ -81,7 +81,7 @@ export interface Problem {
   readonly message: string;
   /** Further fields of the error, such as the available quantity. */
   readonly facts?: Facts;
-  /** Names and values, in a flat list. */
+  /** Header names and values, alternating in a flat list. */
   readonly headers?: readonly string[];
 }
 
@@ -186,7 +186,7 @@ export const noReplicaData = problem(
   "No replica has data to show at present. Try again shortly.",
 );
 
-/** The reader requires a position that no replica reached in time. */
+/** The error for a read that requires a position which no replica reached in time. */
 export function positionNotReached(position: number): Problem {
   return problem(
     "unavailable",
@@ -194,7 +194,7 @@ export function positionNotReached(position: number): Problem {
   );
 }
 
-/** The reader requires a position from after the backup that the market was restored from. */
+/** The error for a read that requires a position which was lost when the market was restored from a backup. */
 export function positionLost(position: number): Problem {
   return problem(
     "position-lost",
@@ -202,7 +202,7 @@ export function positionLost(position: number): Problem {
   );
 }
 
-/** The same for a follower of changes. `next`: the last position before `position` that the market still has. */
+/** The error for a feed reader whose position was lost in a restore. `next` is the last earlier position that still exists. */
 export function changesLost(position: number, next: number): Problem {
   return problem(
     "position-lost",
@@ -211,7 +211,7 @@ export function changesLost(position: number, next: number): Problem {
   );
 }
 
-/** The same for an order after which a reader wants to continue. */
+/** The error for a reader who wants to continue after an order that was lost in a restore. */
 export function orderLost(order: number): Problem {
   return problem(
     "position-lost",

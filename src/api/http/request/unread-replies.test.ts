@@ -33,7 +33,7 @@ async function serve(t: TestContext, answer: (http: NodeHttpContext) => void): P
   return { port: (server.address() as AddressInfo).port, replies: metrics.replies };
 }
 
-test("large replies that nobody reads have a common limit, at which reads are refused and changes are answered", async (t) => {
+test("once unread replies reach their memory limit, reads are refused but writes are still answered", async (t) => {
   const body = "x".repeat(replyBytes);
   const { port, replies } = await serve(t, (http) => respond(http, 200, body));
 
@@ -54,7 +54,7 @@ test("large replies that nobody reads have a common limit, at which reads are re
   await until("the reply to be read", () => replies.unreadBytes === 0);
 });
 
-test("a large reply to a client that left before it was ready does not count", async (t) => {
+test("a large reply to a client that has already disconnected does not count as unread", async (t) => {
   const asked = Promise.withResolvers<NodeHttpContext>();
   const { port, replies } = await serve(t, asked.resolve);
   const client = connect(port, "127.0.0.1");
@@ -66,7 +66,7 @@ test("a large reply to a client that left before it was ready does not count", a
   assert.equal(replies.unreadBytes, 0);
 });
 
-test("a client that sends many requests over one connection, and reads nothing, leaves room for others", async (t) => {
+test("a client that pipelines many requests and reads no replies cannot use up the limit for other clients", async (t) => {
   const asks = 40;
   const body = "x".repeat(httpLimits.unreadReplyBytes / asks);
   let answered = 0;
@@ -85,7 +85,7 @@ test("a client that sends many requests over one connection, and reads nothing, 
   await until("all to be forgotten", () => replies.unreadBytes === 0);
 });
 
-test("a reply in parts counts until its client has read it or is gone, even while it waits for its turn", async (t) => {
+test("a reply sent in parts counts as unread, even while queued, until its client reads it or disconnects", async (t) => {
   let ended = 0;
   const parts = [Buffer.alloc(replyBytes / 2), Buffer.alloc(replyBytes / 2)];
   const { port, replies } = await serve(t, (http) => {

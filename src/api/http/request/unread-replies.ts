@@ -68,8 +68,7 @@ export function isDisconnected({ request, response }: Asked): boolean {
 export function admitReply(http: Asked & { readonly metrics: Metrics }, bytes: number): boolean {
   const { request, response, metrics } = http;
   const { replies } = metrics;
-  // A reply that waits for its turn on the connection is in memory whole. Of any other, the operating system
-  // takes the first part.
+  // A reply that is queued behind another stays entirely in memory. Otherwise the kernel's buffer takes its first part.
   const least = response.socket === null ? httpLimits.waitingReplyBytes : httpLimits.largeReplyBytes;
   // Nothing is sent to a client that is gone, and no event would report that the reply was read.
   if (bytes < least || isDisconnected(http)) return true;

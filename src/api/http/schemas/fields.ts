@@ -24,7 +24,7 @@ const plain = new RegExp(`^[ -~]{1,${longest}}$`);
 function readText(value: unknown): string | Invalid {
   if (typeof value !== "string") return mustBe(aText, value);
   if (plain.test(value)) return value;
-  // Text that is far too long is not normalised first, because the sender would decide what that costs.
+  // Oversized text is not normalised, because a client could make that arbitrarily expensive.
   const text = value.length <= longest * 8 && value.isWellFormed() ? value.normalize("NFC") : value;
   const wrong = text.length > longest * 8 ? `is longer than ${longest} code points` : textProblem(text);
   return wrong === undefined ? text : invalid(`${wrong}; it must be ${aText}`);
@@ -68,7 +68,7 @@ export const sku = textWith(
 /** A text to be stored. Surplus white space is removed, and something must be left. */
 export const newText = textWith({ not: { type: "string", pattern: "^\\s*$" } }, cleaned, newTextProblem);
 
-/** The same for a name, which must also be usable in a URL, and must not look like an id. */
+/** A name to be stored. It is cleaned like `newText`, must be usable in a URL, and must not look like an id. */
 export const newName = textWith(
   { not: { pattern: "^\\s*([0-9]*|\\.{1,2})\\s*$" } },
   cleaned,

@@ -2,7 +2,7 @@ import type { Problem } from "../request/problem.ts";
 import { time } from "./fields.ts";
 import { type Reader, readValue } from "./reader.ts";
 
-/** A function that gives what the schema reads, or the problem. */
+/** Turns a schema into a function that returns the parsed value or the validation problem. */
 export const readerOf =
   <T>(schema: Reader<T>) =>
   (value: unknown): T | Problem => {

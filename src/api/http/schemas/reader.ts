@@ -5,7 +5,7 @@
 import * as v from "valibot";
 import { describeValue, malformed, type Problem } from "../request/problem.ts";
 
-/** Reads any value as a `T`. */
+/** A schema that validates an unknown value and produces a `T`. */
 export type Reader<T = unknown> = v.GenericSchema<unknown, T>;
 
 /** Schemas by the names of their fields. */
@@ -49,12 +49,12 @@ export function missing(name: string, schema: v.GenericSchema): Invalid {
 type Read<T> = (value: unknown) => T | Invalid;
 
 /**
- * The functions of the schemas that `field` has made. Schemas that contain them call these directly: through Valibot's
- * pipes, an order of a batch would take a twentieth more processor time.
+ * The read function of each schema made by `field`. Enclosing schemas call it directly, because Valibot's pipes would
+ * add 5 % to the processor time of each order in a batch.
  */
 const reads = new WeakMap<object, Read<unknown>>();
 
-/** The problem of a member, as one of the value that contains it. */
+/** Wraps a member's validation error so that its path starts at the enclosing object or list. */
 const within = (key: string | number, { explain }: Invalid): Invalid =>
   new Invalid((path) => explain(typeof key === "number" ? `${path}[${key}]` : fieldPath(path, key)));
 
@@ -73,7 +73,7 @@ function readOf<T>(schema: v.GenericSchema<unknown, T>): Read<T> {
   return (reads.get(schema) as Read<T> | undefined) ?? byValibot;
 }
 
-/** `json`: the JSON Schema of what `read` accepts. It may contain other schemas of this kind. */
+/** Makes a schema from a read function. `json` is the JSON Schema of what `read` accepts, and may contain other readers. */
 export function field<T>(json: Fields, read: Read<T>): Reader<T> {
   const step = v.rawTransform<unknown, T>(({ dataset, addIssue, NEVER }) => {
     const output = read(dataset.value);
@@ -150,7 +150,7 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
   });
 }
 
-/** A list of ${min} to `max` members, which `what` names: "lines". Its length is checked before any member is read. */
+/** A list of `min` to `max` members. `what` names them in messages, such as "lines". The length is checked before any member. */
 export function list<T>(what: string, member: Reader<T>, max: number, min = 1): Reader<readonly T[]> {
   const read = readOf(member);
   return field({ type: "array", minItems: min, maxItems: max, items: member }, (value) => {
@@ -168,7 +168,7 @@ export function list<T>(what: string, member: Reader<T>, max: number, min = 1): 
   });
 }
 
-/** `name`: what messages call the value, unless it is a whole body. */
+/** Validates a value against a schema. `name` names the value in messages, and is omitted for a whole body. */
 export function readValue<T>(
   schema: v.GenericSchema<unknown, T>,
   value: unknown,

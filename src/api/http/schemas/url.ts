@@ -97,7 +97,7 @@ export const parameter = <T>(
   schema: Reader<T>,
 ): v.ExactOptionalSchema<Reader<T>, undefined> => optional(describe(description, schema));
 
-/** `schema` reads the list of all values. */
+/** Declares a query parameter that may be repeated. `schema` validates the list of all its values. */
 export const repeated = <T>(description: string, schema: Reader<T>): ReturnType<typeof parameter<T>> =>
   Object.assign(parameter(description, schema), { isRepeated: true });
 
@@ -149,6 +149,6 @@ export const freshness = {
 /** The variable part of a route's path. */
 export interface PathParameter<T> {
   readonly schema: Reader;
-  /** `text` is decoded. */
+  /** Validates the path segment, which is already percent-decoded. */
   read(text: string): { readonly value: T } | Problem;
 }

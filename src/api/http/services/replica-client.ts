@@ -13,7 +13,7 @@ export type ListQuery = Extract<
 >;
 
 export type ReadResult =
-  /** `from`: the process that answered. It is set only while requests are traced. */
+  /** `from` is the process that answered. It is set only while requests are traced. */
   | (Extract<ReadReply, { kind: "rows" }> & { readonly from?: string })
   /** The deadline passed, or too many reads were in flight. */
   | { readonly kind: "failed"; readonly code: FailureCode };
@@ -62,13 +62,16 @@ export interface ReplicaClient {
   readonly reached: readonly number[];
   /** The version of the market's rules. Undefined until a leader has reported it. */
   readonly rules: RulesNotice | undefined;
-  /** The newest notice of any replica about access control. */
+  /** The latest access-control notice received from any replica. */
   readonly gate: GateNotice;
   /** Whether an order's lines can have several parts, as the leader last reported. */
   readonly hasParts: boolean;
   /** Whether a feature has background work for front-ends, as the leader last reported. */
   readonly hasWork: boolean;
-  /** Whether that work need not look for changes: the leader has seen none for some seconds, and will report the next. */
+  /**
+   * Whether background work can stop polling for changes. The leader has seen none for some seconds, and will report
+   * the next one.
+   */
   readonly isWorkIdle: boolean;
   /** Whether all replicas in `reached` know this version of the protocol. */
   understand(protocol: number): boolean;
@@ -89,7 +92,7 @@ export interface ReplicaClient {
   ): void;
   /** Sends a query. `onAnswer` is called exactly once: with rows, or with a failure by the deadline. */
   ask(query: Query, freshness: Freshness, recipient: Recipient, deadlineMs: number, onAnswer: OnAnswer): void;
-  /** Like `ask`, for an expensive query. Catalogs and followers are preferred to the leader. */
+  /** Sends an expensive query, with the same contract as `ask`. Catalogs and followers are preferred to the leader. */
   askList(query: ListQuery, freshness: Freshness, deadlineMs: number, onAnswer: OnAnswer): void;
   /** Schedules the sending of queued messages. Several calls share one flush. */
   requestFlush(): void;

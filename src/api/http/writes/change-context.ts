@@ -1,4 +1,4 @@
-/** What all handlers of changes use, and how features show the market's answers. */
+/** The services that all write handlers share, and the views with which features render the market's answers. */
 
 import type { Decision, Refusal } from "../../../app/schema.ts";
 import type { ChangeMonitor } from "../../../lib/pacing.ts";
@@ -13,7 +13,7 @@ import type { ReplicaClient } from "../services/replica-client.ts";
 import type { SessionSource } from "../services/sessions.ts";
 import type { IdempotencyKeys } from "./idempotency-keys.ts";
 
-/** How clients are told of a refusal. */
+/** Describes how a refusal becomes an HTTP error. */
 export interface RefusalView<R> {
   readonly status: number;
   /** Says when the refusal occurs, in complete sentences. The API reference shows it. */
@@ -21,21 +21,21 @@ export interface RefusalView<R> {
   readonly message: string | { of(refusal: R, context: ViewContext): string }["of"];
   /** The schemas of the error's further fields. Their values are the refusal's fields of the same names. */
   readonly facts?: Entries;
-  /** Gives these values instead. */
+  /** Computes the values of `facts`, instead of copying them from the refusal. */
   values?(refusal: R): Readonly<Record<string, Facts[string] | undefined>>;
-  /** Names and values, in a flat list. */
+  /** Returns header names and values, alternating in a flat list. */
   headers?(refusal: R): readonly string[];
-  /** No later change of the market can reverse it. */
+  /** Set if the refusal is permanent: no later change of the market can reverse it. */
   readonly isFinal?: true;
 }
 
-/** How clients are told of a reply. */
+/** Describes how a reply of the market becomes an HTTP body. */
 export interface ReplyView<R> {
   /** The JSON of `data`. */
   show(reply: R, context: ViewContext): string;
   /**
-   * Adds to a remembered reply what is not remembered. It reads a state of this freshness, and calls `then` exactly once:
-   * with `undefined` if no replica answers.
+   * Fills in the fields that a replayed reply lacks, because the market does not store them with it. It reads a state
+   * of this freshness, and calls `then` exactly once: with `undefined` if no replica answers.
    */
   complete?(
     reply: R,

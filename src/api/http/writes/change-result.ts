@@ -1,4 +1,4 @@
-/** What became of a change (an order, a cancellation, a change of an item), and what its client is told. */
+/** Determines the outcome of a change (an order, a cancellation, an edit of an item), and renders it for the client. */
 
 import type { Command, Decision, Refusal, Reply } from "../../../app/schema.ts";
 import { schema } from "../../../app/schema.ts";
@@ -43,7 +43,7 @@ export interface ChangeStatus {
   /** The log position at which it was decided. Undefined if the market did not answer. */
   readonly position?: Position;
   readonly replayed: boolean;
-  /** It shows an order that another request has placed. */
+  /** Set if the result shows an order that another request has placed. */
   readonly isEarlier?: true;
   readonly problem?: Problem;
 }
@@ -68,7 +68,7 @@ function viewOf({ views }: ViewContext, { reason }: Refusal): RefusalView<Refusa
   return present(views.refusals[reason], "the view of a refusal") as RefusalView<Refusal>;
 }
 
-/** What a client is told of a refusal. */
+/** Converts a refusal to the error that the client receives. */
 export function explainRefusal(context: ViewContext, refusal: Refusal): Problem {
   const { status, message, facts, values, headers } = viewOf(context, refusal);
   const text = typeof message === "string" ? message : message(refusal, context);
@@ -93,8 +93,8 @@ export function renderResult(
 }
 
 /**
- * A client that chose its own key is told that the key keeps this answer, whatever happens to the stock. A
- * key that the front-end issued came with the answer, and repeats it word for word.
+ * Builds the error for a refusal. If the client chose its key, the message adds that the key will always return this
+ * answer. With a key that the front-end issued, the original message is repeated unchanged.
  */
 function refusalProblem(context: ChangeContext, { keyChosen }: RequestIdentity, refusal: Refusal): Problem {
   const problem = explainRefusal(context, refusal);
@@ -118,7 +118,7 @@ export function determineResult(
     // The read must be as new as the repeated request, so that it sees any erasure before that request.
     const freshness = { kind: "at-least", position: reply.position } as const;
     const repeat = (whole: Decision | undefined): void =>
-      // Without it the change was executed, but cannot be shown now. The same key will show it.
+      // If the reply cannot be completed, the change was still executed. A retry with the same key returns its result.
       then(
         whole === undefined
           ? failed(outcomeUnknown)
@@ -132,7 +132,7 @@ export function determineResult(
   } else if (reply?.kind === "too-old")
     then(tooOldResult(context, identity, reply.position, pending.maybeExecuted));
   else if (reply?.kind === "refused" && schema.isTransient(reply)) {
-    // It says nothing about an earlier attempt, and the same key may succeed later.
+    // This refusal says nothing about an earlier attempt, and the same key may succeed later.
     then(failed(pending.maybeExecuted ? outcomeUnknown : explainRefusal(context, reply.refusal)));
   } else if (reply !== undefined) {
     const { position } = reply;

@@ -12,7 +12,7 @@ const others = new IdempotencyKeys("cd".repeat(32));
 const session = sessionId(3);
 const content: Hash128 = [1, 2, 3, 4];
 
-test("an issued key contains its session, first sequence and count, for any front-end of the cluster", () => {
+test("any front-end of the cluster can read the session, first sequence and count from an issued key", () => {
   const another = new IdempotencyKeys(secret);
   const numbers = fc.integer({ min: 1, max: 2 ** 50 });
   fc.assert(
@@ -36,7 +36,7 @@ test("a batch's key is valid for that batch only", () => {
   assert.equal(others.read(key, content).kind, "other-batch");
 });
 
-test("a tag is part of the HMAC-SHA256 of its block of sequences", () => {
+test("an issued key's tag is a slice of the HMAC-SHA256 of its block of sequences", () => {
   const tags = createHmac("sha256", Buffer.from(secret, "hex")).update("one:3:2").digest("hex");
   for (let i = 0; i < 8; i++)
     assert.equal(keys.issue(session, 16 + i), `bz-3-${16 + i}-${tags.slice(i * 8, i * 8 + 8)}`);
@@ -56,7 +56,7 @@ test("a key of another cluster, of another sequence or with another tag is malfo
   for (const text of forged) assert.equal(keys.read(text, "single").kind, "malformed", text);
 });
 
-test("any other key of visible ASCII characters is the client's own, with or without quotes", () => {
+test("a key of visible ASCII characters that was not issued is accepted as client-chosen, quoted or not", () => {
   for (const text of ["a", "7", "BZ-1-2-3", "x".repeat(255), "~!@#", '"a', 'a"b"'])
     assert.deepEqual(keys.read(text, "single"), { kind: "chosen", key: { text, quoted: false } });
   const quoted = {
@@ -71,14 +71,14 @@ test("any other key of visible ASCII characters is the client's own, with or wit
     assert.equal(keys.read(text, "single").kind, "malformed", text);
 });
 
-/** The id of the order at this index, for a client's own key. `text`: as it was sent. */
+/** The id of the order at this index, for a client's own key. `text` is the key as the client sent it. */
 function idOf(text: string, version: number, of: KeyedContent = "single", index = 0, earlierKeys = false) {
   const quoted = text.startsWith('"');
   const key = { text: quoted ? text.slice(1, -1) : text, quoted };
   return chosenKeyIds(key, of, { version, earlierKeys })(index);
 }
 
-test("`k` and `\"k\"` are one request, a batch's order has its place, and clients' keys do not collide with it", () => {
+test("quoted and unquoted keys give the same request id, which never collides with the ids of a batch's orders", () => {
   const id = idOf("k", 2);
   assert.deepEqual(idOf('"k"', 2), id);
   assert.deepEqual(idOf("k", 2, content, 1), { ...id, batch: { place: 1, content } });
@@ -87,7 +87,7 @@ test("`k` and `\"k\"` are one request, a batch's order has its place, and client
   assert.notDeepEqual(quotes(0), id);
 });
 
-test("answers from the time of the first rules are looked up as they were stored, by the spelling that was sent first", () => {
+test("answers stored under rules version 1 are looked up by their old ids, starting with the key as it was sent", () => {
   const kept = (text: string): Hash128 => {
     const id = chosenKeyIds({ text, quoted: false }, "single", { version: 1, earlierKeys: false })(0);
     return id.kind === "key" ? id.key : assert.fail("another form");

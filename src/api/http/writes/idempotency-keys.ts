@@ -32,7 +32,7 @@ export type ClientKey =
       readonly first: number;
       readonly count: number | undefined;
     }
-  /** It has the form of a batch's key, but was not issued for this request. */
+  /** The key has the form of a batch's key, but was not issued for this request. */
   | { readonly kind: "other-batch" }
   | { readonly kind: "malformed"; readonly problem: string };
 
@@ -44,12 +44,12 @@ const issuedPattern = /^bz-([0-9]{1,16})-([0-9]{1,16})(?:-([0-9]{1,5}))?-([0-9a-
 export class IdempotencyKeys {
   readonly #restorations: readonly Restoration[];
   readonly #hmac: Hmac;
-  /** The tags of the block that was used last: new sequences count up. */
+  /** Caches the tags of the most recently used block, because new sequences are consecutive. */
   #session = -1;
   #block = -1;
   #tags = "";
 
-  /** `secret`: 64 hexadecimal digits; `restorations`: of the market. */
+  /** `secret` has 64 hexadecimal digits. `restorations` lists the market's restores from backups. */
   constructor(secret: string, restorations: readonly Restoration[] = []) {
     this.#restorations = restorations;
     this.#hmac = hmacWith(Buffer.from(secret, "hex"));
@@ -60,14 +60,14 @@ export class IdempotencyKeys {
   }
 
   /**
-   * `content`: the hash of the batch, the only one that the key is valid for. Undefined under the first
-   * rules.
+   * Issues a batch's key, which is valid only for the batch with the hash `content`. That is undefined under rules
+   * version 1.
    */
   issueBatch(session: SessionId, first: number, count: number, content: Hash128 | undefined): string {
     return `bz-${session}-${first}-${count}-${this.#batchTag(session, first, count, content)}`;
   }
 
-  /** An order's secret. A client that has it placed the order, or got it from the client that did. */
+  /** Derives an order's secret. Knowing it proves that a client placed the order, or got the secret from the client that did. */
   orderSecret(number: OrderNumber): string {
     // A restored market reuses numbers. The secret of a lost order must not open another one with the same
     // number.
@@ -75,7 +75,7 @@ export class IdempotencyKeys {
     return this.#hmac(since === undefined ? `order:${number}` : `order:${since}:${number}`).slice(0, 32);
   }
 
-  /** 32 bytes that follow from the market's secret and this text, which begins with a feature's own word and a colon. */
+  /** Derives 32 bytes from the market's secret and `text`. Each feature begins `text` with its own prefix and a colon. */
   secretFor(text: `${string}:${string}`): Buffer {
     return Buffer.from(this.#hmac(text), "hex");
   }
@@ -97,8 +97,8 @@ export class IdempotencyKeys {
   }
 
   /**
-   * Reads the key that a client sent. A key with our prefix that we did not issue is malformed. A batch's key
-   * may also have been issued for another batch. `content`: that of the request that came with the key.
+   * Reads the key that a client sent. A key with our prefix that we did not issue is malformed. A batch's key may also
+   * have been issued for another batch. `content` describes the request that carried the key.
    */
   read(sent: string, content: KeyedContent): ClientKey {
     const unquoted = readQuoted(sent);
@@ -184,7 +184,10 @@ export function chosenKeyIds(
   };
 }
 
-/** Each buyer has keys of their own, so that none can take or repeat another's. Neither text has a control character. */
+/**
+ * Scopes an idempotency key to its buyer, so that no buyer can take or replay another's. Neither key nor buyer has a
+ * control character.
+ */
 export function buyerKeyId({ text }: ChosenKey, buyer: string): () => ClientKeyId {
   return () => ({ kind: "client", key: hashKey(`\x01${buyer}\0${text}`), earlier: [] });
 }

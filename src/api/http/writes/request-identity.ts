@@ -1,6 +1,6 @@
 /**
- * Which request this is: the ids of its commands. They come from the idempotency key that the client sent, or from
- * the front-end's session with the market.
+ * Assigns ids to a request's commands. They come from the idempotency key that the client sent, or from the front-end's
+ * session with the market.
  */
 
 import type { Hash128 } from "../../../lib/hash128.ts";
@@ -19,7 +19,7 @@ export interface RequestIdentity {
   readonly keySent: boolean;
   /** Whether the client chose the key. A client may also send a key that a front-end issued. */
   readonly keyChosen?: true;
-  /** Whether the request's id has the form of the first rules. */
+  /** Whether the request's id has the format of rules version 1. */
   readonly usesFirstRules?: boolean;
   /** The id of the order at this index. Single requests have only index 0. */
   id(index: number): RequestId;
@@ -43,8 +43,8 @@ const keyOfOtherBatch = problem(
   "This Idempotency-Key was issued for another batch. Send that batch, or choose another key.",
 );
 /**
- * Whether the market has the second rules, as far as this front-end knows. Then items may have skus, a
- * batch's key is valid for that batch alone, and every process supports both.
+ * Whether the market has rules version 2 or later, as far as this front-end knows. Then items may have skus, a batch's
+ * key is valid for that batch alone, and every process supports both.
  */
 function hasSecondRules({ replicas }: ChangeContext): boolean {
   return (replicas.rules?.version ?? 1) >= 2;
@@ -63,10 +63,7 @@ export function whenKeysReadable(
   else replicas.whenRulesKnown(then);
 }
 
-/**
- * The request's identity under the first rules, if the client chose its key and answers from that time are
- * still remembered.
- */
+/** The request's identity under rules version 1, if the client chose its key and answers from that time are still remembered. */
 export function firstRulesIdentity(
   { idempotencyKeys, replicas }: ChangeContext,
   { request }: HttpContext,

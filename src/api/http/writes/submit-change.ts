@@ -43,13 +43,13 @@ export function readChangeBody(
 }
 
 export interface Answering {
-  /** The request is answered so long after the market has. */
+  /** Delays the HTTP reply by this long after the market has answered. */
   readonly delayMs?: number;
   /** Added to the `data` of a successful reply. */
   readonly replyFields?: object;
   /** Whether a repetition shows the order with its cancellation and returns, and not as it was placed. */
   readonly showsCurrentOrder?: boolean;
-  /** Replaces the renderer that follows from the caller. */
+  /** Overrides the renderer that would be chosen for the caller. */
   readonly renderer?: Renderer;
 }
 
@@ -84,7 +84,7 @@ export function submitChange(
 const withFields = (body: string, fields: object | undefined): string =>
   fields === undefined ? body : JSON.stringify({ data: { ...fields, ...JSON.parse(body).data } });
 
-/** A buyer's lines do not name the hidden items that they use. */
+/** Chooses the view for a caller. Buyers are not shown the hidden items that their order lines use. */
 function viewFor(context: ViewContext, { caller }: HttpContext, chosen: Renderer | undefined): ViewContext {
   if (chosen === undefined && caller.actor?.buyer === undefined) return context;
   const { views, renderer, hasToken, idempotencyKeys } = context;
@@ -113,6 +113,6 @@ export function answerChange(
         headers,
       ),
     );
-  // Only now: after a 500 the market must still know the answer.
+  // Settle only after the reply is sent: if sending fails with a 500, the market must still have the answer.
   settleSequences(identity, status, [result]);
 }

@@ -32,11 +32,11 @@ function useKey(everyMs: number): { reads: number; waits: number } {
   return counts;
 }
 
-test("each scrape with a key costs one read from the leader", () => {
+test("each infrequent request with a key, such as a metrics scrape, costs one read from the leader", () => {
   assert.deepEqual(useKey(15_000), { reads: 4, waits: 4 });
   assert.deepEqual(useKey(2_000), { reads: 30, waits: 30 });
 });
 
-test("of frequent requests with a key, only the first waits for the leader", () => {
+test("when a key is used frequently, only its first request waits for the leader", () => {
   for (const everyMs of [50, 350, 900]) assert.equal(useKey(everyMs).waits, 1, `every ${everyMs} ms`);
 });

@@ -1,9 +1,9 @@
 /**
- * What a front-end knows of the market's access.
+ * A front-end's cached copy of the market's access settings and keys.
  *
- * The kind of access comes with every replica's leadership notice, so strangers never wait for a read. Keys are read from the
- * leader, and count only for `keysValidMs` from when that read was sent. The answer to a revocation is delayed for longer
- * than that, so by then no front-end accepts the key, even one that was paused or cut off.
+ * The kind of access comes with every replica's leadership notice, so strangers never wait for a read. Keys are read
+ * from the leader, and count only for `keysValidMs` from when that read was sent. The answer to a revocation is delayed
+ * for longer than that, so by then no front-end accepts the key, even one that was paused or cut off.
  */
 
 import { accessState } from "../../../features/access/feature.ts";
@@ -23,12 +23,12 @@ import { tryReadRows } from "../../http/reads/decoding.ts";
 import type { ReplicaClient } from "../../http/services/replica-client.ts";
 
 const keysValidMs = 1_000;
-/** Clocks run at rates that differ by a tenth at most. */
+/** Assumption: clock rates differ by at most 10 %. */
 export const keysOutdatedMs = keysValidMs * leaseTimes.driftMargin;
 /** Keys are read ahead of time if one is used when the copy is this old. A single request thus costs a single read. */
 const renewAfterMs = 400;
 const retryMs = 50;
-/** A request waits for this long, which outlasts a change of leader. */
+/** How long a request waits for the copy to be refreshed. This is longer than a change of leader takes. */
 const waitMs = 2_000;
 const waitingMax = 20_000;
 
@@ -45,18 +45,21 @@ interface Waiter {
 
 export class AccessCopy {
   readonly #host: CopyHost;
-  /** The limits may be older than `kind`. */
+  /** The stored access settings. Their limits may be less recent than `kind`. */
   access: AccessRow = defaultAccess;
   hasSuspendedKeys = false;
   #keys: ReadonlyMap<number, KeyRow> = new Map();
-  /** When the read was sent that the copy came from, and the position that it was read at. */
+  /** The send time and the log position of the read that produced this copy. */
   #readMs = Number.NEGATIVE_INFINITY;
   #position = 0;
   #usedMs = Number.NEGATIVE_INFINITY;
   #retryAtMs = 0;
   #isReading = false;
   #waiting: Waiter[] = [];
-  /** The level that this host last saw. Until a leader speaks, a replica may be far behind. */
+  /**
+   * The access level that this host last saw. It is needed until a leader reports, because other replicas may lag far
+   * behind.
+   */
   remembered: number | undefined;
   /** The access level that `up --access` asked for. It is kept until the market has applied it. */
   requested: { readonly level: number; readonly run: number } | undefined;
@@ -65,7 +68,7 @@ export class AccessCopy {
     this.#host = host;
   }
 
-  /** Whether `kind` can be relied on: a replica has spoken, or none is to be expected. */
+  /** Whether `kind` is reliable: a replica has reported it, or no report can be expected. */
   get isKnown(): boolean {
     const { replicas } = this.#host;
     if (replicas.rules !== undefined) return true;
@@ -97,7 +100,7 @@ export class AccessCopy {
       : this.access.hideSalesFigures === true;
   }
 
-  /** Whether the market may have keys, as far as replicas have told. */
+  /** Whether the market may have keys, according to the replicas' notices. */
   get mayHaveKeys(): boolean {
     return this.#host.replicas.gate.changed > 0 || this.#keys.size > 0;
   }

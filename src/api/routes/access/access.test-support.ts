@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { SignJWT } from "jose";
 import type { World } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 
-/** What the fake world gives its front-end as the token of local subcommands. */
+/** The token of local subcommands, as configured in the test front-end. */
 export const local = bearer("local-token");
 
 export interface Key {

@@ -1,4 +1,4 @@
-/** Keys and the kind of access over HTTP. */
+/** The routes that manage keys and the market's kind of access. */
 
 import { randomFillSync } from "node:crypto";
 import { accessState } from "../../../features/access/feature.ts";

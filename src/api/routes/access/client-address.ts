@@ -1,4 +1,7 @@
-/** Where a request comes from. Anybody can write `X-Forwarded-For`, so it is read from the right, as far as trusted proxies reach. */
+/**
+ * Determines a request's client address. Anybody can forge `X-Forwarded-For`, so it is read from the right, and only
+ * through trusted proxies.
+ */
 import ipaddr from "ipaddr.js";
 import type { Arrival, Peer } from "../../http/request/caller.ts";
 import { header } from "../../http/request/http-context.ts";
@@ -19,13 +22,13 @@ function parseRange(text: string): readonly [Address, number] {
 }
 
 interface Hop {
-  /** One subscriber has a whole /64 of IPv6. */
+  /** Identifies the client. For IPv6 this is the /64 prefix, because one subscriber has all of its addresses. */
   readonly client: string;
   readonly isTrusted: boolean;
 }
 
 export interface ClientAddresses {
-  /** A text that names the client. */
+  /** Returns the address that identifies the request's client. */
   readonly addressOf: (request: Arrival, peer: Peer) => string;
   /** Whether the connection comes from a trusted proxy. */
   readonly isProxy: (peer: Peer) => boolean;
@@ -47,7 +50,7 @@ export function clientAddresses(trusted: readonly string[]): ClientAddresses {
     const isTrusted = ranges.some(
       ([range, bits]) => range.kind() === address.kind() && address.match(range, bits),
     );
-    // A copy, because a part of a header keeps all of it in memory.
+    // Copy the text, because a substring would keep the entire header in memory.
     known.set(Buffer.from(text).toString(), { client, isTrusted });
     return { client, isTrusted };
   };

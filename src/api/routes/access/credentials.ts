@@ -14,7 +14,7 @@ import { parseDigits } from "../../http/schemas/url.ts";
 import { readPlainToken, readTokenHeader } from "./plain-token.ts";
 import { RecentMap } from "./recent-map.ts";
 
-/** A day, and a minute for clocks that differ. */
+/** The longest lifetime of a buyer's token: one day, plus a minute for clock skew. */
 const tokenLifetimeMsMax = (24 * 60 + 1) * 60_000;
 const tokenCharactersMax = 4_096;
 const rememberedMax = 50_000;
@@ -33,7 +33,7 @@ export interface Claim {
   readonly isBuyer: boolean;
 }
 
-/** It follows from the market's secret and the key's nonce, and is stored nowhere. */
+/** Derives a key's secret from the market's secret and the key's nonce. The result is never stored. */
 export function keySecret(
   keys: Pick<RouteContext["idempotencyKeys"], "secretFor">,
   { id, nonce }: KeyRow,
@@ -43,7 +43,7 @@ export function keySecret(
 
 const actorOf = ({ id, name }: KeyRow): Identity["actor"] => ({ key: { id, name } });
 
-/** A digest as a text is copied into Node's pool, which is cheaper than a buffer with memory of its own. */
+/** Going through a string puts the digest in Node's buffer pool, which is cheaper than allocating a separate buffer. */
 const digest = (secret: string): Buffer => Buffer.from(hash("sha256", secret, "binary"), "binary");
 
 /** The `kid` of what looks like a JWT, which libraries write as a text or as a number. */
@@ -73,7 +73,7 @@ export class Credentials {
     this.#operators = all.flatMap(([hashed, name]) => (hashed ? [[hashed, name] as const] : []));
   }
 
-  /** `none`: the header is not a bearer's. `foreign`: it is none of this market's. */
+  /** Parses the header. Returns `none` if it has no bearer token, and `foreign` if the token does not belong to this market. */
   read(authorization: string): Identity | Claim | "none" | "foreign" {
     const known = this.#verified.get(authorization);
     if (known !== undefined && (known.actor.buyer === undefined || Date.now() < known.expiresMs))
@@ -93,14 +93,14 @@ export class Credentials {
     return keyId === undefined ? "foreign" : { keyId, text, isBuyer: digits === undefined };
   }
 
-  /** The buyer of a valid token of the usual form. `verify` decides about any other claim. */
+  /** Verifies a buyer's token of the usual form synchronously. Any other claim must go through `verify`. */
   verifyAtOnce(authorization: string, claim: Claim, key: KeyRow): Identity | undefined {
     const claims = claim.isBuyer && readPlainToken(claim.text, this.#signerOf(key), Date.now());
     const identity = claims && this.#buyerOf(authorization, claims, key);
     return typeof identity === "object" ? identity : undefined;
   }
 
-  /** `key`: the one that the claim names. A text says what is wrong, as a sentence. */
+  /** Verifies a claim against the key that it names. Resolves to the identity, or to an error message. */
   async verify(authorization: string, claim: Claim, key: KeyRow): Promise<Identity | string> {
     const secret = keySecret(this.#keys, key);
     if (!claim.isBuyer)
@@ -134,12 +134,12 @@ export class Credentials {
 
   #remember(authorization: string, actor: Identity["actor"], expiresMs = Number.POSITIVE_INFINITY): Identity {
     const identity = { actor, expiresMs };
-    // Blanks before the token would let one credential fill the memory.
+    // Headers with extra spaces are not cached, because variations of one credential could fill the memory.
     if (!authorization.includes("  "))
       this.#verified.set(Buffer.from(authorization, "latin1").toString("latin1"), identity);
     return identity;
   }
 }
 
-/** The same for a key that does not exist and for a wrong secret. */
+/** An unknown key and a wrong secret get the same message. */
 export const unknownKey = "The key is not one of this market's. `bazaar key list` shows them.";

@@ -25,7 +25,7 @@ async function shopFor(t: TestContext, { config, ...options }: WorldOptions = {}
 const statuses = (answers: readonly Answer[]): number[] => answers.map(({ status }) => status).sort();
 
 describe("the gate", { concurrency: true }, () => {
-  test("refuses a token that is expired, unsigned, foreign or odd, and says why", async (t) => {
+  test("refuses a token that is expired, unsigned, foreign or malformed, and says why", async (t) => {
     const { world, key } = await shopFor(t);
     const reader = await addKey(world, "read");
     const nowS = Math.floor(Date.now() / 1_000);
@@ -53,7 +53,7 @@ describe("the gate", { concurrency: true }, () => {
     await until("the log's line", () => world.events.some(({ kind }) => kind === "wrong-credentials"));
   });
 
-  test("refuses a remembered token once it has expired", async (t) => {
+  test("refuses a cached token once it has expired", async (t) => {
     const { world, key } = await shopFor(t);
     const exp = Math.floor(Date.now() / 1_000) + 3;
     const headers = await buyerOf(key, "ann", { exp });
@@ -93,7 +93,7 @@ describe("the gate", { concurrency: true }, () => {
     assert.equal((await world.get("/orders?customer=ann@example.org", { headers: similar })).status, 403);
   });
 
-  test("repeats an answer for a rotated key, and not for the revoked one or its buyers", async (t) => {
+  test("replays an answer to a replacement key, but not to the revoked key or its buyers", async (t) => {
     const { world, key, web } = await shopFor(t);
     const ann = await buyerOf(key, "ann");
     assert.deepEqual(fateOf(await world.get("/stocks", { headers: ann })), ok);
@@ -112,7 +112,7 @@ describe("the gate", { concurrency: true }, () => {
     assert.doesNotMatch(JSON.stringify((await world.get("/keys", { headers: local })).body), /bzk_|nonce/);
   });
 
-  test("answers keys with 503 while no leader confirms them, and still serves the token and strangers", async (t) => {
+  test("answers 503 to keys while no leader can confirm them, but still serves the operator's token and anonymous callers", async (t) => {
     const { world, web } = await shopFor(t, { token: "sesame" });
     const stale = (headers: Record<string, string>) => world.get("/stocks/1?consistency=stale", { headers });
     assert.deepEqual(fateOf(await stale(web)), ok);
@@ -139,7 +139,7 @@ describe("the gate", { concurrency: true }, () => {
     assert.deepEqual(fateOf(await poll), [401, "invalid-token"]);
   });
 
-  test("keeps `--guard-sells` when a market without a token is opened", async (t) => {
+  test("still enforces `--guard-sells` after a market without a token changes to open access", async (t) => {
     const { world, web } = await shopFor(t, { guardsSells: true });
     const both = bearer((await addKey(world, "depot", "checkout", "stock")).secret);
     await setAccess(world, { kind: "open" });
@@ -148,7 +148,7 @@ describe("the gate", { concurrency: true }, () => {
     assert.deepEqual([await sell(), await sell(web), await sell(both)], [401, 403, 200]);
   });
 
-  test("limits each buyer and each address, and wrong credentials lock nobody out", async (t) => {
+  test("rate-limits each buyer and each address, without letting wrong credentials lock others out", async (t) => {
     const { world, key, web } = await shopFor(t, { config: { trustedProxies: ["127.0.0.0/8"] } });
     await setAccess(world, { requestsPerBuyer: 1, requestsPerAddress: 1 });
     const read = (headers: Record<string, string>) => world.get("/stocks/1", { headers });
@@ -173,7 +173,7 @@ describe("the gate", { concurrency: true }, () => {
     assert.deepEqual(fateOf(await world.get("/livez", { headers: bearer("wrong") })), ok);
   });
 
-  test("tells a buyer who hoards when to try again", async (t) => {
+  test("tells a buyer who exceeds the limits on holds when to try again", async (t) => {
     const { world, key } = await shopFor(t);
     const answer = await world.post("/holds", { ...fish, quantity: 11 }, await buyerOf(key, "ann"));
     assert.deepEqual(fateOf(answer), [429, "buyer-limit"]);
@@ -200,7 +200,7 @@ describe("the gate", { concurrency: true }, () => {
     assert.match(world.frontend.status().warnings?.join() ?? "", /holds only on this host/);
   });
 
-  test("names who did it in the feed and the export, and an erasure removes buyers and their notes", async (t) => {
+  test("records each change's actor in the feed and the export, until an erasure removes the buyer and notes", async (t) => {
     const { world, key, web } = await shopFor(t, { catalogs: 1 });
     const { id } = (await world.post("/holds", { ...fish, quantity: 2 }, await buyerOf(key, "ann"))).body
       .data;

@@ -1,4 +1,4 @@
-/** Decides about every request: who sends it, whether they may, and whether they send too many. */
+/** Authenticates, authorizes and rate-limits every request. */
 
 import { accessSettings } from "../../../features/access/operation.ts";
 import { settingsOf } from "../../../lib/command-line/setting.ts";
@@ -12,7 +12,7 @@ import { type Claim, Credentials, type Identity, unknownKey } from "./credential
 import { keyLacks, strangerLacks, tokenWrong } from "./permissions.ts";
 import { RateLimit, tooFast } from "./rate-limit.ts";
 
-/** Wrong credentials are answered after this, and beyond so many a second from one address with a 429. */
+/** Replies to wrong credentials are delayed by this long. An address that sends too many per second gets 429. */
 const wrongDelayMs = 250;
 const wrongPerSecond = 10;
 const reportEveryMs = 10_000;
@@ -34,9 +34,12 @@ export class AccessGate implements Gate {
   readonly #addresses: ClientAddresses;
   readonly #rates = { buyers: new RateLimit(), strangers: new RateLimit(), wrong: new RateLimit() };
   readonly #stranger: Caller;
-  /** A stranger whose token is none of ours. In an open market that matters only where one is needed. */
+  /** The caller for a token that does not belong to this market. An open market refuses it only on routes that need a token. */
   readonly #pretender: Caller;
-  /** One whose JWT was taken for a gateway's without a look at the keys. If the market closes meanwhile, it may be a buyer. */
+  /**
+   * The caller for a JWT that was assumed to be a gateway's, without checking the keys. It may turn out to be a buyer
+   * if the market begins to require keys.
+   */
   readonly #presumed: Caller;
   readonly #callers = new WeakMap<Identity, Caller>();
   /** One request in each tick is examined for a proxy's headers. */
@@ -121,14 +124,14 @@ export class AccessGate implements Gate {
   }
 
   /**
-   * A gateway's own JWT, in an open market that has no keys. A front-end may not have heard of the keys yet, so it assumes
-   * this only for reads that are the same for buyers and strangers.
+   * Whether to treat the token as a gateway's own JWT, in an open market that has no keys. A front-end may not have
+   * heard of the keys yet, so it assumes this only for reads that are the same for buyers and strangers.
    */
   #isForeign({ isBuyer }: Claim, { strangers }: Allow): boolean {
     return isBuyer && strangers === "shop" && this.isOpen && !this.#copy.mayHaveKeys;
   }
 
-  /** Undefined: it cannot be told without waiting. */
+  /** Identifies the caller. Returns undefined if that is not possible without waiting. */
   #identify(request: Arrival, allow: Allow): Caller | undefined {
     const authorization = header(request, "authorization");
     const read = authorization === undefined ? "none" : this.#credentials.read(authorization);
@@ -161,17 +164,17 @@ export class AccessGate implements Gate {
       return isCurrent ? lacks(allow) : accessUnknown;
     };
     const caller: Caller = { actor, market: copy, expiresMs: identity.expiresMs, lacks, stillLacks };
-    // A crowd of buyers in a weak map would cost more in garbage collection than their callers cost to make.
+    // Buyers' callers are not cached: with many buyers, the weak map would cost more in garbage collection than it saves.
     if (actor.buyer === undefined) this.#callers.set(identity, caller);
     return caller;
   }
 
-  /** A program with a key, and a trusted proxy, send the requests of many buyers over each of their connections. */
+  /** Protects the connections of key holders and trusted proxies from eviction, because each carries many buyers' requests. */
   #spareServers({ actor }: Caller, peer: Peer): void {
     if ((actor !== undefined && actor.buyer === undefined) || this.#addresses.isProxy(peer)) peer.spare?.();
   }
 
-  /** Counts the request, or returns the limit that it exceeds. Keys have none. */
+  /** Counts the request against its rate limit, or returns the error if it exceeds the limit. Keys are not rate-limited. */
   #exceeds({ actor }: Caller, request: Arrival, peer: Peer): Problem | undefined {
     const { kind, access } = this.#copy;
     if (kind === "open" || (actor !== undefined && actor.buyer === undefined)) return undefined;
@@ -189,7 +192,7 @@ export class AccessGate implements Gate {
     return tooFast("address", perAddress, "from this address");
   }
 
-  /** They have an allowance of their own, so they lock nobody out who is at the same address. */
+  /** Refuses wrong credentials. They have a separate rate limit, so they cannot lock out other callers at the same address. */
   #refuseWrong(request: Arrival, peer: Peer, why: Problem, then: (verdict: Verdict) => void): void {
     const address = this.#addresses.addressOf(request, peer);
     this.counts["wrong-credentials"]++;

@@ -1,4 +1,7 @@
-/** What access does in a front-end between requests: it applies `up --access`, remembers the kind, and warns. */
+/**
+ * The access feature's background work in a front-end: it applies `up --access`, saves the kind of access, and issues
+ * warnings.
+ */
 
 import { accessSettings } from "../../../features/access/operation.ts";
 import type { AccessKind } from "../../../features/access/tables.ts";
@@ -43,7 +46,7 @@ export class Gatekeeper implements Background {
     else void this.#recall(this.#file);
   }
 
-  /** `up --access` has taken effect, or cannot yet. */
+  /** Whether `up --access` has taken effect, or cannot take effect yet. */
   isReady(): boolean {
     return this.copy.requested === undefined || this.#lacksRules;
   }
@@ -110,7 +113,10 @@ export class Gatekeeper implements Background {
     return [...refusals, ...kinds];
   }
 
-  /** The market ignores a run that it has seen. The copy then finds the run in it. */
+  /**
+   * Submits the kind of access that `up` requested. The market applies each run of `up` once, and the access copy shows
+   * when it has.
+   */
   async #apply(): Promise<void> {
     const { requested } = this.copy;
     const access = requested && accessKinds[requested.level];
@@ -127,7 +133,7 @@ export class Gatekeeper implements Background {
     );
   }
 
-  /** A file that cannot be understood counts as the strictest kind. */
+  /** Loads the saved kind of access. A malformed file is treated as the strictest kind. */
   async #recall(file: string): Promise<void> {
     const { readFile } = await import("node:fs/promises");
     const text = await readFile(file, "utf8").catch((error: unknown) =>

@@ -1,4 +1,7 @@
-/** Every route, as every kind of caller, in every kind of access. The expected results are the table in docs/access.md. */
+/**
+ * Calls every route as every kind of caller, under every kind of access. The expected results are the table in
+ * docs/access.md.
+ */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { describe, test } from "node:test";
@@ -75,7 +78,7 @@ describe("each caller may do exactly what the table says", () => {
         ];
         for (const [j, [name, headers]] of Object.entries(callers).entries()) {
           const body = row.method === "GET" ? undefined : { unknown: 1 };
-          // Twice, so that the second one may be cached, and answered directly.
+          // Send the request twice, so that the second may be answered directly from the cache.
           for (const url of [spellings[0], spellings[(i + j) % spellings.length]].slice(
             byDepth(1, kind === "private" ? 0 : 1, 0),
           )) {

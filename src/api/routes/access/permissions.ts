@@ -41,7 +41,7 @@ export function strangerLacks(
   return strangers === "tokenless" && hasToken ? tokenMissing : undefined;
 }
 
-/** Why the key is not accepted, if so. */
+/** Returns the error if the key is not accepted. */
 function statusProblem(key: KeyRow | undefined): Problem | undefined {
   if (key?.status === "active") return undefined;
   const why =

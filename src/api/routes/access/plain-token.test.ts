@@ -15,7 +15,7 @@ function sign(header: object, claims: unknown, secret = "secret"): string {
 const usual = { sub: "ann", exp: 101 };
 const nowMs = 100_000;
 
-test("a usual token is accepted at once, with the claims that jose finds", async () => {
+test("the fast path accepts an ordinary token, with the same claims as jose", async () => {
   for (const token of [sign({}, usual), sign({ typ: "JWT" }, { ...usual, iat: 99, sub: "Zoë", cart: [1] })]) {
     const claims = await verifyToken(token, "secret", nowMs);
     assert.equal(typeof claims, "object");
@@ -31,7 +31,7 @@ test("a token's nbf may be up to a minute ahead", async () => {
     });
 });
 
-test("no token that jose refuses is accepted", async () => {
+test("the fast path accepts no token that jose refuses", async () => {
   const [head, , signature] = sign({}, usual).split(".");
   const tokens = [
     sign({}, usual, "other"),

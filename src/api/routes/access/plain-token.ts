@@ -1,6 +1,6 @@
 /**
  * Accepts the usual form of a buyer's token at once. `jose` verifies on a thread pool, which took half of a front-end's
- * time in a sale, where every buyer brings a new token. Nothing is refused here: `jose` judges every other token.
+ * time in a sale, where every buyer brings a new token. Nothing is refused here: `jose` verifies every other token.
  */
 import { type Hmac, isSameSignature } from "../../../lib/hmac.ts";
 import { isFields } from "../../http/schemas/reader.ts";
@@ -21,7 +21,7 @@ function readTokenPart(part: string): Fields | undefined {
 
 let lastHeader = { part: "", fields: readTokenPart("") };
 
-/** The same for a header. All tokens of a shop have the same one, so the last is remembered. */
+/** Parses a token's header. All tokens of a shop have the same header, so the last result is cached. */
 export function readTokenHeader(part: string): Fields | undefined {
   if (part !== lastHeader.part) lastHeader = { part, fields: readTokenPart(part) };
   return lastHeader.fields;

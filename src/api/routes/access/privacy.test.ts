@@ -9,7 +9,10 @@ import { addKey, buyerOf, local, setAccess } from "./access.test-support.ts";
 
 type Headers = Record<string, string>;
 
-/** A closed market with a cache. Of the product Air, Secret is hidden and Plain is not. */
+/**
+ * Starts a market that requires keys and has a cache. Its product Air has the hidden variant Secret and the visible
+ * variant Plain.
+ */
 async function closedShop(t: TestContext, options?: WorldOptions) {
   const prepare: WorldOptions["prepare"] = (replica) => {
     replica.leases.remainingMs = 600_000;
@@ -72,7 +75,7 @@ describe("privacy", { concurrency: true }, () => {
     await refused("item-not-found", "GET /stocks/Plain");
   });
 
-  test("a buyer is answered as for an absent item, and keeps units that were held before", async (t) => {
+  test("a hidden item looks nonexistent to a buyer, who still keeps units held before it was hidden", async (t) => {
     const { id, buyer, admin, send, ok, refused } = await closedShop(t);
     await admin("POST /sales", { name: "drop", items: ["Secret"] });
     const hold = await ok("POST /holds", linesOf({ Plain: 2 }), buyer);
@@ -98,7 +101,7 @@ describe("privacy", { concurrency: true }, () => {
     await admin(`POST /holds/${hold.id}/confirm`, { version: 2 });
   });
 
-  test("a buyer waits while the item is hidden, and gets the offer afterwards", async (t) => {
+  test("a buyer on the waiting list of a hidden item gets the offer only once the item is visible", async (t) => {
     const { buyer, admin, ok } = await closedShop(t);
     const { id } = await ok("POST /waiting-list", { name: "Plain", quantity: 6 }, buyer);
     for (const [hidden, status] of [
@@ -138,7 +141,7 @@ describe("privacy", { concurrency: true }, () => {
       }
   });
 
-  test("live stock follows what is hidden, and a stranger's stream ends when the market closes", async (t) => {
+  test("live stock omits hidden items, and an anonymous stream ends once the market requires keys", async (t) => {
     const { world, admin, refused } = await closedShop(t);
     const open = (headers?: Headers) => openPage(`${world.url}/live?product=Air`, headers);
     const [own, strangers] = [await open(local), await open()];
@@ -155,7 +158,7 @@ describe("privacy", { concurrency: true }, () => {
     own.close();
   });
 
-  test("hidden sales figures reach only keys, also from the cache and in a dialect", async (t) => {
+  test("hidden sales figures are shown only to keys, including in cached and dialect replies", async (t) => {
     const { world, buyer, admin, read, warm, ok, refused } = await closedShop(t, { dialect: "flask" });
     await admin("POST /sales", { name: "drop", items: ["Plain"] });
     const figures = /volume|unitsSold|admitted|buyers/;
@@ -206,7 +209,7 @@ describe("privacy", { concurrency: true }, () => {
     assert.equal((await second.ok("GET /stocks/Draft")).hidden, true);
   });
 
-  test("both settings wait for rules 9", async (t) => {
+  test("hiding items and hiding sales figures both require rules version 9", async (t) => {
     const { send } = await shopFor(t, { rules: 8 });
     const requests = [
       ["PATCH /stocks/FishCo", { hidden: true }],

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RateLimit } from "./rate-limit.ts";
 
-test("a client gets one second's requests at once, and then the rate", () => {
+test("a client may burst one second's worth of requests, and is then limited to the rate", () => {
   for (const rate of [1, 3, 7, 100]) {
     const limit = new RateLimit();
     const taken = (client: string, nowMs: number): number =>

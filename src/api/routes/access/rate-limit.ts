@@ -1,4 +1,4 @@
-/** Limits the requests a second of each client, which may send a whole second's requests at once (GCRA, ITU-T I.371). */
+/** Limits each client's requests per second, and allows a burst of one second's worth (GCRA, ITU-T I.371). */
 import { type Problem, problem } from "../../http/request/problem.ts";
 import { RecentMap } from "./recent-map.ts";
 
@@ -7,7 +7,7 @@ const windowMs = 1_000;
 const clientsMax = 100_000;
 
 export class RateLimit {
-  /** When each client's allowance is whole again: at most `windowMs` after its last request. */
+  /** When each client's allowance is fully replenished: at most `windowMs` after its last request. */
   readonly #wholeAtMs = new RecentMap<number>(clientsMax);
   #ageAtMs = 0;
 
@@ -19,7 +19,7 @@ export class RateLimit {
       this.#ageAtMs = nowMs + windowMs;
     }
     const spentMs = Math.max(0, (this.#wholeAtMs.get(client) ?? 0) - nowMs) + windowMs / perSecond;
-    // The sum of the shares of one window may be rounded up.
+    // The tolerance allows for floating-point error in the sum.
     if (spentMs > windowMs + 1e-6) return false;
     this.#wholeAtMs.set(client, nowMs + spentMs);
     return true;
@@ -30,9 +30,9 @@ export interface Quota {
   readonly policy: string;
   readonly allowed: number;
   readonly available: number;
-  /** When more is available. */
+  /** Seconds until more of the quota is available. */
   readonly seconds: number;
-  /** If it is a quota for a period, its length. */
+  /** The length of the quota's time window, if it has one. */
   readonly windowSeconds?: number;
 }
 
@@ -52,7 +52,7 @@ export function quotaHeaders({
   ];
 }
 
-/** `whose` completes "Too many requests". */
+/** Builds the 429 error. `whose` is the text that follows "Too many requests" in its message. */
 export function tooFast(policy: string, perSecond: number, whose: string): Problem {
   const message = `Too many requests ${whose}: ${perSecond} a second at most. Nothing happened; try again in a second.`;
   const headers = quotaHeaders({ policy, allowed: perSecond, available: 0, seconds: 1, windowSeconds: 1 });

@@ -1,4 +1,4 @@
-/** Checks the signature and the times of a buyer's token. Loaded with the first one. */
+/** Checks the signature and the times of a buyer's token. This module is loaded on first use. */
 import { errors, jwtVerify } from "jose";
 
 /** The shop's clock may be so many seconds ahead when it sets `nbf`. */

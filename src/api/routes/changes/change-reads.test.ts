@@ -18,7 +18,7 @@ async function changes(query: string): Promise<{ readonly found: readonly Change
   return { found: body.data, next: body.next };
 }
 
-/** Everything after a position, page by page. */
+/** Reads all changes after a position, page by page. */
 async function all(query: string, after = "0"): Promise<readonly Change[]> {
   const found: Change[] = [];
   for (let next = after; ; ) {
@@ -53,7 +53,7 @@ test("every change is listed once and in order, and an item's movements add up t
   world.market.looksAt = Number.POSITIVE_INFINITY;
 });
 
-test("a name that no item has is an error, because the item may have been renamed", async () => {
+test("filtering by an unknown item name is an error, because the item may have been renamed", async () => {
   assert.deepEqual(fateOf(await world.get("/changes?name=Nothing")), [404, "item-not-found"]);
   assert.deepEqual(fateOf(await world.get(`/changes?after=${Number.MAX_SAFE_INTEGER}&wait=1`)), [
     400,
@@ -63,7 +63,7 @@ test("a name that no item has is an error, because the item may have been rename
 
 const json = { "Content-Type": "application/json" };
 
-test("a reader that waits gets the next change, or an empty page in the end", async () => {
+test("a long poll returns the next change, or an empty page when it times out", async () => {
   const { next } = await changes("after=999999&limit=1");
   assert.equal(next, "999999", "a position that is not reached yet is kept");
   const last = (await changes("")).next;
@@ -90,7 +90,7 @@ test("malformed queries are refused, and a position from after the backup is rep
   assert.deepEqual(fateOf(await restored.get("/changes?after=21", authorized)), [410, "position-lost"]);
 });
 
-test("the refusal of a lost position names the one to continue from", async (t) => {
+test("the error for a position lost in a restore names the position to continue from", async (t) => {
   const { get } = await worldFor(t, {
     restorations: [
       { backupPosition: 1, backupOrders: 0, resumedAfter: 1_000 },

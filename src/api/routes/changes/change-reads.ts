@@ -125,7 +125,7 @@ export class ChangeReads {
     if (found.kind === "failed") return failRead(http, linearizable);
     if (found.next === undefined) {
       if (query.item === undefined) return failRead(http, linearizable);
-      // It may have been renamed. Its reader must not believe that nothing has happened.
+      // The item may have been renamed. An empty page would wrongly tell the reader that nothing has happened.
       return respondProblem(http, itemNotFound(query.item), withPosition([], found.position));
     }
     const next = position(found.next);
@@ -148,7 +148,7 @@ export class ChangeReads {
       : waitUntilMs;
   }
 
-  /** The log advances every second, so that nobody waits for long to find that nothing has changed. */
+  /** Waits for the log to advance. That happens every second even without changes, so the wait is short. */
   #awaitNext(read: ChangesRead, seen: Position): void {
     const { replicas, now } = this.#services;
     const freshness = freshnessAt(position(seen + 1));
@@ -170,10 +170,10 @@ export class ChangeReads {
   }
 }
 
-/** The last position up to this one that is not lost. The restorations are the oldest first. */
+/** The highest position up to the given one that no restore has lost. `restorations` is sorted oldest first. */
 function lastKept(restorations: readonly Restoration[], after: number): number {
   return restorations.reduceRight((at, one) => (isLostPosition([one], at) ? one.backupPosition : at), after);
 }
 
-/** No rows. */
+/** The encoding of an empty list of rows. */
 const nothing = new Uint8Array([0]);

@@ -83,7 +83,7 @@ function movedUnits(change: JournalChange): readonly (StockMovement & { readonly
   if (change.kind !== "units-returned")
     return schema.movements(change).map((movement) => ({ ...movement, returned: 0 }));
   return change.lines.flatMap((line) => {
-    // The first is of the line's own item.
+    // The first movement belongs to the line's own item.
     const [first = { id: line.id, quantity: 0, held: 0 }, ...others] = returnedMovements(
       line,
       change.restocked,

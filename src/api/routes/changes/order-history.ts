@@ -15,7 +15,7 @@ import { reject, respondData, respondProblem, withPosition } from "../../http/re
 import { olderReplicas, orderNotFound, problem } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 
-/** The same commands may also end a hold, or offer units to a waiting list. */
+/** The kinds of change that the history shows. Side effects, such as an ended hold or a waiting-list offer, are left out. */
 const shownKinds: ReadonlySet<string> = new Set([
   orderPlaced.name,
   unitsReturned.name,

@@ -126,7 +126,10 @@ async function forget(
   return respondData(http, JSON.stringify(erased), withPosition([], position));
 }
 
-/** `numbers` ascend, and include all of the customer's orders between them that ship. */
+/**
+ * Finds which of these orders still have units to ship. `numbers` is ascending, and includes all of the customer's
+ * shippable orders in its range.
+ */
 async function unshippedAmong(
   reads: TableReads,
   customer: string,

@@ -20,7 +20,7 @@ async function forget(customer: string): Promise<readonly Part[]> {
   return parts;
 }
 
-test("a customer is erased part by part, until nothing names them", async () => {
+test("a customer is erased over several requests, until no record names them", async () => {
   const names = ["Ann", "Bob", "Ann"];
   for (const customer of names)
     await world.post("/orders", { name: "FishCo", quantity: 1, customer, reference: `for ${customer}` });
@@ -52,7 +52,7 @@ test("an erasure points out the customer's orders that are still to ship", async
   assert.deepEqual([orders, unshipped], [4, [0, 4]]);
 });
 
-test("a malformed request says what is wrong", async () => {
+test("a malformed erasure request is refused with the reason", async () => {
   for (const [body, message] of [
     [{}, /customer must be a text/],
     [{ customer: "Ann", after: 5 }, /after must be the next of an earlier reply; got 5/],

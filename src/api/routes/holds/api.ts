@@ -52,7 +52,7 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
     query: { kind: "hold", hold },
     consistency,
     decode: (rows) => readRows(rows, holdRow)[0],
-    // Any moment may end an active hold, and its buyer must not rely on it.
+    // An active hold may end at any moment, so a stale state must not show it as active.
     inOldState: ({ end }) => (end === undefined ? "unusable" : "final"),
     answer({ row, position, aged }) {
       const show = (found: HoldRow | undefined): void => {
@@ -61,7 +61,7 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
           respondProblem(http, explainRefusal(context, { reason: "hold-not-found" }), headers);
         else respondData(http, renderHold(found, context.renderer.for(audienceOf(http.caller))), headers);
       };
-      // Only the shop may have the disk searched.
+      // Only the shop may trigger a search of the journal on disk.
       const isSearched =
         row === undefined &&
         (context.replicas.rules?.version ?? 1) >= salesSince &&
@@ -224,7 +224,7 @@ const routes: readonly Route<Limits>[] = [
       const { ifExpired, version, adjustments = [], metadata, ...others } = call.body;
       const refused = adjustments.length > 0 ? call.http.caller.lacks(operators("checkout")) : undefined;
       if (refused !== undefined) return reject(call.http, refused);
-      // No version means the first, and is understood under older rules too.
+      // A request without a version means version 1 of the hold. Older rules understand that form too.
       const request = {
         hold: call.parameter,
         ...others,

@@ -24,7 +24,7 @@ function send(world: World, method: string, path: string, body?: unknown, header
   });
 }
 
-/** Lets this many seconds of the market pass. */
+/** Advances the market's clock by this many seconds. */
 function pass(world: World, seconds: number): void {
   world.market.submit(Array.from({ length: seconds }, () => encodeCommand({ kind: "tick" })));
 }
@@ -80,7 +80,7 @@ describe("a hold", () => {
     assert.deepEqual(await stockOf(world, "FishCo"), [quantity - 1, held, volume + 1]);
   });
 
-  test("expires, which no longer gives it to its buyer", async () => {
+  test("cannot be confirmed after it has expired", async () => {
     const before = await stockOf(world, "GameStart");
     const { id, expiresAt } = (await world.post("/holds", { name: "GameStart", quantity: 2, expiresIn: 5 }))
       .body.data;
@@ -99,7 +99,7 @@ describe("a hold", () => {
       assert.deepEqual(fateOf(await send(world, method, `/holds/${id}${path}`, body)), [409, "hold-expired"]);
   });
 
-  test("is refused like an order, and if it is for selling or for no time", async () => {
+  test("is refused for the same reasons as an order, and for a sell order or a zero duration", async () => {
     const { length } = world.market.orders;
     const refused = [
       [{ ...fish, type: "sell" }, 400, /reserves units for a buyer/],
@@ -117,7 +117,7 @@ describe("a hold", () => {
     assert.equal(world.market.orders.length, length);
   });
 
-  test("is found only by its whole id, and changed only as the API says", async () => {
+  test("is found only by its complete id, and refuses malformed changes", async () => {
     const missing = "0".repeat(32);
     assert.deepEqual(fateOf(await world.get(`/holds/${missing}`)), [404, "hold-not-found"]);
     assert.deepEqual(fateOf(await send(world, "DELETE", `/holds/${missing}`)), [404, "hold-not-found"]);
@@ -141,7 +141,7 @@ describe("in a market with a token and limits, a hold", () => {
   const bearer = { authorization: "Bearer sesame" };
   const secondsLeft = ({ body }: Answer): unknown => (body.error as { secondsLeft?: number }).secondsLeft;
 
-  test("lasts 15 minutes without the token, extensions included, and with it as long as the market allows", async () => {
+  test("lasts at most 15 minutes without the token, including extensions, and up to the market's limit with it", async () => {
     const long = { ...fish, expiresIn: 901 };
     const refused = await world.post("/holds", long);
     assert.deepEqual([...fateOf(refused), secondsLeft(refused)], [409, "hold-too-long", 900]);
@@ -163,7 +163,7 @@ describe("in a market with a token and limits, a hold", () => {
     assert.match(refused.body.error?.message ?? "", /5 units at most in this market, not 6/);
   });
 
-  test("gives its order to whoever has its id, with the order's secret", async () => {
+  test("returns its order and the order's secret to any caller who has the hold's id", async () => {
     const { id } = (await world.post("/holds", { ...fish, customer: "Ada" })).body.data;
     assert.equal((await world.get(`/holds/${id}`)).body.data.customer, "Ada");
     const { number, secret } = (await send(world, "POST", `/holds/${id}/confirm`)).body.data;
@@ -172,13 +172,13 @@ describe("in a market with a token and limits, a hold", () => {
   });
 });
 
-test("a hold lasts no longer than the market allows if the buyer does not say how long", async (t) => {
+test("a hold's default duration is capped at the market's limit", async (t) => {
   const world = await worldFor(t, { longestHold: 60 });
   const { at, expiresAt } = (await world.post("/holds", fish)).body.data;
   assert.equal(Date.parse(expiresAt) - Date.parse(at), 60_000);
 });
 
-test("holds are refused while the market's rules are older, and nothing happens", async (t) => {
+test("holds are refused without effect while the market's rules are too old for them", async (t) => {
   const world = await worldFor(t, { rules: 3 });
   const path = `/holds/${"0".repeat(32)}`;
   const answers = [
@@ -200,7 +200,7 @@ test("holds are refused while the market's rules are older, and nothing happens"
   assert.equal((await world.post("/holds", fish)).status, 200);
 });
 
-test("without a majority an ended hold is shown, but none is shown as active or missing unless the reader asks for stale data", async (t) => {
+test("without a majority, only ended holds can be read, unless the client asks for stale data", async (t) => {
   const world = await worldFor(t, { replicas: 3 });
   const leader = present(world.replicas[2], "the leader");
   const [first, second] = [await world.post("/holds", fish), await world.post("/holds", fish)];
@@ -226,7 +226,7 @@ test("without a majority an ended hold is shown, but none is shown as active or 
   leader.lead(2, 3, true);
 });
 
-test("a repeated request gets the hold with its customer, also when the market has forgotten the hold, until the customer is erased", async (t) => {
+test("a replayed hold includes its customer until the customer is erased, even after the market has forgotten the hold", async (t) => {
   const world = await worldFor(t);
   const basket = { ...fish, customer: "Ada", reference: "basket" };
   const make = () => world.post("/holds", basket, under("make"));

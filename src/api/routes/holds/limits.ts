@@ -11,7 +11,7 @@ import type { RouteContext } from "../../http/route-context.ts";
 /** The longest hold, including extensions, for buyers, and for strangers if the market has a token. */
 export const secondsWithoutToken = 900;
 
-/** What the operator allows to a hold. */
+/** The operator's limits on holds. */
 export interface Limits {
   readonly ticksMax: number;
   readonly unitsMax: number;
@@ -28,7 +28,7 @@ const beyondADay = malformed(
   `expiresIn must be a whole number from 1 to ${ticksByDefault.toLocaleString("en-US")}; the operator can allow up to 14 days with --longest-hold`,
 );
 
-/** The longest hold that this client may have, in seconds. A wrong token is not taken for none. */
+/** The longest hold that this client may have, in seconds. A wrong token is an error, and is not treated as a missing token. */
 export function longestHold({ context, http }: AnyCall, limits: Limits, requested = 0): number | Problem {
   if (requested > ticksByDefault && limits.ticksMax <= ticksByDefault) return beyondADay;
   const knowsLong = requested > ticksByDefault || (context.replicas.rules?.version ?? 1) >= salesSince;

@@ -22,7 +22,7 @@ async function withHold(t: TestContext, options?: WorldOptions) {
 }
 
 describe("a payment", { concurrency: true }, () => {
-  test("that is in time becomes one order, however often it comes and under whatever key", async (t) => {
+  test("that arrives in time creates one order, however often it is repeated and under any idempotency key", async (t) => {
     const { ok, pay, id } = await withHold(t);
     const key = { "idempotency-key": "second" };
     const [first, ...others] = await Promise.all([ok(...pay()), ok(...pay()), ok(...pay({}, key))]);
@@ -31,7 +31,7 @@ describe("a payment", { concurrency: true }, () => {
     assert.deepEqual([(await ok("GET /orders")).length, (await ok(`GET /holds/${id}`)).settled], [1, true]);
   });
 
-  test("that is late takes the units again at the held price", async (t) => {
+  test("that arrives after its hold expired takes the units again at the held price", async (t) => {
     const { ok, pay, id, kinds, quantities, world } = await withHold(t);
     world.market.tick(2);
     await ok("PATCH /stocks/Rare", { priceMinor: 900 });
@@ -41,7 +41,7 @@ describe("a payment", { concurrency: true }, () => {
     assert.deepEqual([(await ok(`GET /holds/${id}`)).order, (await ok(...pay())).number], [number, number]);
   });
 
-  test("that finds nothing is refused for good, with one change, also when units come back", async (t) => {
+  test("that finds no stock is refused permanently and recorded once, even if stock returns", async (t) => {
     const { ok, refused, pay, id, kinds, forget } = await withHold(t);
     await ok(`DELETE /holds/${id}`);
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 1 });
@@ -55,7 +55,7 @@ describe("a payment", { concurrency: true }, () => {
     assert.deepEqual([status, refundDue, reference], ["released", true, "pay-1"]);
   });
 
-  test("passes over neither a limit nor the waiting list", async (t) => {
+  test("that is late bypasses neither a purchase limit nor the waiting list", async (t) => {
     const limited = await withHold(t);
     limited.world.market.tick(2);
     await limited.ok("PATCH /stocks/Rare", { maxPerCustomer: 1, delta: 1 });
@@ -70,7 +70,7 @@ describe("a payment", { concurrency: true }, () => {
     await refused("refund-due", ...pay());
   });
 
-  test("for a hold that only the journal has becomes one order", async (t) => {
+  test("creates one order even if its hold survives only in the journal", async (t) => {
     const { ok, refused, pay, forget, world } = await withHold(t);
     await ok("PATCH /stocks/Rare", { delta: 5 });
     world.market.tick(2);
@@ -82,7 +82,7 @@ describe("a payment", { concurrency: true }, () => {
     await refused("hold-not-found", `POST /holds/${"0".repeat(32)}/confirm`, { ifExpired: "retake" });
   });
 
-  test("of other lines or another amount is never the order, before or after it", async (t) => {
+  test("for different lines or a different amount never gets the order, before or after the correct payment", async (t) => {
     const { ok, refused, pay, id } = await withHold(t);
     await ok(`PATCH /holds/${id}`, linesOf({ FishCo: 1 }));
     await refused("hold-changed", ...pay());
@@ -91,7 +91,7 @@ describe("a payment", { concurrency: true }, () => {
     await refused("hold-changed", ...pay({ version: 2, totalMinor: 1 }));
   });
 
-  test("that is repeated shows its order as it is now, under any key", async (t) => {
+  test("that is repeated returns the order's current state, under any idempotency key", async (t) => {
     const { ok } = await shopFor(t);
     const { id } = await ok("POST /holds", { name: "FishCo", quantity: 2 });
     const pay = (key: string) =>
@@ -112,7 +112,7 @@ describe("a payment", { concurrency: true }, () => {
       });
   });
 
-  test("keeps its outcome with other values, also when its hold is forgotten or erased, and each refund is in the feed once", async (t) => {
+  test("keeps its outcome when repeated with other values or after its hold is forgotten or erased, without a second refund", async (t) => {
     const { ok, refused, pay, id, forget } = await withHold(t);
     await refused("hold-changed", ...pay({ totalMinor: 99 }));
     await refused("hold-changed", ...pay({ totalMinor: 100 }));
@@ -139,13 +139,13 @@ describe("a payment", { concurrency: true }, () => {
     assert.deepEqual(await refunds(), [":hold-changed", ":hold-changed", ":paid-twice"]);
   });
 
-  test("that a plain confirmation has ordered is not refunded for its amount", async (t) => {
+  test("is not refunded for a wrong amount if a plain confirmation has already created its order", async (t) => {
     const { ok, pay, id } = await withHold(t);
     const order = await ok(`POST /holds/${id}/confirm`, { reference: "pay-1" });
     assert.deepEqual(await ok(...pay({ totalMinor: 1 })), order);
   });
 
-  test("is not told to refund if the hold cannot record that, and the right one still buys it", async (t) => {
+  test("gets no refund instruction if the hold cannot record it, and the correct payment still succeeds", async (t) => {
     const { ok, refused, pay } = await withHold(t);
     for (let i = 0; i <= 16; i++)
       await refused(

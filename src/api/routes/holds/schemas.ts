@@ -46,7 +46,7 @@ export const expiresIn = describe(
 );
 const duration = { expiresIn: optional(expiresIn) };
 
-/** An order to buy, and for how long its units are held. */
+/** The body of a new hold: a buy order, and how long to hold its units. */
 export const newHold = publishAs(
   convert(object("a hold", { ...orderFields, ...duration }), (body) => {
     const read = readOrder(body);
@@ -62,7 +62,7 @@ const version = optional(
   describe("The hold's `version` as you know it. If it has another, nothing happens.", integerIn(1)),
 );
 
-/** An extension, new lines, or a change of the metadata. */
+/** The body of a change to a hold: an extension, new lines, or new metadata. */
 export const holdChange = publishAs(
   convert(
     object("a change of a hold", {

@@ -8,7 +8,7 @@ import { importLimits } from "./limits.ts";
 import type { FindItems } from "./source-lookup.ts";
 import { spellingIndex } from "./spelling-index.ts";
 
-test("a title is found by another spelling, but not by another number, size or word", () => {
+test("a title matches a different spelling, but not a different number, size or word", () => {
   const others = [..."bcdfghjklm"].flatMap((letter) => [
     `${letter.repeat(5)} kettle`,
     `Steel ${letter.repeat(5)}`,
@@ -80,7 +80,7 @@ test("a trailing period or full-width letters in one row do not split a product"
   for (const query of ["?similar=new", ""]) await imported(world, "name,price\nCap,1\nCap.,2", query);
 });
 
-test("a large market or file is never compared in part without a word", async () => {
+test("the import never silently compares only some titles of a large market or file", async () => {
   const many = importLimits.titlesCompared + 1;
   const check = async (similar: "ask" | "warn", rows: number, items: number): Promise<string> => {
     const titles = new CorrectedTitles(false, similar);
@@ -96,7 +96,7 @@ test("a large market or file is never compared in part without a word", async ()
   assert.equal(await check("ask", many, 0), "[]");
 });
 
-test("under a corrected title, a new size joins the product that the market has", async (t) => {
+test("a new size under a corrected title joins the existing product", async (t) => {
   const world = await worldFor(t, asking);
   await imported(world, "name,size,price\nCalender,S,5\nCalender,M,6");
   const file = "name,size,price\nCalendar,XL,9\nCalendar,M,6";
@@ -128,7 +128,7 @@ test("a reworded listing of Etsy is recognised by its description and price", as
   assert.equal((await imported(world, file("Stoneware cup"))).added, 0);
 });
 
-test("a variant is recognised with its options in another form, without them, and in a respelt product", async (t) => {
+test("a variant is recognised if its options are reformatted or missing, or its product is respelt", async (t) => {
   const world = await worldFor(t, asking);
   await imported(world, "product,options,sku,price\nShoe,size=42; color=red,A,9");
   for (const file of [
@@ -140,7 +140,7 @@ test("a variant is recognised with its options in another form, without them, an
     assert.match(await warningsOf(world, file, "?dryRun=true"), /added beside "Shoe - 42 \/ red"/, file);
 });
 
-test("a shop's row asks before it repeats an item whose id the market has not stored", async (t) => {
+test("the import asks before a shop's row duplicates an item whose shop id was never stored", async (t) => {
   const world = await worldFor(t, asking);
   await imported(world, "name,size,price\nKettel,S,2\nKettel,L,3");
   const file = "Token,Item Name,Variation Name,Price\nA,Kettle,S,2\nB,Kettle,L,3";

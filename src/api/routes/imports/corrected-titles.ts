@@ -31,11 +31,11 @@ const tooManyTitles: FileProblem = {
   problem: `The file has more than ${titlesCompared} new titles, which are too many to compare with the market's. If you have corrected titles, import those rows first. If all are new, say --similar new.`,
 };
 
-/** What a second comparison of the file needs, so that rows find the items that the first has recognised. */
+/** The corrected titles and options that one comparison has recognised. The next comparison uses them to match rows to items. */
 export interface Corrections {
-  /** The market's titles, by the `nameKey` of the file's. */
+  /** Maps the `nameKey` of a title in the file to the title that the market has. */
   readonly titles: Map<string, string>;
-  /** Variants with their corrected options. The keys are lines, because no cell has their names. */
+  /** Variants with their corrected options, keyed by line number, because no cell contains their names. */
   readonly items: Map<number, { readonly item: ItemRow; readonly options: readonly Pair[] | undefined }>;
 }
 
@@ -77,7 +77,7 @@ const useSpelling = "Use the market's spelling, or rename the item first.";
 const useOption =
   "Say --similar same to read both as one, or --similar ask to be asked first (by HTTP, the parameter similar).";
 
-/** It is the same in any order of the options, and for `42.0` as for `42`. */
+/** A key for a variant. It ignores the order of the options, and treats `42.0` and `42` as equal. */
 const variantKey = (product: string, options: readonly Pair[] = []): string =>
   [product, ...options.map(({ name, value }) => nameKey(`${name}=${integerId(value)}`)).sort()]
     .map(nameKey)
@@ -96,7 +96,7 @@ export class CorrectedTitles {
   readonly #spellings = new StraySpellings();
   readonly #hasNoIds: boolean;
   readonly #similar: SimilarRows;
-  /** Whether a doubt may refuse the file. */
+  /** Whether a suspected correction refuses the file with a question, instead of only causing a warning. */
   readonly #mayAsk: boolean;
   /** Whether a new row or an omitted item has no sku. */
   #lacksSku = false;
@@ -105,14 +105,14 @@ export class CorrectedTitles {
   /** Filled by `check`. */
   readonly corrections: Corrections = { titles: new Map(), items: new Map() };
 
-  /** `hasNoIds` is that of the shop's format. */
+  /** `hasNoIds` comes from the shop's file format. */
   constructor(hasNoIds: boolean, similar: SimilarRows = "warn") {
     this.#hasNoIds = hasNoIds;
     this.#similar = similar;
     this.#mayAsk = similar === "ask" || similar === "same";
   }
 
-  /** Call it for each row that has found its item. */
+  /** Records a row that matched an existing item. */
   addKnown(row: ItemFileRow, item: ItemRow): void {
     const { variant, product = variant?.name, title } = row;
     if (!this.#hasId(row)) this.#spellings.add(row, false);
@@ -122,7 +122,7 @@ export class CorrectedTitles {
     this.#inMarket.add(nameKey(productOf(item) ?? item.name));
   }
 
-  /** Call it for each row that adds an item. */
+  /** Records a row that adds an item. */
   add(row: ItemFileRow): void {
     const { name = "", sku, product, options } = row;
     if (!this.#hasId(row)) this.#spellings.add(row, true);
@@ -181,7 +181,10 @@ export class CorrectedTitles {
       : { line, warning: `${doubt} ${useOption}` };
   }
 
-  /** Takes the likenesses of one row, and returns its question. A recognised row has one until the file is compared again. */
+  /**
+   * Decides on one row's similar items, and returns the question for the user. A recognised row also has a question
+   * until the file is compared again.
+   */
   #decide(all: readonly Likeness[]): FileProblem | undefined {
     const certain = all.filter(({ degree }) => degree === "certain");
     const chosen = certain.length === 1 ? certain : all;
@@ -253,7 +256,7 @@ export class CorrectedTitles {
   /** `title` is the item's name or product, and `similar` that of a new row. */
   #bySpelling(item: ItemRow, title: string, similar: string): readonly Likeness[] {
     const row = this.#rows.get(similar);
-    // Skus tell items apart, but not products.
+    // Different skus prove that two items differ, but not that their products differ.
     if (!row || (hasOtherSku(item, row) && (title === item.name || similar === row.name))) return [];
     const [now, before] = [row.product ?? similar, productOf(item) ?? title];
     const areBothKnown =

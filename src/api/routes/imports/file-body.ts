@@ -1,4 +1,4 @@
-/** Receives a file as a request's body. Any content type will do: what a file is, its bytes tell. */
+/** Receives a file as a request's body. Any content type is accepted, because the format is detected from the bytes. */
 
 import {
   header,
@@ -15,7 +15,7 @@ const tooLarge = problem(
   `The file is larger than ${importLimits.fileBytes / 1024 / 1024} MiB. Split it into smaller ones, each with the column names.`,
 );
 
-/** What browsers send as forms, which need no preflight. */
+/** The content types of HTML forms, which browsers send without a CORS preflight. */
 const formTypes = /^(?:text\/plain|multipart\/form-data|application\/x-www-form-urlencoded)\b/i;
 
 function headProblem(http: NodeHttpContext): Problem | undefined {
@@ -58,7 +58,7 @@ export function receiveFile(http: NodeHttpContext): Promise<Uint8Array | undefin
     if (wrong !== undefined) respondProblem(http, wrong);
     resolve(wrong === undefined ? bytes.subarray(0, length) : undefined);
   });
-  // The last event in any case. After the file has arrived, it changes nothing.
+  // `close` is always emitted. It has no effect here if the file has already arrived.
   request.on("close", () => resolve(undefined));
   return promise;
 }

@@ -94,7 +94,7 @@ const warningsOf = async (file: string, query = ""): Promise<string> =>
     .map(({ line, warning }) => `${line ?? "file"}: ${warning}`)
     .join("\n");
 
-test("a shop's file gives its regular prices and its stock, unless other columns are named", async () => {
+test("a shop's file is imported with its regular prices and stock, unless the user names other columns", async () => {
   const file = "SKU,Name,Sale price,Regular price,In stock?,Stock On Hand\nC-1,Cap,16,18,1,40\n";
   const { reply } = await send(file);
   assert.deepEqual(reply.columns, {
@@ -150,7 +150,7 @@ test("the reply says how many new items start without stock", async () => {
   );
 });
 
-test("an item of another name is asked about if a mere id finds it, and reported if a sku does", async () => {
+test("a row that matches an item of another name causes a question if matched by id, and a warning if by sku", async () => {
   await send("Product ID,Name,Price\n901,Grüner Tee,18\n");
   const hose = "Product ID,Name,Price\n901,Garden Hose,99\n";
   assert.match(
@@ -169,7 +169,7 @@ test("an item of another name is asked about if a mere id finds it, and reported
   assert.deepEqual(await item("Grüner Tee"), [0, 2_100, "901"]);
 });
 
-test("a request that is no file of items is refused with the reason", async () => {
+test("a body that is not a file of items is refused with the reason", async () => {
   assert.match((await send("")).answer.body.error?.message ?? "", /body is empty/);
   assert.match((await send("a,b\n1,2\n")).answer.body.error?.message ?? "", /No row has column names/);
   assert.equal((await send("name\nA\n", "?dryrun=true")).answer.status, 400);
@@ -183,7 +183,7 @@ test("a request that is no file of items is refused with the reason", async () =
   assert.equal(status, 415, "a page of another site may send this without asking");
 });
 
-test("imports need the token, and a market whose processes all know them", async (t) => {
+test("an import requires the token, and a market whose processes all support imports", async (t) => {
   const guarded = await worldFor(t, { token: "secret" });
   const url = "/stocks/import";
   assert.equal((await call(guarded.url + url, { method: "POST", body: "name,price\nA,1\n" })).status, 401);
@@ -191,7 +191,7 @@ test("imports need the token, and a market whose processes all know them", async
   assert.equal((await call(older.url + url, { method: "POST", body: "name,price\nA,1\n" })).status, 503);
 });
 
-test("an error in an import costs one request, not the process", async (t) => {
+test("an exception during an import fails that request without ending the process", async (t) => {
   const broken = t.mock.method(ImportPlan.prototype, "compare", () =>
     Promise.reject(new RangeError("broken")),
   );

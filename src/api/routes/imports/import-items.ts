@@ -175,7 +175,7 @@ export class ItemImports {
       rules >= correctionsSince ? findRelatives : undefined,
     );
     if (!isCompared) return respondProblem(http, readTimedOut);
-    // Without `await`, the memory of this plan is free during the next comparison.
+    // Return without `await`, so that this plan can be garbage-collected during the next comparison.
     if (plan.corrections && earlier.length < importLimits.repeatedComparisons)
       return this.#importFile(http, bytes, options, [...earlier, plan.corrections]);
     const early = plan.hasLinks
@@ -233,7 +233,7 @@ export class ItemImports {
     });
   }
 
-  /** The rows in that state or a newer one. If they change once more, the market notices it. */
+  /** Reads rows at or after the given position. The market detects it if they change again before the import. */
   async #find<Row>(
     kind: "matching" | "item-sources" | "item-relatives",
     keys: Keys,
@@ -265,7 +265,7 @@ export class ItemImports {
   }
 }
 
-/** Other problems concern the caller, or pass by themselves. */
+/** Whether the file caused the problem. Other problems concern the caller, or are temporary. */
 const isAboutFile = ({ status }: Problem): boolean => [404, 409, 422].includes(status);
 
 type Keys = Readonly<Record<string, readonly unknown[]>>;

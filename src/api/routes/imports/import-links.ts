@@ -9,7 +9,7 @@ import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { NamedUse } from "./link-comparison.ts";
 import { quoted } from "./quoted.ts";
 
-/** An item that may be used. One that the import adds has no id yet. */
+/** An item whose stock other items may use. It has no id yet if the import adds it. */
 interface Pool {
   readonly id?: ItemId;
   readonly name: string;
@@ -21,7 +21,7 @@ export class ImportLinks {
   readonly #stored = new Map<string, Pool | undefined>();
   /** The names that the file gives to items, new or renamed. */
   readonly #given = new Map<string, Pool>();
-  /** The existing items to which the file gives uses, and those that it makes others use. */
+  /** The existing items that use others according to the file, and the existing items that are used. */
   readonly #users = new Set<ItemId>();
   readonly #used = new Set<ItemId>();
   readonly #products = new Map<string, { variants: number; readonly first: ProductRequest }>();
@@ -32,14 +32,14 @@ export class ImportLinks {
     return [...new Set(open)];
   }
 
-  /** `items`: what the market has under these names. */
+  /** Records the result of a lookup. `items` are the market's items with these names. */
   learn(names: readonly string[], items: readonly ItemRow[]): void {
     for (const name of names) this.#stored.set(nameKey(name), undefined);
     for (const { id, name, links } of items)
       this.#stored.set(nameKey(name), { id, name, hasUses: links?.uses !== undefined });
   }
 
-  /** The file adds this item, or gives it this name. */
+  /** Records an item that the file adds or renames. */
   name(pool: Pool): void {
     this.#given.set(nameKey(pool.name), pool);
   }
@@ -71,7 +71,10 @@ export class ImportLinks {
     return resolved;
   }
 
-  /** Gives a variant the terms of its product's first row, because the market may get it first. Or says what is wrong. */
+  /**
+   * Gives a variant the terms of its product's first row, because the market may receive this variant first. Returns a
+   * message on error.
+   */
   join(request: ProductRequest): ProductRequest | string {
     const key = foldName(request.name);
     const product = this.#products.get(key) ?? { variants: 0, first: request };

@@ -11,7 +11,7 @@ import { quoted } from "./quoted.ts";
 
 export class ImportLocations {
   readonly added: LocationDefinition[] = [];
-  /** The names of those that do not sell. */
+  /** The names of the locations whose stock is not for sale. */
   readonly aside = new Set<string>();
   readonly #all = new Map<string, LocationDefinition>();
 
@@ -27,13 +27,13 @@ export class ImportLocations {
     return this.#all.get(nameKey(name));
   }
 
-  /** Sentences for a name that `find` does not know. */
+  /** The error message for a location name that `find` does not know. */
   missing(name: string): string {
     const names = Array.from(this.#all.values(), (location) => location.name);
     return `There is no location ${quoted(name)}. Choose one of ${listHeadings(names)}, or add it with POST /locations.`;
   }
 
-  /** Returns the location, or what is wrong, as sentences. */
+  /** Returns the location, or an error message. */
   findOrAdd({ name: given, sells = true }: FileLocation): LocationDefinition | string {
     const known = this.find(given);
     if (known?.sells && !sells)

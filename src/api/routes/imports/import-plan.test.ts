@@ -54,7 +54,7 @@ test("a file is read no further once it adds more items than a market can have",
   assert.equal((await plan(`name,price\n${rows.join("\n")}`, 1_000)).problemCount, 0);
 });
 
-test("a price that falls to 0 is warned of", async () => {
+test("the import warns when a price drops to 0", async () => {
   const file = await openItemFile(
     Buffer.from("name,price\nA,2\nB,0\n"),
     { currency: "USD", decimals: 2 },

@@ -1,4 +1,4 @@
-/** What the import of a file would do, found out by comparing it with the market's items. */
+/** Plans an import by comparing the file with the market's items. */
 
 import { setImmediate } from "node:timers/promises";
 import type { ImportRow } from "../../../features/imports/import-rows.ts";
@@ -55,7 +55,7 @@ interface PlanOptions extends Pick<ComparisonOptions, "setStock" | "market" | "m
   readonly recognized?: Corrections["items"] | undefined;
 }
 
-/** Each comparison reads all variants of its products. After a large product, the next one takes as many rows. */
+/** How many rows to compare next. A comparison reads all variants of its products, so the count grows with a large product. */
 function rowsPerComparison({ byProduct }: Candidates): number {
   let rows: number = importLimits.rowsPerComparison;
   for (const [product, variants] of byProduct) if (product !== "") rows = Math.max(rows, variants.length);
@@ -66,16 +66,16 @@ export class ImportPlan {
   added = 0;
   changed = 0;
   unchanged = 0;
-  /** Rows that are no items. */
+  /** The number of rows that do not describe an item. */
   skipped = 0;
-  /** Rows whose quantity was ignored, because it does not say what it means. */
+  /** The number of rows whose quantity was ignored because its meaning is ambiguous. */
   keptStocks = 0;
   addedWithoutQuantity = 0;
   /** Whether any row has a quantity. */
   hasQuantities = false;
-  /** Whether a row was exported from another market, so that it does not tell what was edited. */
+  /** Whether any row was exported from another market. Edits cannot be detected in such a row. */
   hasForeignRows = false;
-  /** Whether it has products, uses or locations, which older rules lack. */
+  /** Whether the file has products, uses or locations, which older rules lack. */
   hasLinks = false;
   problemCount = 0;
   warningCount = 0;
@@ -99,7 +99,7 @@ export class ImportPlan {
   #rowsPerComparison: number = importLimits.rowsPerComparison;
   #findSources: FindSources | undefined;
   #findRelatives: FindRelatives | undefined;
-  /** The line of each item that the file is about. */
+  /** The line number of each item in the file. */
   readonly #lines = new Map<ItemId | string, number>();
   /** Questions about items that new rows may split up. They are asked unless the item has a row of its own. */
   readonly #splitItems = new Map<ItemId, FileProblem>();
@@ -134,7 +134,7 @@ export class ImportPlan {
     let rows: ItemFileRow[] = [];
     let read = 0;
     for (const row of this.#file.rows()) {
-      // A file may have nothing but problems.
+      // Count invalid rows too when deciding to pause, because a file may contain nothing else.
       if (++read % importLimits.rowsPerComparison === 0 || row === endOfTurn) await setImmediate();
       if (row === endOfTurn) continue;
       if ("problem" in row) this.#report(row);

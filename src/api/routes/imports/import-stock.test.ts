@@ -4,7 +4,7 @@ import { fateOf, type World, worldFor } from "../../../processes/frontend/testin
 import { readRecords } from "../../spreadsheets/cells/table-records.ts";
 import { exportOf, imported, refusal, send } from "./import.test-support.ts";
 
-/** The cells of each item that are not empty, but for `as exported`. */
+/** Returns the non-empty cells of each item, except `as exported`. */
 async function itemsOf(world: World): Promise<Readonly<Record<string, Readonly<Record<string, string>>>>> {
   const [headings = [], ...rows] = Array.from(
     readRecords([await exportOf(world)], ","),
@@ -53,7 +53,7 @@ test("an export creates the same products, uses and locations in another market"
   assert.deepEqual(await itemsOf(second), items);
 });
 
-test("edits of an export change only what was edited, also after a sale, and only once", async (t) => {
+test("importing an edited export applies only the edits, exactly once, even after units were sold", async (t) => {
   const world = await worldFor(t);
   await imported(world, shop);
   const before = await itemsOf(world);
@@ -87,7 +87,7 @@ test("edits of an export change only what was edited, also after a sale, and onl
   assert.match(await refusal(world, file, "?location=north"), /each location has its own column/);
 });
 
-test("a column says whether an item covers its bundles, and an export from before leaves that alone", async (t) => {
+test("a column sets whether an item's terms cover its bundles, and an earlier export leaves the setting unchanged", async (t) => {
   const world = await worldFor(t);
   const covered = async (): Promise<readonly string[]> =>
     Object.entries(await itemsOf(world)).flatMap(([name, cells]) => (cells["covers bundles"] ? name : []));
@@ -103,7 +103,7 @@ test("a column says whether an item covers its bundles, and an export from befor
   assert.deepEqual(await covered(), ["MC"]);
 });
 
-test("a row says where its units are, or else the option does", async (t) => {
+test("units go to the location in their row, or else to the import's location option", async (t) => {
   const world = await worldFor(t);
   const file = "name,price,location,quantity\nA,1,NORTH,2\nB,1,,3\n";
   assert.match((await imported(world, file, "?dryRun=true")).warnings[0]?.warning ?? "", /has no locations/);
@@ -146,7 +146,7 @@ test("a shop's inventory replaces the stock from its file of products, and count
   });
 });
 
-test("no order of a shop's files counts a unit twice", async (t) => {
+test("a shop's files can be imported in any order without counting a unit twice", async (t) => {
   const world = await worldFor(t);
   const products = "Handle,Title,Variant Inventory Qty,Variant Price\nt,Tee,10,9\n";
   const inventory = "Handle,Title,Option1 Value,SKU,HS Code,COO,Dock,Mall\nt,Tee,Default Title,,,,6,4\n";
@@ -172,7 +172,7 @@ test("no order of a shop's files counts a unit twice", async (t) => {
   assert.match(await refusal(world, inventory, count), /10 units are held at "default"/);
 });
 
-test("wrong links are refused with their line", async (t) => {
+test("invalid products and uses are refused with their line number", async (t) => {
   const world = await worldFor(t);
   const cases: readonly (readonly [rows: string, cause: RegExp])[] = [
     ["A,1,,,,Nothing=1", /Line 2: The row uses "Nothing", but neither/],
@@ -191,7 +191,7 @@ test("wrong links are refused with their line", async (t) => {
     assert.match(await refusal(world, `name,price,product,options,product terms,uses\n${rows}\n`), cause);
 });
 
-test("under older rules plain files are imported, and others wait", async (t) => {
+test("under older rules, plain files are imported and files that need newer rules are refused", async (t) => {
   const world = await worldFor(t, { rules: 6 });
   assert.equal((await imported(world, "name,price\nA,1\n")).added, 1);
   assert.deepEqual(fateOf(await send(world, shop)), [503, "unavailable"]);
@@ -205,7 +205,7 @@ test("items are compared even if one reply has no room for them all", async (t) 
   assert.equal((await imported(world, "name,sku,price\nA,a,2\nB,,2\n,c,2\n", "?dryRun=true")).changed, 3);
 });
 
-test("of two products with the same name, the second is also found in a file without the first", async (t) => {
+test("the second of two products with the same name is matched even in a file without the first", async (t) => {
   const world = await worldFor(t);
   const headings = "Handle,Title,Option1 Name,Option1 Value,Variant Price\n";
   const second = (price: number): string => `mug-2,Mug,,,${price}\ntee-2,Tee,Size,S,${price}\n`;

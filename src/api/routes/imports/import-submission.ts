@@ -26,7 +26,7 @@ const unknownOutcome = problem(
   "No answer came in time, so the file may have been imported. Import it again: what is there already is not changed.",
 );
 
-/** The market makes checks of its own, and may have changed since the file was compared with it. */
+/** Converts the market's refusal to an error. The market runs its own checks, and may have changed since the comparison. */
 function refused(context: ChangeContext, refusal: Refusal): Problem {
   const found = explainRefusal(context, refusal);
   if (refusal.reason === "stock-changed") {
@@ -57,7 +57,7 @@ function newId(): Hash128 {
   return [a, b, c, d];
 }
 
-/** `parts`: encoded rows. Resolves with the position at which everything is carried out, or with the problem. */
+/** Submits the encoded rows in `parts`. Resolves to the position at which the import is complete, or to an error. */
 export async function submitImport(
   context: ChangeContext,
   parts: readonly Uint8Array[],

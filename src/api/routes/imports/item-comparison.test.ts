@@ -39,7 +39,7 @@ function compare(
 const editOf = (compared: Comparison): unknown =>
   compared.kind === "impossible" ? compared.problem : "edit" in compared ? compared.edit : compared.kind;
 
-test("of an exported row, only what was edited changes, whatever has happened since", () => {
+test("an exported row changes only the edited fields, whatever has happened to the item since", () => {
   const since = { priceMinor: 999, quantity: 4, volume: 8, title: "New title" };
   assert.deepEqual(editOf(compare(exportedRow(), since)), {});
   assert.deepEqual(editOf(compare(exportedRow({ priceMinor: 400 }), since)), { priceMinor: 400 });
@@ -106,13 +106,13 @@ test("a row whose edits were imported before changes nothing", () => {
   assert.deepEqual(editOf(compare(row, now)), {});
 });
 
-test("a difference in stock is added once, and asked about if the stock was changed otherwise", () => {
+test("an edited quantity is applied once as a difference, and causes a question if somebody else changed the stock", () => {
   const row = exportedRow({ quantity: 15 });
   assert.deepEqual(editOf(compare(row, { quantity: 13, supplied: 17 })), {});
   assert.match(String(editOf(compare(row, { quantity: 30, supplied: 32 }))), /changed since .*Export again/);
 });
 
-test("a counted stock includes held units, and replaces no stock that was exported and not edited", () => {
+test("a stock count includes held units, and an unedited exported quantity does not replace the stock", () => {
   const counted = (quantity: number): unknown =>
     editOf(compare({ line: 2, name: "Käse", quantity }, { quantity: 9, held: 3 }, "here", true));
   assert.deepEqual(counted(10), { delta: -2 });
@@ -121,11 +121,11 @@ test("a counted stock includes held units, and replaces no stock that was export
   assert.deepEqual(editOf(compare(exportedRow(), { quantity: 4, volume: 8 }, "here", true)), {});
 });
 
-test("a spreadsheet's own changes are not edits", () => {
+test("a spreadsheet's automatic reformatting does not count as an edit", () => {
   assert.deepEqual(editOf(compare(exportedRow({ sku: "423", title: "7" }))), {});
 });
 
-test("a price that is exactly 100 times as high or low is asked about", () => {
+test("the import asks about a price that changes by a factor of exactly 100", () => {
   assert.match(String(editOf(compare(exportedRow({ priceMinor: 35_000 })))), /exactly 100 times .* cents/);
   assert.match(
     String(editOf(compare(exportedRow({ priceMinor: 4 }), { priceMinor: 400 }))),
@@ -146,7 +146,7 @@ const changedBySpreadsheets: readonly (readonly [
   ["sku", "340123450000000018", "3.40123E+17"],
 ];
 
-test("what a spreadsheet makes of numbers and truth values is no edit, and its dates are refused", () => {
+test("texts that a spreadsheet converted to numbers or booleans are not edits, and those converted to dates are refused", () => {
   const edit = (field: string, was: string, is: string): unknown => {
     const item = { ...cheese, [field]: was };
     const exported = parseExported(describeExported(item, "here"));
@@ -174,13 +174,13 @@ test("a file that is not an export does not replace skus", () => {
   });
 });
 
-test("a row that may be about two items is refused", () => {
+test("a row that could match two items is refused", () => {
   assert.match(String(editOf(compare(exportedRow({ name: "Brot" })))), /another item "Brot"/);
   assert.match(String(editOf(compare(exportedRow({ sku: "B" })))), /belongs to "Brot"/);
   assert.match(String(editOf(compare(exportedRow({ title: undefined } as never)))), /cannot be removed/);
 });
 
-test("a stock that the market cannot have is refused", () => {
+test("a stock outside the market's limits is refused", () => {
   assert.match(String(editOf(compare(exportedRow({ quantity: 101 })))), /100 at most/);
   assert.match(
     String(editOf(compare(exportedRow({ quantity: 1 }), { quantity: 3, volume: 9 }))),
@@ -188,7 +188,7 @@ test("a stock that the market cannot have is refused", () => {
   );
 });
 
-test("in another market, an exported row is like any other", () => {
+test("a row exported from another market is treated as an ordinary row", () => {
   assert.deepEqual(editOf(compare(exportedRow({ quantity: 15, priceMinor: 1 }), {}, "elsewhere")), {
     priceMinor: 1,
   });

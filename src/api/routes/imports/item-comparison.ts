@@ -1,6 +1,6 @@
 /**
  * Compares a row of a file with the market's items: it adds an item, changes one, changes nothing, or cannot be carried
- * out. Where a row may mean two things, it is refused with the question.
+ * out. An ambiguous row is refused with a question for the user.
  */
 
 import type { ImportRow } from "../../../features/imports/import-rows.ts";
@@ -55,15 +55,15 @@ export type Comparison =
       readonly item: ItemRow;
       readonly edit: Edit;
       readonly links: LinksChange;
-      /** The file's quantity is another, but may be that of an earlier day. It was ignored. */
+      /** Whether the file's quantity differs from the stock but was ignored, because it may be outdated. */
       readonly keptStock: boolean;
-      /** A complete sentence. */
+      /** A warning for the user, as a complete sentence. */
       readonly warning?: string;
-      /** A sentence that is the same for all rows with its cause. */
+      /** A warning that is worded identically for all rows with the same cause, so that it is reported once. */
       readonly note?: string;
     }
   | { readonly kind: "skipped"; readonly note: string }
-  /** A complete sentence. */
+  /** The row cannot be imported. `problem` says why, as a complete sentence. */
   | { readonly kind: "impossible"; readonly problem: string };
 
 /** The result of comparing a row that describes an item. */
@@ -71,7 +71,7 @@ export type ItemDifference = Extract<Comparison, { readonly links: LinksChange }
 
 const impossible = (problem: string): Comparison => ({ kind: "impossible", problem });
 
-/** The items that rows may be about, by everything that identifies them. */
+/** The items that the rows may refer to, indexed by each of their identifiers. */
 export class FoundItems {
   readonly #ids = new Map<number, ItemRow>();
   readonly #names = new Map<string, ItemRow>();
@@ -103,7 +103,7 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
   const { name, sku } = row;
   const { exported, ...foreign } = row;
   const bySku = sku === undefined || isSpoiledCode(sku) ? undefined : found.withSku(sku);
-  // An item keeps the sku in its name that it got beside another row of that name.
+  // If an earlier import appended the sku to the item's name to make it unique, the item keeps that name.
   const isCoded =
     !exported && bySku?.name.endsWith(")") && isSame(bySku.name, withCode(name ?? "", sku ?? ""));
   const byName = name === undefined ? undefined : isCoded ? bySku : found.named(name);
@@ -146,7 +146,7 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
     : compared;
 }
 
-/** Compares a row whose item is decided. Without one, the row adds an item. */
+/** Compares a row with the item that it was matched to. A row without a match adds an item. */
 export function compareMatched(
   row: ItemFileRow,
   item: ItemRow | undefined,
@@ -157,7 +157,7 @@ export function compareMatched(
   return item === undefined ? newItem(row, options) : compareItem(row, item, options);
 }
 
-/** Warns of a sku that a spreadsheet may have made of a known one. */
+/** Warns if the sku may be a known sku that a spreadsheet read as scientific notation. */
 export function exponentWarning({ sku = "" }: ItemFileRow, found: FoundItems): string | undefined {
   const [item] = exponentCodes(sku).flatMap((code) => found.withSku(code) ?? []);
   return (
@@ -166,7 +166,7 @@ export function exponentWarning({ sku = "" }: ItemFileRow, found: FoundItems): s
   );
 }
 
-/** Warns if only its name has found the item whose price or stock a row changes, although the row has further cells. */
+/** Warns if a row changes the price or stock of an item that was matched by name alone, although the row has unread cells. */
 export function unreadOptionsNote(
   { sku }: ItemFileRow,
   { item, edit }: { readonly item: ItemRow; readonly edit: Edit },
@@ -244,15 +244,15 @@ const spoiledSku = (sku: string): string => spoiledText("sku", sku, "number");
 const spoiledText = (field: TextField, text: string, as: "number" | "date"): string =>
   `The ${field} ${quoted(text)} was ${as === "date" ? "changed" : "shortened"} by a spreadsheet, which took it for a ${as}. Format the column as text, and enter the ${field === "sku" ? "codes" : "texts"} again.`;
 
-/** A supplier's codes are not the shop's. */
+/** The error for a row whose sku differs from the item's. The file may contain a supplier's codes instead of the shop's. */
 const otherSku = ({ name, sku = "" }: ItemRow, text: string): string =>
   `${quoted(name)} has the sku ${quoted(sku)}, not ${quoted(text)}. If the skus are not yours, leave their column out with ${columnFlag("sku", "")}. To replace a sku, export the items and edit it there.`;
 
-/** Prices in cents that were taken for whole amounts, or the other way round. */
+/** The error for a price that seems to confuse cents with whole currency units. */
 const mistakenUnit = ({ name }: ItemRow, isHigher: boolean, factor: number): string =>
   `The price of ${quoted(name)} would be exactly ${isHigher ? `${factor} times` : `1/${factor} of`} what it was. If the column is in ${isHigher ? "cents" : "whole amounts, not cents"}, say ${columnFlag(isHigher ? "priceMinor" : "price")}. If the price is right, change it by itself with PATCH, and leave it out here.`;
 
-/** What is wrong with a new text, as a sentence. */
+/** Returns an error message if the field's new text is invalid. */
 function fieldProblem(field: TextField, text: string): string | undefined {
   const value = field === "sku" ? text : comparableText(text);
   const wrong =
@@ -279,7 +279,7 @@ function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions
   for (const field of ["name", "title", "topic", "sku"] as const) {
     const text = row[field];
     const current = item[field];
-    // Only the file of an export says that a name was edited. Others may spell it in their own way.
+    // Only an exported file can show that a name was edited. Other files may simply spell the name differently.
     if (field === "name" && row.exported === undefined) continue;
     if (text === undefined) {
       if (options.columns.has(field) && current !== undefined && row.exported?.had(field, current) === true)

@@ -1,4 +1,4 @@
-/** The items that came from a table's rows of one name, indexed by their options. A product may have thousands. */
+/** Indexes by their options the items that were imported from table rows with the same name. A product may have thousands. */
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { Pair } from "../../spreadsheets/cells/pair-list.ts";
 

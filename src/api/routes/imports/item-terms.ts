@@ -12,7 +12,7 @@ import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { type TermColumn, termCell, termColumns } from "../../spreadsheets/columns/term-columns.ts";
 import { periodProblem } from "../items/item-body.ts";
 
-/** The value of a cell; `null` for a term that does not apply. Otherwise what is wrong, as a sentence. */
+/** Parses a term's cell. Returns the value, `null` if the term does not apply, or an error message. */
 function readTerm(
   column: TermColumn,
   cell: string,
@@ -44,7 +44,7 @@ function readTerm(
   }
 }
 
-/** What the row changes about `current`, or a sentence. `columns`: those that the file has. */
+/** Returns the row's changes to `current`, or an error message. `columns` lists the file's columns. */
 export function changedTerms(
   { exported, terms = {} }: ItemFileRow,
   current: ItemTerms | undefined,
@@ -55,7 +55,7 @@ export function changedTerms(
     const cell = terms[column];
     const before = termCell(column, current);
     if (cell === undefined) {
-      // Only in an exported row, an empty cell says that a term was removed.
+      // An empty cell removes a term only if the row was exported.
       const isRemoved = columns.has(column) && exported?.had(column, undefined) === false;
       if (isRemoved && before !== undefined) changes[column] = null;
       continue;

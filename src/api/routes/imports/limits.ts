@@ -1,4 +1,4 @@
-/** Imports of items from a file. A front-end works on one at a time, and refuses others with 409. */
+/** Limits on imports of items. A front-end works on one at a time, and refuses others with 409. */
 export const importLimits = {
   fileBytes: 64 * 1024 * 1024,
   /** A file that is too large is read to its end up to this size, so that the client receives the refusal. */
@@ -13,11 +13,11 @@ export const importLimits = {
   titlesCompared: 20_000,
   /** A file is compared again when corrected titles were recognised, and once more for the options of those products. */
   repeatedComparisons: 2,
-  /** Encoded rows of a part, which the market checks and carries out without a pause. */
+  /** Maximum encoded size of one part of an import. The market checks and applies a part without pausing. */
   partBytes: 32 * 1024,
   /** Commands that carry out parts of an accepted import, sent at once. */
   partsInFlight: 4,
-  /** Problems and changes that a reply lists. */
+  /** Maximum number of problems and changes that a reply lists. */
   listed: 100,
   /** The time to carry out an accepted import. After it the client is told that the outcome is unknown. */
   carryOutMs: 120_000,

@@ -22,13 +22,13 @@ export interface NamedUse {
 export interface LinksChange {
   /** `null`: the item leaves its product. */
   readonly product?: ProductRequest | null;
-  /** Empty: it uses nothing any more. */
+  /** An empty list means that the item no longer uses other items. */
   readonly uses?: readonly NamedUse[];
 }
 
 const { optionsPerItem, usesPerItem, quantityMax } = requestLimits;
 
-/** What the row changes about `current`, or a sentence. `columns`: those that the file has. */
+/** Returns the row's changes to `current`, or an error message. `columns` lists the file's columns. */
 export function changedLinks(
   row: ItemFileRow,
   current: ItemLinks | undefined,
@@ -36,7 +36,7 @@ export function changedLinks(
 ): LinksChange | string {
   const { exported } = row;
   const isEdited = (column: LinkColumn, cell: string | undefined): boolean => {
-    // Only in an exported row, an empty cell says that something was removed.
+    // An empty cell removes a link only if the row was exported.
     if (cell === undefined && (exported === undefined || !columns.has(column))) return false;
     if (exported?.had(column, cell)) return false;
     const before = linkCell(column, current);

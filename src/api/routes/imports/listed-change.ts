@@ -1,4 +1,4 @@
-/** Describes a row that changes something, for people. */
+/** Describes a row's change for the list that an import shows to the user. */
 
 import { linkCell, pairsCell } from "../../spreadsheets/columns/link-columns.ts";
 import type { ItemDifference } from "./item-comparison.ts";
@@ -7,7 +7,7 @@ export interface ListedChange {
   readonly line: number;
   readonly name: string;
   readonly kind: "added" | "changed";
-  /** The new values, links as their cells. For the stock of an existing item, the units that are added. */
+  /** The new values, with links formatted as cells. For the stock of an existing item, this is the number of units added. */
   readonly values: object;
 }
 

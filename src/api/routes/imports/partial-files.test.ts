@@ -132,7 +132,7 @@ for (const [what, [files, outcome]] of Object.entries(cases))
     return assert.deepEqual([answer, items.join("; ")], ["none", outcome]);
   });
 
-test("a later size changes no other, under any heading that is known or named", async (t) => {
+test("importing a further size leaves existing sizes unchanged, under any recognised or user-named heading", async (t) => {
   const world = await worldFor(t);
   for (const [heading, query] of [["Talla"], ["options"], ["Cut", "?column=options=Cut"]]) {
     const vests = file(`Product,${heading},price`);
@@ -145,14 +145,14 @@ test("a later size changes no other, under any heading that is known or named", 
   assert.match(await warningsOf(world, "name,Cut,price\nVest Cut,M,10"), /whatever it has under "Cut"/);
 });
 
-test("items stay as they are if their sizes were not read when they were added", async (t) => {
+test("items that were first imported without their size column are unchanged by a later import", async (t) => {
   const world = await worldFor(t);
   const vests = "name,Talla,sku,price\nVest,S,A,9\nVest,M,B,9\nCap,L,,5";
   await imported(world, vests, "?column=options=");
   assert.partialDeepStrictEqual(await imported(world, vests), { added: 0, changed: 0 });
 });
 
-test("an item whose size is unknown takes that of the first row of its name, with a warning", async (t) => {
+test("an item of unknown size takes the size of the first row with its name, with a warning", async (t) => {
   const world = await worldFor(t);
   await imported(world, "name,price\nVest,9");
   assert.match(await warningsOf(world, sizes("Vest,S,8,1")), /options were not known/);

@@ -24,7 +24,7 @@ const file =
     [headings, ...rows.map((row) => `${row},T`)].join("\n");
 const products = file("Handle,Title,Option1 Value,Variant SKU,Variant Price,Variant Inventory Qty,Type");
 const inventory = file("Handle,Title,Option1 Value,SKU,Dock,HS Code,COO");
-/** Its items have no source, like those that version 0.3 imported. */
+/** This file's items have no source, like those that version 0.3 imported. */
 const plain = file("name,price,quantity,topic");
 const jugs = ["jug-1,Jug,,,5,1", "jug,Jug,,,7,1"];
 
@@ -39,7 +39,7 @@ for (const isOld of [false, true])
     assert.deepEqual(await listed(world), ["Jug: 3 at 6", "Jug (jug): 4 at 7"]);
   });
 
-test("the ids of other shops tell items of one name apart", async (t) => {
+test("ids from other shop systems distinguish items with the same name", async (t) => {
   for (const [headings, kind] of [
     ["ID,Type,Name,Regular price,Categories,Parent", "simple"],
     ["Token,Variation Name,Item Name,Price,Category", ""],
@@ -64,7 +64,7 @@ test("variants with ids of their own are found in any order, and without their p
     assert.partialDeepStrictEqual(await imported(world, woo(...order)), { added: 0, changed: 0 });
 });
 
-test("another handle with the same title is another item, and an item without a source is asked about", async (t) => {
+test("a new handle with a known title adds an item, but causes a question if the existing item has no source", async (t) => {
   const world = await worldFor(t);
   await imported(world, products("clock,Clock,,,900,1"));
   await imported(world, products("clock-1,Clock,,,20,2"));
@@ -75,7 +75,7 @@ test("another handle with the same title is another item, and an item without a 
   assert.deepEqual((await listed(world)).slice(2), ["Lamp: 1 at 900", "Lamp (lamp-1): 2 at 20"]);
 });
 
-test("a sku follows a changed handle or option, and without one the import asks", async (t) => {
+test("a row whose handle or option changed is matched by its sku, and causes a question if it has none", async (t) => {
   const world = await worldFor(t);
   await imported(world, products("tee,Tee,S,,9,1", "cap,Cap,S,c,9,1"));
   assert.match(await refusal(world, products("tee,Tee,Small,,9,1")), /new variant, or "Tee - S"/);
@@ -95,14 +95,14 @@ for (const heading of ["sku", "size"])
     for (const added of [2, 0]) assert.equal((await imported(world, split)).added, added);
   });
 
-test("an item that has the sku of one row of its name keeps its stock beside the others", async (t) => {
+test("when several rows share an item's name, the row with its sku matches it, and the item keeps its stock", async (t) => {
   const world = await worldFor(t);
   const sizes = file("name,sku,size,price,quantity,topic");
   await imported(world, sizes("Tee,s,,9,2"));
   assert.equal((await imported(world, sizes("Tee,m,M,9,3", "Tee,s,S,9,2"))).added, 1);
 });
 
-test("a sku that a shop has twice stays with its item", async (t) => {
+test("a sku that occurs twice in a shop's file stays with the item that already has it", async (t) => {
   const world = await worldFor(t);
   const rows = ["a,A,,x,1,1", "b,B,,x,2,2"];
   for (const order of [rows, rows.toReversed(), rows.slice(1)]) await imported(world, products(...order));
@@ -155,7 +155,7 @@ test("terminal colour codes never become part of a name", async (t) => {
     assert.match(await refusal(world, body), /Line 2: .*control character/);
 });
 
-test("under rules without sources, a shop's files are still imported", async (t) => {
+test("a shop's files can be imported under older rules that store no item sources", async (t) => {
   const world = await worldFor(t, { rules: 8 });
   await imported(world, products("jug,Jug,,,5,2"), "?dryRun=true");
   await imported(world, products("jug,Jug,,,5,2"));
@@ -164,7 +164,7 @@ test("under rules without sources, a shop's files are still imported", async (t)
 });
 
 for (const heading of ["quantity", "quantity @ north"])
-  test(`a write-off since the export is not taken for the edit of "${heading}"`, async (t) => {
+  test(`a write-off since the export is not mistaken for an edit of "${heading}"`, async (t) => {
     const world = await worldFor(t);
     await imported(world, file(`name,price,${heading},topic`)("Jug,5,12"));
     await world.post("/orders", { name: "Jug", quantity: 1, type: "buy" });
@@ -199,7 +199,7 @@ test("skus are preferred to product ids, and replace ids that were stored as sku
 });
 
 longTest(
-  "an inventory moves any number of stocks, and a dry run foretells the limit on lowered ones",
+  "an inventory file may move any number of stocks, and a dry run reports the limit on stock reductions",
   async (t) => {
     const world = await worldFor(t);
     const rows = (end: string) =>

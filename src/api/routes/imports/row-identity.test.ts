@@ -15,7 +15,7 @@ const products = fc.array(fc.record({ sizes: fc.subarray(sizes.slice(0, -1)), ha
   maxLength: 3,
 });
 
-/** A step edits one product in the shop, and imports those rows that have a rank, in its order. */
+/** A step edits one product in the shop, and then imports the rows that have a rank, sorted by rank. */
 const step = fc.record({
   edit: fc.constantFrom("none", "title", "variant"),
   product: fc.nat(2),
@@ -103,7 +103,7 @@ const examples = [false, true].map((hasSkus): [ValueOf<typeof products>, ValueOf
   ],
 ]);
 
-test("after some of its rows, a corrected title or an added variant, no item exists twice and no other has changed", async (t) => {
+test("importing a partial file, a corrected title or a new variant duplicates no item and changes no other", async (t) => {
   assert.deepEqual(
     shopNames.filter((name) => !fileFormats.some((format) => format.name === name)),
     [],
@@ -123,7 +123,7 @@ test("after some of its rows, a corrected title or an added variant, no item exi
     });
 });
 
-test("the same holds for the market's own export, in which a corrected name renames its item", async (t) => {
+test("reimporting the market's own export duplicates no item, and a corrected name renames its item", async (t) => {
   const world = await worldFor(t);
   let runs = 0;
   const edits = fc.array(fc.constantFrom("omit", "keep", "title", "variant"), { minLength: 3, maxLength: 3 });

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { call, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { allItems, exportOf, imported, warningsOf } from "./import.test-support.ts";
 
-test("an import warns of a new item that is free, and of one that it revives or reveals", async (t) => {
+test("an import warns when it adds a free item, or makes a retired or hidden item available", async (t) => {
   const world = await worldFor(t);
   assert.match(await warningsOf(world, "name,price,quantity\nPin,0,4"), /new item has the price 0/);
   assert.equal(await warningsOf(world, "name,price,quantity,retired,hidden\nCap,0,4,yes,yes"), "");
@@ -14,7 +14,7 @@ test("an import warns of a new item that is free, and of one that it revives or 
   assert.match(await warningsOf(world, "name,hidden\nCap,no"), /becomes visible/);
 });
 
-test("an unread column of yes and no is warned of, whatever its heading", async (t) => {
+test("an ignored yes/no column causes a warning, whatever its heading", async (t) => {
   const world = await worldFor(t);
   const warnings = (heading: string, on: string, off: string) =>
     warningsOf(world, `name,price,quantity,${heading}\nA,1,5,${on}\nB,1,5,${off}`, "?dryRun=true");
@@ -32,7 +32,7 @@ test("an unread column of yes and no is warned of, whatever its heading", async 
   assert.match(await warningsOf(world, shop, "?dryRun=true"), /were not read: "Actief"\./);
 });
 
-test("a sku that a spreadsheet read as a power of ten is kept, with a warning", async (t) => {
+test("a sku that a spreadsheet read as scientific notation is kept, with a warning", async (t) => {
   const world = await worldFor(t);
   await imported(world, "name,sku,price\nBolt,12E3,1");
   for (const file of [
@@ -83,7 +83,7 @@ test("a virtual variation that shares a stock is not shipped, although new items
   assert.match(await order("Paper"), /unfulfilled/);
 });
 
-test("turning shipping on points to the earlier orders, also those of bundles", async (t) => {
+test("turning shipping on for an item warns about its earlier orders, including orders of bundles", async (t) => {
   const world = await worldFor(t);
   await imported(world, "name,price,quantity,uses\nLP,5,9,\nCD,5,9,\nBox,9,,LP=1");
   await world.post("/orders", { lines: [{ name: "Box", quantity: 1 }] });

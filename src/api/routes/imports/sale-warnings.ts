@@ -1,10 +1,10 @@
-/** Finds what a row puts on sale, or changes about shipping, that its user may not expect. */
+/** Warns when a row puts an item on sale, or changes its shipping, in a way that the user may not expect. */
 import { onHand } from "../../../market/items/item-stock.ts";
 import { requiresShipping } from "../../../market/items/item-table.ts";
 import type { ItemDifference } from "./item-comparison.ts";
 import { quoted } from "./quoted.ts";
 
-/** Each sentence is the same for all rows with its cause. */
+/** Returns a row's warnings. Rows with the same cause get the same text, so that it is reported once. */
 export function saleNotes(change: ItemDifference): readonly string[] {
   if (change.kind === "added") {
     const { priceMinor, terms } = change.item;

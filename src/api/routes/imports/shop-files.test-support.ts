@@ -2,7 +2,7 @@
 
 export interface Variant {
   readonly product: number;
-  /** It is also the price. */
+  /** The variant's id, which also serves as its price. */
   readonly id: number;
   /** Empty for a product without variants. */
   readonly size: string;
@@ -22,9 +22,9 @@ export interface FileFormat {
   readonly single?: string;
   readonly hasNoVariants?: true;
   readonly needsSkus?: true;
-  /** Only a sku tells a corrected title from a new item. */
+  /** Set if the format has no ids, so that only a sku distinguishes a corrected title from a new item. */
   readonly hasNoIds?: true;
-  /** The format has only stocks, and this one adds the items. */
+  /** For a format that lists only stock, the format of the file that adds the items. */
   readonly catalog?: FileFormat;
 }
 

@@ -1,4 +1,4 @@
-/** Reads the items that rows of a shop's file may be about, with their sources. */
+/** Looks up the items that rows of a shop's file may refer to, with each item's source (its identity in the shop). */
 import type { FoundSource, ItemSource } from "../../../features/imports/sources.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { exponentCodes } from "../../spreadsheets/cells/spoiled-codes.ts";
@@ -7,7 +7,7 @@ import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { sourceKey } from "../../spreadsheets/file-sources.ts";
 import { FoundItems } from "./item-comparison.ts";
 
-/** Resolves with `undefined` if nobody answered in time. */
+/** Resolves with `undefined` if no replica answered in time. */
 export type FindItems = (keys: {
   readonly ids: readonly number[];
   readonly names: readonly string[];

@@ -27,13 +27,13 @@ export interface Match {
   readonly source?: ItemSource;
 }
 
-/** An item, none, or a question for the user. */
+/** The result of matching a row: an item, `undefined` if there is none, or a question for the user. */
 type Answer = ItemRow | undefined | string;
 
-/** If more rows have the name of an item, their prices are not compared, and the import asks. */
+/** If more rows than this share an item's name, the import asks the user instead of comparing their prices. */
 const claimsMax = 100;
 
-/** The item's source, if that is in the row's system. */
+/** Returns the item's source if it comes from the same shop system as the row. */
 function sourceOf(item: ItemRow, { stored }: RowSource, { sources }: Candidates): ItemSource | undefined {
   const source = sources.get(item.id);
   return source?.system === stored.system ? source : undefined;
@@ -59,7 +59,7 @@ function isCorrection({ priceMinor }: ItemFileRow, { plain, coded }: RowSource, 
 
 export class SourceMatcher {
   readonly #file: ItemFile;
-  /** The line of each source. */
+  /** The line number of each source in the file. */
   readonly #lines = new Map<string, number>();
   readonly #matchedIds = new Set<number>();
   /** The names of added items. Like all names in keys here, they are in the form of `nameKey`. */
@@ -81,7 +81,7 @@ export class SourceMatcher {
     this.#file = file;
   }
 
-  /** Returns a question as sentences, and `undefined` if the row is deferred. */
+  /** Matches a row to an item. Returns a question for the user if that is ambiguous, and `undefined` if the row is deferred. */
   match(row: ItemFileRow, source: RowSource, found: Candidates): Match | string | undefined {
     const key = sourceKey(source.stored);
     const first = this.#lines.get(key) ?? row.line;
@@ -103,7 +103,7 @@ export class SourceMatcher {
     if (typeof item === "string") return item;
     const byId = item || row.formerSku === undefined ? undefined : found.items.withSku(row.formerSku);
     if (byId && !sourceOf(byId, source, found)) return formerSkuQuestion(byId);
-    // The handle of a numeric id changes with the title.
+    // If the id is numeric, the stored handle includes the title, and so changes with it.
     const retitled = item && item === identified && !known ? siblingsOf(item, source, found) : [];
     const product =
       row.product &&
@@ -136,7 +136,7 @@ export class SourceMatcher {
     };
   }
 
-  /** Call it after the file's last row, and match these rows again. */
+  /** Returns the deferred rows. Call this after the file's last row, and match them again. */
   takeDeferred(): readonly ItemFileRow[] {
     this.#mayDefer = false;
     const rows = [...this.#claims.values(), this.#newVariants].flat();

@@ -8,7 +8,7 @@ import { isSame } from "./item-likeness.ts";
 /** The titles that are compared on each side, in each order. */
 const neighbours = 4;
 
-/** Numbers, sizes and words of up to three letters often tell items apart by one character. */
+/** Whether a word is a number, a size or at most three letters long. One character of such a word often distinguishes items. */
 const isCode = (word: string): boolean => word.length < 4 || /^\d|^x+[sl]$/.test(word);
 
 /** Splits a title into words and numbers, without case, accents and punctuation. */
@@ -58,7 +58,7 @@ function isRespelling(a: Spelling, b: Spelling): boolean {
 /** Whether one title may be a correction of the other's spelling. */
 export const isSimilar = (a: string, b: string): boolean => isRespelling(spellingOf(a), spellingOf(b));
 
-/** These tell goods apart by one character: `AB` and `BA`, `VII` and `VIII`, `A+` and `A`, and ideographs. */
+/** Matches text in which one character distinguishes goods: `AB` and `BA`, `VII` and `VIII`, `A+` and `A`, and ideographs. */
 const marks = /(?<!\p{L})(?:\p{Lu}{2}|[IVX]{2,})(?!\p{L})|[+#\p{Script=Han}\p{Script=Hangul}]/gu;
 
 const marksOf = (title: string): string => `${title.normalize("NFKC").toUpperCase().match(marks)}`;

@@ -15,7 +15,7 @@ async function shelf(t: TestContext, heading = "quantity", path = "/orders") {
   return { world, count, sheet: (await exportOf(world)).replace(/,[^,]*\r\n/g, "\n") };
 }
 
-test("a true count changes nothing, whether its column has the available units or those on hand", async (t) => {
+test("a correct stock count changes nothing, whether its column has the available units or those on hand", async (t) => {
   const { world, count, sheet } = await shelf(t);
   for (const heading of ["Available", "Qty available", "Stock disponible", "available @ default"])
     assert.equal(await count(`sku,${heading}\nM,7`), 7, heading);
@@ -39,7 +39,7 @@ for (const [heading, path] of [
   ["quantity @ north", "/orders"],
   ["quantity", "/holds"],
 ] as const)
-  test(`an export is a count sheet, and asks before it offers units again: ${heading}, ${path}`, async (t) => {
+  test(`an export can be used for a stocktake, and the import asks before putting taken units back on sale: ${heading}, ${path}`, async (t) => {
     const { world, count, sheet } = await shelf(t, heading, path);
     const counted = (units: number): string => sheet.replace(/^(Mug,.*?),7,/m, `$1,${units},`);
     assert.equal(await count(sheet), 7);
@@ -48,7 +48,7 @@ for (const [heading, path] of [
     assert.equal(await count(counted(6)), 6);
   });
 
-test("a column `counted` is read, or yields to another quantity with a warning", async (t) => {
+test("a `counted` column is read as the quantity, or ignored with a warning if there is another quantity column", async (t) => {
   const { world, count } = await shelf(t);
   for (const other of ["quantity", "stock"])
     assert.match(
@@ -62,7 +62,7 @@ test("a column `counted` is read, or yields to another quantity with a warning",
   assert.match(await refusal(world, sheet, setStock), /Delete the column "as exported"/);
 });
 
-test("a count that is written into a whole export does not offer the committed units again", async (t) => {
+test("a stock count entered in a full export does not put committed units back on sale", async (t) => {
   const { world } = await shelf(t);
   const counted = (await exportOf(world)).replace(/^(Mug,.*?),7,/m, "$1,10,");
   assert.match(await refusal(world, counted, setStock), /3 units are sold.* without --set-stock/);

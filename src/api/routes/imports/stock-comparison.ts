@@ -24,7 +24,7 @@ export interface StockOptions {
   readonly meaningAt?: (location: string) => QuantityMeaning;
   /** The most units that the market allows of one item. */
   readonly maxStock: number;
-  /** The file's stores have all units of the shop, also those that another file has put at `default`. */
+  /** Whether the file's stores account for all of the shop's units, including those that another file put at `default`. */
   readonly listsAllStores?: boolean;
   /** The file's quantities may be sums over all locations. */
   readonly mayHaveTotals?: boolean;
@@ -44,13 +44,13 @@ export interface StockChange {
 
 export interface StockComparison {
   readonly change: StockChange;
-  /** A quantity of the file is another, but may be that of an earlier day. It was ignored. */
+  /** Whether a quantity in the file differs from the stock but was ignored, because it may be outdated. */
   readonly keptStock: boolean;
-  /** A sentence that is the same for all rows with its cause. */
+  /** A warning that is worded identically for all rows with the same cause, so that it is reported once. */
   readonly note?: string;
 }
 
-/** The row's quantities, with that at `default`. */
+/** The row's quantities at all locations, including `default`. */
 export function quantitiesOf({ quantity, stocks = [] }: ItemFileRow): readonly FileStock[] {
   return quantity === undefined ? stocks : [{ location: defaultLocation, quantity }, ...stocks];
 }
@@ -66,7 +66,7 @@ const readAsAvailable =
 const tooLarge = "The quantity is too large.";
 const isTooLarge = ({ quantity }: FileStock): boolean => quantity > requestLimits.stockMax;
 
-/** What is wrong with the quantities of a new item, as a sentence. */
+/** Returns an error message if a new item's quantities are invalid. */
 export function newStockProblem(row: ItemFileRow, { maxStock, aside }: StockOptions): string | undefined {
   const stocks = quantitiesOf(row);
   if (stocks.some(isTooLarge)) return tooLarge;
@@ -74,7 +74,7 @@ export function newStockProblem(row: ItemFileRow, { maxStock, aside }: StockOpti
   return sum > maxStock ? tooMany(sum, maxStock) : undefined;
 }
 
-/** Returns the changes, or what is wrong, as sentences. The row's locations must be spelt as in the market. */
+/** Returns the changes, or an error message. The row's locations must be spelt as in the market. */
 export function compareStocks(
   row: ItemFileRow,
   item: ItemRow,
@@ -134,8 +134,9 @@ export function compareStocks(
 }
 
 /**
- * The stocks that a row replaces. A shop's file of products puts its units at `default`, and its inventory lists the same
- * units by store, so together they must not count them twice. Otherwise returns the question, as sentences.
+ * The stocks that a row replaces. A shop's file of products puts its units at `default`, and its inventory lists the
+ * same units by store, so together they must not count them twice. Returns a question for the user if the row is
+ * ambiguous.
  */
 function countedStocks(
   row: ItemFileRow,
@@ -169,7 +170,7 @@ function countedStocks(
   };
 }
 
-/** The units to add for a quantity that replaces the stock, or what is wrong, as sentences. */
+/** The units to add for a quantity that replaces the stock, or an error message. */
 function countedChange(
   row: ItemFileRow,
   quantity: number,
@@ -194,8 +195,8 @@ function countedChange(
 
 /**
  * The units to add. A quantity that was edited in an exported file means the difference, so that sales since the export
- * are kept. If the same difference is in the item's supply already, the file was imported before. Returns `undefined` if
- * the quantity is ignored, and a sentence if it is unclear.
+ * are kept. If the same difference is in the item's supply already, the file was imported before. Returns `undefined`
+ * if the quantity is ignored, and an error message if it is ambiguous.
  */
 function editedChange(
   { exported }: ItemFileRow,
@@ -212,7 +213,7 @@ function editedChange(
   return `The stock of ${about} was changed since this file was exported, besides by orders (by ${since}). Export again, and repeat the edit.`;
 }
 
-/** Turns units that an edit removes at `default` and adds at stores into a move, of which an import may have any number. */
+/** Turns units that an edit removes at `default` and adds at stores into a move. An import may have any number of moves. */
 export function asMove(
   { delta = 0, stocks = [] }: StockChange,
   aside: ReadonlySet<string>,

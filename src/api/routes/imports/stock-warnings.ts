@@ -1,4 +1,4 @@
-/** Where an import does less to stocks than its user may think, it is refused or says so. */
+/** Errors and warnings for imports that would change less stock than the user may expect. */
 
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import { listHeadings } from "../../spreadsheets/columns/column-choice.ts";
@@ -11,7 +11,7 @@ function yesNoDoubt({ columns }: ItemFile): string {
   return `The column ${JSON.stringify(heading)} has only 0 and 1, which may mean no and yes. If it counts units, say ${columnFlag("quantity", heading)}; if not, ${columnFlag("quantity", "")} leaves it out.`;
 }
 
-/** Why the file cannot replace stocks. */
+/** Returns an error if the file cannot be used to replace stocks. */
 export function setStockProblem(file: ItemFile): FileProblem | undefined {
   const { columns, stores, mayBeYesNo } = file;
   const ignoredColumns = file.ignoredColumns();
@@ -22,7 +22,7 @@ export function setStockProblem(file: ItemFile): FileProblem | undefined {
   };
 }
 
-/** Sentences about the whole file. */
+/** Returns the stock warnings that concern the whole file. */
 export function stockWarnings(file: ItemFile, plan: ImportPlan, setStock: boolean): readonly string[] {
   const warnings = [...file.doubts, ...(file.mayBeYesNo ? [yesNoDoubt(file)] : [])];
   if (setStock && !plan.hasQuantities) warnings.push("No stock is replaced, because no row has a quantity.");

@@ -8,7 +8,7 @@ import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 interface Title {
   readonly text: string;
   readonly line: number;
-  /** Whether all its rows add items. */
+  /** Whether all rows with this spelling add items. */
   isNew: boolean;
 }
 
@@ -26,7 +26,7 @@ export class StraySpellings {
   readonly #unusual: Title[] = [];
 
   add({ line, name, sku, variant, product = variant?.name }: ItemFileRow, isNew: boolean): void {
-    // Skus tell items apart, but not products.
+    // Different skus prove that two items differ, but not that their products differ.
     const text = product ?? (sku === undefined ? name : undefined);
     if (text === undefined) return;
     const key = nameKey(text);

@@ -19,13 +19,13 @@ import { quoted } from "./quoted.ts";
 import type { Candidates } from "./source-lookup.ts";
 
 export interface TableMatch {
-  /** It has the name of its item, if there is one. */
+  /** The row, with the name of its matched item if there is one. */
   readonly row: ItemFileRow;
   /** The source to store with the item. */
   readonly source?: ItemSource | undefined;
-  /** The row adds an item, which may repeat one of these unless each has a row of its own. */
+  /** Existing items that this new row may duplicate, unless each of them has its own row. */
   readonly rivals?: readonly ItemRow[];
-  /** A warning, for the case that the row changes anything. */
+  /** A warning to show only if the row changes something. */
   readonly note?: string | undefined;
 }
 
@@ -36,7 +36,7 @@ interface Search {
   /** The row's name and product as a variant, and the variants that this product has in the market. */
   readonly names: TableVariant["plain"];
   readonly variants: readonly ItemRow[];
-  /** These variants, and the items without a product that came from rows of the same name. */
+  /** The product's variants, and the items without a product that came from rows of the same name. */
   readonly family: ReadonlySet<ItemRow>;
   readonly relatives: Relatives;
 }
@@ -50,7 +50,10 @@ export class TableMatcher {
   readonly #options = new WeakMap<ItemRow, readonly Pair[]>();
   readonly #families = new WeakMap<Candidates, Map<string, ItemFamily>>();
 
-  /** Returns a question as sentences, and `undefined` if the row is a product and not an item. */
+  /**
+   * Matches a row to an item. Returns a question for the user if that is ambiguous, and `undefined` if the row
+   * describes a product.
+   */
   match(row: ItemFileRow, variant: TableVariant, found: Candidates): TableMatch | string | undefined {
     const search = this.#search(row, variant, found);
     const { variants, relatives, names } = search;
@@ -62,7 +65,7 @@ export class TableMatcher {
     if (row.isPool && variants.length > 0 && !isRetired(item))
       return `The row may be about ${quoted(item.name)}, or be the stock that its variants share. Give the variants quantities, or delete their rows.`;
     this.#matchedIds.add(item.id);
-    // The item got the sku in its name while its column of options was not read. It stays without a product.
+    // An earlier import did not read the options column, and appended the sku to the name. That item stays without a product.
     if (
       bySku &&
       !productOf(item) &&

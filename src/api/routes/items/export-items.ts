@@ -18,7 +18,7 @@ import { fixedTermColumns, flagColumns, termCell } from "../../spreadsheets/colu
 const headingsOf = (columns: readonly ItemColumn[]): readonly string[] =>
   columns.map((column) => itemColumns[column][0]);
 
-/** Empty where the item never was, and everywhere if it has no stock of its own. */
+/** The cell is empty if the item was never stocked at this location, or has no stock of its own. */
 function quantityCell(item: ItemRow, location: string): Cell {
   if (location === defaultLocation) return item.links?.hasNoStock ? undefined : stockAt(item).quantity;
   return item.places?.find((place) => place.location === location)?.quantity;

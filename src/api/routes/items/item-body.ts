@@ -123,7 +123,7 @@ function newItem({ name, other }: TextSchemas): Reader<ItemDefinition & Noted> {
   return convert(body, (fields) => {
     const split = splitTerms(fields);
     if (split instanceof Invalid) return split;
-    // A new item has none to remove, except the market's default.
+    // A new item has no terms to remove, except the market's default.
     const terms: ItemTerms = {
       ...Object.fromEntries(Object.entries(split.terms).filter(([, term]) => term !== null)),
       ...(split.terms.requiresShipping === null && { requiresShipping: false }),
@@ -218,7 +218,7 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & Noted> {
       ...(!isEmpty(texts) && { texts }),
     } as const;
     if (onHand === undefined && expected === undefined)
-      // Fields that every market knows are sent in a form that every market knows.
+      // If only fields of the oldest rules change, send the old command, which every market understands.
       return (terms ?? texts.name) === undefined && isEmpty(later)
         ? { kind: "change-item", ...amounts, ...texts }
         : edit;
@@ -261,7 +261,7 @@ export const changeBody = annotate(itemChange(cleaned), {
   examples: [{ delta: 1 }],
 });
 
-/** Under the first rules texts were not cleaned. Requests from that time are recognised by their original texts. */
+/** Under rules version 1, texts were not cleaned. Requests from that time are recognised by their original texts. */
 const original: TextSchemas = { name: text, other: text };
 export const originalItemBody = newItem(original);
 export const originalChangeBody = itemChange(original);

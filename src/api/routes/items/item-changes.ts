@@ -21,7 +21,7 @@ export function changeItem(call: Call<ItemReference>): void {
   submitItem(call, changeBody, originalChangeBody, (change) => ({ ...change, item: call.parameter }));
 }
 
-/** `original`: reads the body as the first rules did. */
+/** Submits a new or changed item. `original` parses the body as rules version 1 did. */
 function submitItem<Body extends { readonly note?: string }>(
   call: Call,
   schema: Reader<Body>,
@@ -45,9 +45,9 @@ function submitItem<Body extends { readonly note?: string }>(
 }
 
 /**
- * Under the first rules, a change of an item was recognised by its texts as they were sent; today texts are
- * cleaned first. As long as answers from that time are remembered, the change is first submitted in the old
- * form. This repeats an existing answer and executes nothing. `otherwise` is called if there is none.
+ * Under rules version 1, a change of an item was recognised by its texts as they were sent; today texts are cleaned
+ * first. As long as answers from that time are remembered, the change is first submitted in the old form. This repeats
+ * an existing answer and executes nothing. `otherwise` is called if there is none.
  */
 function answerFromFirstRules(
   call: Call,

@@ -145,7 +145,7 @@ function readRankCursor(cursor: string, sort: ItemOrder): ItemRank | Problem {
     if (by === sort && isValue && Number.isSafeInteger(id) && (id as number) > 0)
       return { value: value as string | number, id: itemId(id as number) };
   } catch {
-    // It is none of ours.
+    // This service did not issue the cursor.
   }
   return foreignCursor(cursor);
 }

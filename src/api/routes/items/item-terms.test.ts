@@ -5,7 +5,7 @@ import { fateOf, shareWorld } from "../../../processes/frontend/testing/fake-wor
 const world = shareWorld();
 const terms = ["maxPerOrder", "maxPerCustomer", "availableFrom", "availableUntil", "unit", "retired"];
 
-test("a new item may say that it has no terms", async () => {
+test("a new item may explicitly set its terms to none", async () => {
   const none = Object.fromEntries(terms.map((term) => [term, null]));
   const { status, body } = await world.post("/stocks", {
     name: "Plain",
@@ -17,7 +17,7 @@ test("a new item may say that it has no terms", async () => {
   for (const term of terms) assert.ok(!(term in (body as unknown as { data: object }).data), term);
 });
 
-test("a sale cannot end after the year 9999, wherever the clock stands", async () => {
+test("a sale cannot end after the year 9999, in any time zone", async () => {
   const item = { name: "Late", priceMinor: 1, quantity: 1, availableUntil: "9999-12-31T23:59:59-05:00" };
   assert.deepEqual(fateOf(await world.post("/stocks", item)), [400, "malformed"]);
 });

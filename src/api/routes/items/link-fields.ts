@@ -120,7 +120,7 @@ interface StockFields extends Pick<LinkFields, "uses"> {
   readonly locations?: readonly { readonly name: string; readonly quantity: number }[];
 }
 
-/** The units of a new item. */
+/** Reads the initial stock of a new item. */
 export function readStocks({
   quantity,
   location,

@@ -27,7 +27,7 @@ const sources = ({ lines }: { lines: { from: { location: string; quantity: numbe
   lines.map(({ from }) => from.map(({ location, quantity }) => `${location} ${quantity}`).join());
 
 describe("locations", { concurrency: true }, () => {
-  test("give everything from the first that has it, otherwise one after another", async (t) => {
+  test("fill an order from the first location that has everything, or else from several in turn", async (t) => {
     const { ok, refused, where } = await warehouses(t);
     assert.deepEqual(sources(await ok("POST /holds", linesOf({ Shoe: 1, Sock: 1 }))), ["south 1", "south 1"]);
     assert.deepEqual(sources(await ok("POST /orders", linesOf({ Shoe: 1 }))), ["north 1"]);
@@ -57,7 +57,7 @@ describe("locations", { concurrency: true }, () => {
     await refused("location-not-found", "POST /holds", { ...linesOf({ Shoe: 1 }), from: ["west"] });
   });
 
-  test("get returned units back, the last taken first, unless the return names another", async (t) => {
+  test("receive returned units in reverse order of taking, unless the return names a location", async (t) => {
     const { ok, where } = await warehouses(t);
     const { number } = await ok("POST /orders", linesOf({ Shoe: 7 }));
     await ok(`POST /orders/${number}/return`, { lines: [{ line: 0, quantity: 1 }] });
@@ -107,7 +107,7 @@ describe("locations", { concurrency: true }, () => {
     );
   });
 
-  test("are not renamed by a heading of an export, and an export of another market is not taken for an edit", async (t) => {
+  test("are not renamed by an export's heading, and another market's export is not mistaken for an edit", async (t) => {
     const [{ world }, other] = [await warehouses(t), await shopFor(t)];
     const exported = await (await fetch(`${world.url}/stocks?format=csv`)).text();
     const load = (body: string) =>

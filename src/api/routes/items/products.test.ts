@@ -30,7 +30,7 @@ describe("a product", { concurrency: true }, () => {
     await ok("POST /orders", buy("Air42"));
   });
 
-  test("gives its terms to a later variant, whose earlier orders neither count nor are subtracted", async (t) => {
+  test("applies its terms to a variant that joins later, whose earlier orders do not affect the limit", async (t) => {
     const { ok, refused, add, buy } = await sneakers(t);
     await add("Air44", { quantity: 5, maxPerOrder: 3 });
     const early = await ok("POST /orders", buy("Air44"));
@@ -49,7 +49,7 @@ describe("a product", { concurrency: true }, () => {
     await ok("POST /orders", buy("Air44"));
   });
 
-  test("lists its variants, and is retired and dated as a whole", async (t) => {
+  test("lists its variants, and its retirement and sale dates apply to all of them", async (t) => {
     const { ok, refused, buy, names } = await sneakers(t);
     await ok("POST /orders", buy("Air43"));
     assert.deepEqual(await names("product=air"), ["Air42", "Air43"]);
@@ -70,7 +70,7 @@ describe("a product", { concurrency: true }, () => {
     await refused("product-not-found", "PATCH /product-groups/Boot", terms);
   });
 
-  test("begins without counts after its last variant has left", async (t) => {
+  test("resets its per-customer counts once its last variant has left", async (t) => {
     const { ok, buy } = await sneakers(t);
     await ok("POST /orders", buy("Air42"));
     await ok("PATCH /product-groups/Air", { maxPerCustomer: null });
@@ -81,7 +81,7 @@ describe("a product", { concurrency: true }, () => {
   });
 });
 
-test("nothing of products, uses, locations and baskets reaches the log of a market with older rules", async (t) => {
+test("commands for products, uses, locations and baskets never reach the log of a market with older rules", async (t) => {
   const { send } = await shopFor(t, { rules: 6 });
   const item = { name: "New", priceMinor: 1, quantity: 1 };
   const order = { name: "FishCo", quantity: 1, split: false };

@@ -1,4 +1,4 @@
-/** The messages of `out-of-range` refusals: each names the limit, and the way out. */
+/** The messages of `out-of-range` refusals: each names the limit, and says what to do. */
 
 import { latestRules, rulesOf } from "../../../app/schema.ts";
 import { customerRules } from "../../../features/customers/purchases.ts";

@@ -1,4 +1,4 @@
-/** What clients are told of the refusals that concern an item's name or stock. */
+/** The HTTP errors for refusals that concern an item's name or stock. */
 
 import type { Refusal } from "../../../app/schema.ts";
 import { commonKinds, itemNotFound } from "../../http/request/problem.ts";

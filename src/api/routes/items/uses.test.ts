@@ -10,8 +10,8 @@ async function concert(t: Parameters<typeof shopFor>[0]) {
   return { ...shop, left: () => shop.quantities("Hall", "Adult", "Family") };
 }
 
-describe("items that use another", { concurrency: true }, () => {
-  test("are limited by it and by their own stock, summed over all lines, and a refusal names what ran out", async (t) => {
+describe("items that use another item's stock", { concurrency: true }, () => {
+  test("are limited by the shared stock and their own across all lines, and a refusal names the item that ran out", async (t) => {
     const { ok, refused, left } = await concert(t);
     assert.deepEqual(await left(), [10, 10, 2]);
     const short = await refused("insufficient-stock", "POST /orders", linesOf({ Adult: 3, Family: 2 }));
@@ -33,7 +33,7 @@ describe("items that use another", { concurrency: true }, () => {
     );
   });
 
-  test("give back what they took, although their uses have changed since", async (t) => {
+  test("return the units that they originally took, even if their uses have changed since", async (t) => {
     const { ok, add, left, quantities } = await concert(t);
     const { number } = await ok("POST /orders", linesOf({ Family: 2, Adult: 1 }));
     await add("Tent", { quantity: 50 });
@@ -54,7 +54,7 @@ describe("items that use another", { concurrency: true }, () => {
     assert.deepEqual([await left(), await sold(), await quantities("Tent")], [[10, 10, 2], [0, 0, 0], [50]]);
   });
 
-  test("cannot be nested, and without a stock of their own take no units", async (t) => {
+  test("cannot be nested, and cannot be restocked if they have no stock of their own", async (t) => {
     const { ok, refused } = await concert(t);
     await refused("uses-nested", "POST /stocks", { name: "Two", priceMinor: 1, uses: [{ name: "Adult" }] });
     await refused("uses-nested", "PATCH /stocks/Hall", { uses: [{ name: "FishCo" }] });
@@ -68,7 +68,7 @@ describe("items that use another", { concurrency: true }, () => {
     await refused("insufficient-stock", "POST /orders", linesOf({ Adult: 1 }));
   });
 
-  test("do not change when another of them is sold", async (t) => {
+  test("are not modified when another item with the same shared stock is sold", async (t) => {
     const { ok, world } = await concert(t);
     await ok("POST /orders", linesOf({ Adult: 1 }));
     const [{ stock }] = await ok(`GET /changes?after=${world.market.position - 1}`);

@@ -1,12 +1,12 @@
 /** The limits of live stock in one front-end. */
 export const liveLimits = {
-  /** The share of the front-end's connections that pages may take. The rest is for orders. Beyond it: 503. */
+  /** Maximum share of the front-end's connections for live streams; more get 503. The rest is reserved for orders. */
   connectionShare: 3 / 4,
-  /** Different items and products that pages watch. A page that asks for a further one gets 503. */
+  /** Maximum number of distinct items and products being watched. A request for another gets 503. */
   streams: 2_000,
   /** Changes within this time are joined into one event. */
   updateMs: 250,
-  /** Items that are read for updates in a second. With more, updates come less often. */
+  /** Maximum number of items read per second for updates. If more need reading, updates become less frequent. */
   itemsPerSecond: 20_000,
   /** Streams that are read at once. The others wait, so that replicas have room for other reads. */
   concurrentReads: 32,
@@ -15,7 +15,7 @@ export const liveLimits = {
   /** The front-end writes to pages for `sliceMs`, and then leaves `pauseMs` to other requests. */
   sliceMs: 2,
   pauseMs: 2,
-  /** A page gets a comment after this much silence, long before a proxy or the front-end takes it for idle. */
+  /** A page is sent an SSE comment after this much silence, long before a proxy or the front-end considers it idle. */
   heartbeatMs: 15_000,
   /** How often all pages are checked for their access, for silence, and for unread events. */
   checkMs: 1_000,

@@ -24,7 +24,7 @@ interface Stream {
   /** The pages that wait for their first event, each with the number of the last round that began before it came. */
   readonly joining: Map<Page, number>;
   stock: Stock | undefined;
-  /** The newest state that was read for it. */
+  /** The position of the newest state that was read for this stream. */
   atLeast: Position;
   isStale: boolean;
   event: Uint8Array;
@@ -139,7 +139,7 @@ export class LiveStreams implements Background {
     if (stream.pages.size === 0) this.#streams.delete(stream.key);
   }
 
-  /** Unless `isUpdate`, it only serves new pages, and reads no stream again. */
+  /** Runs one round. Unless `isUpdate` is set, it only serves newly connected pages, and rereads no stream. */
   async #round(isUpdate: boolean): Promise<void> {
     const { lease, barriers, now } = this.#context;
     this.#isInRound = true;
@@ -153,7 +153,7 @@ export class LiveStreams implements Background {
         barriers.getPosition(startedMs + liveLimits.staleAfterMs, begin(false)),
       );
     });
-    // If the time does not suffice for all, the next round begins with those that were left.
+    // Read the oldest streams first, so that any that this round has no time for come first in the next.
     const queue = outdated.sort((a, b) => (a.stock?.oldest ?? 0) - (b.stock?.oldest ?? 0)).values();
     const deadlineMs = now() + liveLimits.staleAfterMs;
     const readQueued = async (): Promise<void> => {
@@ -184,7 +184,7 @@ export class LiveStreams implements Background {
     return outdated;
   }
 
-  /** `at`: undefined if no leader answers. Then any state is shown, as stale. */
+  /** Reads a stream's stock. `at` is undefined if no leader answers; any state is then accepted, and marked stale. */
   async #read(stream: Stream, at: Position | undefined, deadlineMs: number): Promise<void> {
     const { replicas, now } = this.#context;
     if (stream.pages.size === 0) return;
@@ -212,7 +212,7 @@ export class LiveStreams implements Background {
     return withPosition(uncachedHeaders(this.#context, http, isStale), at);
   }
 
-  /** The subject does not exist, or not any more. */
+  /** Ends a stream whose item or product does not exist, or no longer exists. */
   #finish(stream: Stream): void {
     for (const page of this.#takeJoining(stream))
       this.#pages.refuse(page, notFound(stream.subject), this.#headers(page, stream.atLeast, false));
@@ -226,7 +226,7 @@ export class LiveStreams implements Background {
     for (const page of stream.pages) this.#pages.update(page);
   }
 
-  /** The pages that came before this round began. What it has found includes every change that they know of. */
+  /** Takes the pages that connected before this round began. The round's result includes every change that they can know of. */
   #takeJoining({ joining }: Stream): readonly Page[] {
     const pages: Page[] = [];
     for (const [page, round] of joining) {

@@ -106,7 +106,7 @@ describe("live stock", { concurrency: true, timeout: 60_000 }, () => {
     await untilMetric("streams", 0);
   });
 
-  test("reads once for all pages, not at all while other items change, and forgets pages that have left", async (t) => {
+  test("shares one read among all pages, ignores changes of other items, and drops disconnected pages", async (t) => {
     const { watch, buy, metric, untilMetric, leader } = await shopWithRare(t, leased);
     while (leader.leases.acknowledgements === 0) await buy("FishCo");
     const pages = await Promise.all(["Rare", "rare", "RARE"].map((name) => watch(`name=${name}`)));
@@ -136,7 +136,7 @@ describe("live stock", { concurrency: true, timeout: 60_000 }, () => {
     }
   });
 
-  test("ends for strangers when the market closes, and for a key when it is revoked", async (t) => {
+  test("ends for anonymous callers once the market requires keys, and for a key when it is revoked", async (t) => {
     const { world, watch, refused, send } = await shopWithRare(t, leased);
     const [kept, revoked] = [await addKey(world, "checkout"), await addKey(world, "read")];
     const [stranger, ofKept, ofRevoked] = [
@@ -175,7 +175,7 @@ describe("live stock", { concurrency: true, timeout: 60_000 }, () => {
       await refused("malformed", `GET /live?${query}`);
   });
 
-  test("leaves /live to a market that calls its items so", async (t) => {
+  test("gives up the path /live if the market uses that word for its items", async (t) => {
     const { world, ok } = await shopFor(t, { config: { market: { ...stocks, resource: "live" } } });
     assert.equal((await ok("GET /live?limit=1")).length, 1);
     const page = await openPage(`${world.url}/api/-/live?name=FishCo`);

@@ -14,7 +14,7 @@ import { eventOf, OpenPages, type Page } from "./open-pages.ts";
 
 const request = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
 
-/** One page that has its first event. The test moves the clock. */
+/** Opens one page, and sends its first event. The test controls the clock. */
 async function onePage(t: TestContext) {
   let nowMs = 0;
   const now = (): number => nowMs;
@@ -42,7 +42,7 @@ async function onePage(t: TestContext) {
   });
   socket.write(request);
   const page = await added.promise;
-  /** `text` ends a chunk. */
+  /** Waits for a chunk that ends with `text`. */
   const received = (text: string) => until(text, () => tail.endsWith(`${text}\r\n`));
   pages.begin(page, []);
   await received("data: first\n\n");
@@ -68,7 +68,7 @@ async function onePage(t: TestContext) {
 }
 
 describe("an open page", { concurrency: true }, () => {
-  test("gets a comment after a silence", async (t) => {
+  test("receives a heartbeat comment after a period without events", async (t) => {
     const { pass, received } = await onePage(t);
     pass(liveLimits.heartbeatMs);
     await received("data: first\n\n\r\n3\r\n:\n\n");

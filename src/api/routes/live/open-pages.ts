@@ -14,7 +14,7 @@ import { liveLimits } from "./limits.ts";
 
 export const eventStreamType = "text/event-stream";
 
-/** What pages show. All pages of a stream are sent the same bytes. */
+/** The source of a stream's events. All pages of a stream are sent the same bytes. */
 export interface Source {
   readonly event: Uint8Array;
 }
@@ -22,7 +22,7 @@ export interface Source {
 export interface Page {
   readonly http: NodeHttpContext;
   readonly source: Source;
-  /** Who may see its events. A stream that may have hidden items ends for a stranger when the market closes. */
+  /** Who may see the events. A stream that may include hidden items ends for anonymous callers once the market requires keys. */
   readonly allow: Allow;
   readonly onClosed: (page: Page) => void;
   /** The reply's own headers, from `begin` until they are sent. */
@@ -107,7 +107,7 @@ export class OpenPages {
     }
   }
 
-  /** Ends all streams. Pages that were sent nothing get the problem. */
+  /** Ends all streams. Pages that have not been sent anything yet receive the error `why`. */
   close(why: Problem): void {
     for (const page of this.#pages) {
       if (page.sent === undefined) this.refuse(page, why);

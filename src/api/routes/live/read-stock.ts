@@ -1,4 +1,4 @@
-/** Reads what a stream shows. It uses only queries of items, so catalogs answer and the leader is left alone. */
+/** Reads the stock that a stream shows. It uses only item queries, which catalogs answer without involving the leader. */
 
 import { present } from "../../../lib/assert.ts";
 import type { ItemId, Position } from "../../../lib/units.ts";
@@ -10,7 +10,7 @@ import type { ItemQuery } from "../../../protocol/reads/read-request.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import type { ReadResult, ReplicaClient } from "../../http/services/replica-client.ts";
 
-/** What a page watches. */
+/** The item or product that a page watches. */
 export interface Subject {
   readonly kind: "item" | "product";
   readonly name: string;
@@ -21,9 +21,9 @@ export interface Subject {
 export interface Stock {
   /** The JSON of the event's `items`. Undefined: there are none. */
   readonly items: string | undefined;
-  /** The items whose changes outdate it. */
+  /** The items whose changes invalidate this result. */
   readonly dependencies: readonly ItemId[];
-  /** It may take several reads. These are the positions of the first and of the last. */
+  /** The positions of the first and the last read, because the result may take several reads. */
   readonly oldest: Position;
   readonly newest: Position;
 }

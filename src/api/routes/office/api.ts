@@ -10,7 +10,7 @@ import { problem } from "../../http/request/problem.ts";
 import { route } from "../../http/route.ts";
 import { string } from "../../http/schemas/replies.ts";
 
-/** Made by scripts/pages.ts. It has its own policy, except what only a header can say. */
+/** scripts/pages.ts builds this file. It embeds its own content security policy, except for directives that need a header. */
 const pageFile = new URL("dist/office.html", programFolder);
 const pageHeaders = ["content-security-policy", "frame-ancestors 'none'", "referrer-policy", "no-referrer"];
 const notBuilt = problem("not-found", "The back office is not installed. In a checkout, run `npm ci`.");

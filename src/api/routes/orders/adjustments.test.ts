@@ -19,7 +19,7 @@ async function withHold(t: TestContext, more: object = {}) {
 }
 
 describe("adjustments", { concurrency: true }, () => {
-  test("make the grand total, which a cancellation refunds", async (t) => {
+  test("are included in the grand total, which a cancellation refunds", async (t) => {
     const { ok } = await withHold(t);
     const amounts = { adjustments, totalMinor: 2500, grandTotalMinor: 1740 };
     assert.partialDeepStrictEqual(await ok("POST /orders", { ...hoodie, adjustments }), amounts);
@@ -33,7 +33,7 @@ describe("adjustments", { concurrency: true }, () => {
     assert.equal(plain.data.adjustments, undefined);
   });
 
-  test("that do not fit take no units, and decide no payment", async (t) => {
+  test("that are invalid neither take units nor settle a payment", async (t) => {
     const { ok, refused, pay, quantities } = await withHold(t);
     for (const wrong of [
       { kind: "discount", amountMinor: -2501 },
@@ -48,7 +48,7 @@ describe("adjustments", { concurrency: true }, () => {
     assert.equal((await ok(...pay({ adjustments }))).grandTotalMinor, 1740);
   });
 
-  test("of a late payment reach its order, and a repetition does not change them", async (t) => {
+  test("sent with a late payment are stored on its order, and a retry does not change them", async (t) => {
     const { ok, refused, pay, world } = await withHold(t);
     world.market.tick(2);
     const wrong = pay({ reference: "pay-0", adjustments, grandTotalMinor: 2500 });
@@ -58,7 +58,7 @@ describe("adjustments", { concurrency: true }, () => {
     assert.deepEqual(await ok(...pay({ adjustments: [{ kind: "discount", amountMinor: -9999 }] })), order);
   });
 
-  test("are not for strangers in a market with a token", async (t) => {
+  test("cannot be set by anonymous callers in a market with a token", async (t) => {
     const { ok, refused } = await shopFor(t, { token: "a-token-of-the-market" });
     const order = { name: "FishCo", quantity: 1 };
     const discount = { adjustments: [{ kind: "discount", amountMinor: -1 }] };
@@ -69,14 +69,14 @@ describe("adjustments", { concurrency: true }, () => {
 });
 
 describe("the metadata of a hold", { concurrency: true }, () => {
-  test("passes to its order, under that of the confirmation", async (t) => {
+  test("is copied to its order, where the confirmation's metadata takes precedence", async (t) => {
     const { ok, pay, hold } = await withHold(t, { reference: "cart-7", metadata: { a: "1", b: "2" } });
     assert.deepEqual(hold.metadata, { a: "1", b: "2" });
     const { metadata, holdReference } = await ok(...pay({ metadata: { b: "3", c: "4" } }));
     assert.deepEqual([metadata, holdReference], [{ a: "1", b: "3", c: "4" }, "cart-7"]);
   });
 
-  test("never keeps a payment from its order", async (t) => {
+  test("never prevents a payment from creating its order", async (t) => {
     const full = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`key ${i}`, "x"]));
     const { ok, pay, hold } = await withHold(t, { metadata: full });
     const { metadata } = await ok(...pay({ metadata: { street: "High St" } }));

@@ -11,7 +11,7 @@ async function hoodies(t: TestContext, quantity = 120) {
   for (const name of ["M", "L"]) await shop.add(name, { quantity, priceMinor: 2500, product: "Hoodie" });
   const buy = (lines: Record<string, number>, more: object = {}) =>
     shop.ok("POST /orders", { ...linesOf(lines), customer: "ann", ...more });
-  /** Available, committed, on hand. */
+  /** Returns an item's available, committed and on-hand units. */
   const shelf = async (name = "M") => {
     const item = await shop.ok(`GET /stocks/${name}`);
     return [item.quantity, item.committed, item.onHand];
@@ -22,7 +22,7 @@ async function hoodies(t: TestContext, quantity = 120) {
 }
 
 describe("shipping", { concurrency: true }, () => {
-  test("keeps a count from selling sold units again", async (t) => {
+  test("prevents a stocktake from putting sold, unshipped units back on sale", async (t) => {
     const { ok, refused, buy, shelf } = await hoodies(t);
     await buy({ M: 116 });
     await ok("PATCH /stocks/M", { onHand: 120, expected: 120 });
@@ -42,7 +42,7 @@ describe("shipping", { concurrency: true }, () => {
     assert.deepEqual(await shelf(), [4, 0, 4]);
   });
 
-  test("is undone once, and shipped units come back only by a return", async (t) => {
+  test("can be undone only once, and shipped units are restocked only by a return", async (t) => {
     const { ok, refused, buy, shelf } = await hoodies(t, 3);
     await buy({ M: 3 });
     await ok("POST /orders/0/fulfillments");
@@ -58,7 +58,7 @@ describe("shipping", { concurrency: true }, () => {
     assert.deepEqual(await shelf(), [3, 0, 3]);
   });
 
-  test("commits what a bundle uses at its locations, whatever is edited later", async (t) => {
+  test("commits a bundle's components at their locations, regardless of later edits", async (t) => {
     const { ok, add, buy, shelf } = await hoodies(t, 1);
     await ok("POST /locations", { name: "north" });
     await ok("PATCH /stocks/M", { location: "north", delta: 2 });
@@ -71,7 +71,7 @@ describe("shipping", { concurrency: true }, () => {
     await ok("PATCH /stocks/M", { location: "north", onHand: 0, expected: 0 });
   });
 
-  test("keeps a large order's history within a reply, and still lets its rest leave or come back", async (t) => {
+  test("limits a large order's history to one reply, but still allows shipping or returning the remaining units", async (t) => {
     const { ok, refused, add, shelf } = await hoodies(t);
     const uses = Array.from({ length: 9 }, (_, i) => ({ name: `Part${i}`, units: 1 }));
     for (const { name } of uses) await add(name, { quantity: 2_000 });
@@ -101,7 +101,7 @@ describe("shipping", { concurrency: true }, () => {
     assert.match(exported, /,order-placed,.*,3\r\n.*,order-fulfilled,\d+,M,,0,0,0,.*,-2\r\n$/);
   });
 
-  test("is respected by counts in files, and by exports", async (t) => {
+  test("is accounted for in imported stock counts and in exports", async (t) => {
     const { buy, shelf, world } = await hoodies(t);
     const load = async (body: string, query = "") => {
       const init = { method: "POST", headers: { "content-type": "text/csv" }, body };
@@ -176,7 +176,7 @@ describe("an exchange", { concurrency: true }, () => {
     assert.deepEqual(await kinds("/orders/1/history"), ["order-placed"]);
   });
 
-  test("is limited by its result, also for the customer to whom it hands units on", async (t) => {
+  test("is checked against limits by its net result, including for another customer who receives the units", async (t) => {
     const { ok, refused, buy, swap } = await hoodies(t);
     await ok("PATCH /product-groups/Hoodie", { maxPerCustomer: 1 });
     await buy({ M: 1 }, { reference: "pay-1", metadata: { address: "1 High St" } });
@@ -189,7 +189,7 @@ describe("an exchange", { concurrency: true }, () => {
     await buy({ M: 1 });
   });
 
-  test("needs a ticket only for more units of a sale than it gives back", async (t) => {
+  test("needs a ticket only if it takes more of a sale's units than it returns", async (t) => {
     const { ok, refused, buy, swap } = await hoodies(t);
     await buy({ M: 1 });
     await buy({ FishCo: 1 });
@@ -199,7 +199,7 @@ describe("an exchange", { concurrency: true }, () => {
     await ok(...swap({ L: 1 }));
   });
 
-  test("passes over waiting customers only for its own units", async (t) => {
+  test("bypasses the waiting list only for the units that it returns", async (t) => {
     const { ok, refused, buy, swap } = await hoodies(t, 1);
     await buy({ M: 1 });
     await ok("POST /waiting-list", { name: "M", customer: "bob" });

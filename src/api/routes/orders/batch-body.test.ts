@@ -38,7 +38,7 @@ test("a batch that is read in parts equals one that is read as a whole", async (
   assert.ok(right > byDepth(5, 50), "many bodies were right");
 });
 
-test("errors anywhere have the same message, in parts or as a whole", async () => {
+test("a malformed batch gets the same error message whether it is parsed in parts or as a whole", async () => {
   const a = '{"name":"a","quantity":1}';
   const wrong = [
     '{"orders":[]}',

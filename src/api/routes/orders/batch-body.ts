@@ -34,7 +34,7 @@ type Admit = (order: Ticketed<OrderRequest>) => OrderRequest | Problem;
 
 const partBytesMin = 32 * 1024;
 
-/** `partBytes`: the least that is parsed in one go, if there is more. */
+/** Parses a batch's body in parts. Each part but the last has at least `partBytes` bytes. */
 export async function readBatchBody(
   bytes: Buffer,
   pause: Pause,

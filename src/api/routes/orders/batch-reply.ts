@@ -5,9 +5,9 @@
 import { batchLimits } from "../../http/request/limits.ts";
 
 export class BatchReply {
-  /** Complete when every order has its text. Usually few. */
+  /** The body's buffers, usually few. The list is complete once every order has its result. */
   readonly parts: Buffer[] = [];
-  /** The texts that are in no part yet, by their order's place. */
+  /** The results that are not yet copied into a part, indexed by the order's place in the batch. */
   readonly #texts: (string | undefined)[];
   /** The next part begins at `#from`. Its texts are known up to, but not including, `#to`. */
   #from = 0;

@@ -32,9 +32,9 @@ export class BatchSubmission {
   readonly #by: Actor | undefined;
   readonly statuses: ChangeStatus[];
   readonly reply: BatchReply;
-  /** If it is set before `run`, it receives the numbers of the orders. */
+  /** If set before `run`, this list collects the order numbers. */
   numbers: number[] | undefined;
-  /** If it is set before `run`, it follows the first order. */
+  /** If set before `run`, this trace records the path of the batch's first order. */
   trace: TracedRequest | undefined;
   #remaining: number;
   /**

@@ -81,7 +81,7 @@ async function hasBegun(
   return positions === undefined ? notSubmitted.withKey : positions.length > 0;
 }
 
-/** `undefined`: it did not answer in time. */
+/** Sends a query to the leader. Resolves to `undefined` if it does not answer in time. */
 function askLeader(
   context: ChangeContext,
   query: Query,

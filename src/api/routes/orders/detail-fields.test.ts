@@ -4,7 +4,7 @@ import { shownMetadata } from "../../../market/values/metadata.ts";
 import { type Reader, readValue } from "../../http/schemas/reader.ts";
 import { adjustmentsField, metadataField } from "./detail-fields.ts";
 
-test("metadata is sorted, and any key stays a key", () => {
+test("metadata is sorted by key, and unusual keys are preserved", () => {
   const read = readValue(metadataField, JSON.parse('{"b":"1\\n2","__proto__":"x","a":null}'));
   assert.ok("value" in read);
   assert.equal(JSON.stringify(shownMetadata(read.value)), '{"__proto__":"x","b":"1\\n2"}');

@@ -56,7 +56,7 @@ export const metadataChangeField = field<MetadataChange>(
   (given) => {
     if (!isFields(given)) return mustBe("an object whose values are texts", given);
     const pairs: MetadataChange[number][] = [];
-    // One key too many is enough for the refusal.
+    // Read at most one key beyond the limit, which is enough to refuse the request.
     for (const key of Object.keys(given)
       .slice(0, metadataLimits.keys + 1)
       .sort()) {

@@ -25,7 +25,7 @@ async function offered(t: TestContext) {
 }
 
 describe("an exchange for the customer's own offer", { concurrency: true }, () => {
-  test("takes the offered unit once, at its price, and offers the returned one", async (t) => {
+  test("takes the offered unit once at the offered price, and offers the returned unit to the waiting list", async (t) => {
     const { ok, add, refused, swap, offer } = await offered(t);
     await ok("PATCH /stocks/L", { priceMinor: 3000 });
     await ok("POST /sales", { name: "drop", items: ["L"], opensAt: "2030-01-01T00:00:00Z" });
@@ -44,7 +44,7 @@ describe("an exchange for the customer's own offer", { concurrency: true }, () =
     await ok("POST /orders", { ...linesOf({ S: 1 }), customer: "ann" });
   });
 
-  test("keeps the offer if it is refused, and makes a later payment due for a refund", async (t) => {
+  test("keeps the offer when refused, and after success a later payment for the offer must be refunded", async (t) => {
     const { ok, refused, swap, offer } = await offered(t);
     const cheaper = { lines: [{ name: "L", quantity: 1, maxPriceMinor: 2499 }] };
     for (const wrong of [{ customer: "bob" }, linesOf({ L: 2 }), linesOf({ M: 1 }), cheaper])
@@ -58,7 +58,7 @@ describe("an exchange for the customer's own offer", { concurrency: true }, () =
     });
   });
 
-  test("returns nothing after the offer has gone to the next customer", async (t) => {
+  test("takes no units back once the offer has passed to the next customer", async (t) => {
     const { ok, refused, swap, offer } = await offered(t);
     await ok(`DELETE /holds/${offer}`);
     await refused("hold-released", ...swap());

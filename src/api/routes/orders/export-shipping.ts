@@ -1,4 +1,4 @@
-/** The export for labels: a row for each line that is still to ship. With tracking texts filled in, it can be imported. */
+/** Exports the lines that are still to ship, for printing labels. The file can be imported again with tracking filled in. */
 import type { PackingOrder } from "../../../market/changes/packing-order.ts";
 import { currentMetadata } from "../../../market/changes/shown-order.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
@@ -8,7 +8,7 @@ import { byteOrderMark, csvLine } from "../../spreadsheets/cells/csv-table.ts";
 import { openOrders, Picker } from "./open-orders.ts";
 import type { OrderConditions } from "./order-conditions.ts";
 
-/** Buyers can choose keys. The most frequent ones get columns, and the others share the last column as JSON. */
+/** Buyers can choose metadata keys. The most frequent ones get columns, and the others share the last column as JSON. */
 const metadataKeysMax = { columns: 100, counted: 100_000 };
 
 const headings = [

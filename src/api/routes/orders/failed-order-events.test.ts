@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ProcessEvent } from "../../../protocol/process.ts";
 import { failedOrderEvents } from "./failed-order-events.ts";
 
-test("failed orders are reported at once, then at most once a second, and each once", () => {
+test("the first failed order is reported immediately, and later ones at most once per second, without duplicates", () => {
   const orders = { unavailable: 0, unknown: 0 };
   const events: ProcessEvent[] = [];
   const tick = failedOrderEvents(orders, (event) => events.push(event));

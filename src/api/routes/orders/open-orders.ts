@@ -10,7 +10,10 @@ type Part = PackingOrder["parts"][number];
 export const openOrders = (reads: TableReads, conditions: OrderConditions) =>
   reads.orders(orderSelection({ ...conditions, fulfillment: ["unfulfilled", "partial"] }));
 
-/** Assigns the parts of one list of orders to shelves. Where parcels have emptied a part's own shelf, it lies on another. */
+/**
+ * Assigns the parts of a list of orders to shelves. If other parcels have emptied a part's own shelf, another shelf
+ * supplies it.
+ */
 export class Picker {
   readonly #reads: TableReads;
   /** How many more units each location with displaced units can give, keyed by item. */

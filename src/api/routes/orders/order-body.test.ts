@@ -142,7 +142,7 @@ test("a batch's body is refused as a whole if it, or one of its orders, is malfo
   ]);
 });
 
-test("an item's body is refused, or becomes the market's item without surplus white space", () => {
+test("a new item's body is validated, and its texts lose surplus white space", () => {
   const item = { name: "fox", priceMinor: 999, quantity: 100 };
   assertRefused(readItemRequest, [
     [7, /got 7/],
@@ -161,7 +161,7 @@ test("an item's body is refused, or becomes the market's item without surplus wh
   assert.deepEqual(readItemRequest(written), { ...item, title: "A red fox", topic: "woods" });
 });
 
-test("a change's body is refused, or contains only what is to change", () => {
+test("an item update's body is validated, and yields only the fields to change", () => {
   assertRefused(readItemChange, [
     [
       [],
@@ -288,7 +288,7 @@ const changeBodies = fc.oneof(
   ),
 );
 
-longTest("the published schemas accept exactly the bodies that are accepted", () => {
+longTest("the published schemas accept exactly the bodies that the validators accept", () => {
   const cases = [
     [orderBody, orderBodies, readOrderRequest],
     [batchBody, fc.record({ orders: fc.array(orderBodies, { maxLength: 2 }) }), readWholeBatch],

@@ -68,7 +68,10 @@ export const amountFields = { adjustments: optional(adjustmentsField) };
 
 type Line = ValuesOf<typeof lineFields>;
 
-/** `path`: of the line, with its dot; empty for an order of one item. */
+/**
+ * Validates one order line. `path` gives the line's prefix for messages, ending in a dot, and is empty for a
+ * single-item order.
+ */
 function readLine(line: Line, side: Side, path: () => string): LineRequest | Invalid {
   const { name, id, sku } = line;
   const item: LineRequest["item"] | undefined =
@@ -120,14 +123,14 @@ export function readLines(body: Line, lines: readonly Line[], side: Side): reado
   return read;
 }
 
-/** Checks how the fields are combined. `orderForms` publishes the same. */
+/** Validates the combination of an order's fields. `orderForms` publishes the same rules as JSON Schema. */
 export function readOrder(
   body: ValuesOf<typeof orderFields & typeof amountFields>,
 ): Ticketed<OrderRequest> | Invalid {
   const side = body.type ?? "buy";
   const lines = body.lines === undefined ? readSingle(body, side) : readLines(body, body.lines, side);
   if (lines instanceof Invalid) return lines;
-  // Texts are added to this object: copying it with them would take longer than reading all else.
+  // Text fields are added to this object in place, because copying it would take longer than all the validation.
   const order: Mutable<Ticketed<OrderRequest>> = {
     side,
     shape: body.lines === undefined ? "single" : "lines",
@@ -156,7 +159,7 @@ function namedBy(side: Side, name: keyof typeof itemNames): Entries {
   return { [name]: itemNames[name], quantity, [limitNames[side]]: optional(limit) };
 }
 
-/** What `readLines` accepts, as it is published. */
+/** The published schema of the lines that `readLines` accepts. */
 export function lineForms(side: Side): Reader {
   const line = described({
     title: side === "buy" ? "LineToBuy" : "LineToSell",
@@ -189,7 +192,7 @@ export const orderBody = publishAs(
   },
 );
 
-/** Its orders are still to be read, with `readOrderInBatch`: all at once they would block the thread for too long. */
+/** The body of a batch. `readOrderInBatch` validates its orders later, because validating all at once would block the thread. */
 export const batchBody = object("a batch", {
   orders: list("orders", described({ extends: orderBody }), ordersPerBatch),
 });

@@ -70,7 +70,7 @@ test("a search finds the current metadata and tracking", async (t) => {
     assert.deepEqual(numbersOf(await ok(`GET /orders?q=${encodeURIComponent(q)}`)), numbers, q);
 });
 
-test("an item's orders can include its bundles, or only those that its shipping has missed", async (t) => {
+test("an item's orders can be filtered to include its bundles, or to those placed before it required shipping", async (t) => {
   const { world, add, ok, refused } = await shopFor(t);
   await add("Shirt", { quantity: 20 });
   await add("LP", { quantity: 20, requiresShipping: true });
@@ -98,7 +98,7 @@ test("an item's orders can include its bundles, or only those that its shipping 
   await refused("malformed", "GET /orders?shippingMissed=true");
 });
 
-test("an export has every match where many follow a long stretch without any", async (t) => {
+test("an export includes every matching order, even if many follow a long range without matches", async (t) => {
   const { world, add, ok } = await shopFor(t);
   await add("Ticket", { quantity: 9 });
   for (const customer of ["bob", "bob", "ann", "ann", "ann"])

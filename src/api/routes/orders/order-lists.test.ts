@@ -13,7 +13,7 @@ import { listLimits } from "../../http/request/limits.ts";
 
 const fish = { name: "FishCo", quantity: 1 };
 
-test("a client that continues after an order that was lost in a restore gets an error, and nobody else does", async (t) => {
+test("only a client whose cursor is an order lost in a restore gets an error", async (t) => {
   const restoration = { backupPosition: 20, backupOrders: 2, resumedAfter: 1_000_000 };
   const world = await worldFor(t, { restorations: [restoration] });
   for (let n = 0; n < 4; n++) await world.post("/orders", fish);
@@ -29,7 +29,7 @@ test("a client that continues after an order that was lost in a restore gets an 
   assert.deepEqual(await listed("after=900&consistency=stale"), [], "it may know more than who answers");
 });
 
-test("an export passes over a hundred million skipped numbers", async (t) => {
+test("an export crosses a gap of a hundred million order numbers", async (t) => {
   const world = await worldFor(t);
   await world.post("/orders", fish);
   world.market.submit([encodeCommand({ kind: "skip-orders", next: orderNumber(1e8) })]);
@@ -71,7 +71,7 @@ describe("a list of orders", () => {
     world.market.looksAt = Number.POSITIVE_INFINITY;
   });
 
-  test("shows one state, even if orders were placed and cancelled between two parts of it", async () => {
+  test("shows a consistent state, even if orders are placed and cancelled between two partial reads", async () => {
     const { market, replicas } = world;
     const hold = (): void => {
       for (const replica of replicas) {
@@ -138,7 +138,7 @@ describe("a list of orders", () => {
     for (const socket of sockets) socket.destroy();
   });
 
-  test("does not wait behind lists that require a position that nobody has reached", async () => {
+  test("is not blocked by lists that wait for a position which no replica has reached", async () => {
     const paths = ["/orders?limit=5", "/stocks?q=fish"];
     const asked = sum("questions");
     const waiting = paths.flatMap((path) =>

@@ -76,7 +76,8 @@ export class OrderLists {
   list({ http, query, consistency }: Call<undefined, ValuesOf<typeof orderFilters>>): void {
     const { limit = requestLimits.pageDefault, consistency: _, atLeast, ...conditions } = query;
     const buyer = http.caller.actor?.buyer;
-    // A checkout looks orders up. To go through all of them takes `read`, as does `uses`, which reveals hidden parts.
+    // The `checkout` scope may look orders up. Listing all orders needs `read`, and so does `uses`, which reveals
+    // hidden items.
     const isLookUp = (buyer ?? query.customer ?? query.reference) !== undefined && query.uses === undefined;
     const refused =
       otherCustomer(http, query.customer) ?? (isLookUp ? undefined : http.caller.lacks(operators("read")));
@@ -122,7 +123,7 @@ export class OrderLists {
     const { filter } = list;
     const deadlineMs = readDeadlineMs(list.http);
     const withinMs = Math.max(0, Math.ceil(deadlineMs - now()));
-    // One more than is shown, which tells whether there is a next page.
+    // Request one extra row, to detect whether there is a next page.
     replicas.askList({ ...filter, limit: filter.limit + 1, withinMs }, freshness, deadlineMs, onAnswer);
   }
 
@@ -159,9 +160,8 @@ export class OrderLists {
   }
 
   /**
-   * A client that follows the orders, by the last number that it knows, would get none until the lost numbers
-   * are used again, and would never see the orders that then have them. So it gets an error as long as there is
-   * no order with that number.
+   * Sends the list, or an error if the order `after` was lost in a restore and its number is still unused. Without the
+   * error, a client that polls from that number would silently miss the orders that reuse the lost numbers.
    */
   #showUnlessLost(list: OrdersRead, after: OrderNumber, freshness: Freshness, found: Rows): void {
     const { http, consistency } = list;

@@ -24,7 +24,10 @@ const wrongSecret = problem(
 
 const noSecret = malformed("an order's secret is 32 digits from 0 to f, as they came with the order");
 
-/** The order without the customer's texts, and without the labels that may be promotion codes: all but those of taxes. */
+/**
+ * Removes the customer's texts from an order, and all adjustment labels except those of taxes, because they may be
+ * promotion codes.
+ */
 export function forStrangers(state: OrderState): OrderState {
   const order = withoutCustomer(state.order);
   const adjustments = order.details?.adjustments?.map((adjustment) => {

@@ -1,7 +1,4 @@
-/**
- * Whether an order is cancelled is never read from a state older than what anyone was told, unless the reply
- * is marked.
- */
+/** An order's cancellation status is never read from a stale state, unless the reply is marked as stale. */
 import assert from "node:assert/strict";
 import { afterEach, describe, test } from "node:test";
 import { present } from "../../../lib/assert.ts";
@@ -17,7 +14,7 @@ import { orderTimes } from "../../../protocol/request-deadlines.ts";
 
 interface Cancelled {
   readonly path: string;
-  /** Where the order was there and not yet cancelled. */
+  /** A position at which the order existed and was not yet cancelled. */
   readonly before: Position;
 }
 
@@ -34,7 +31,7 @@ async function cancelOne(world: World): Promise<Cancelled> {
 const shownBy = ({ body, headers }: Answer) => [body.data.status, headers.get("age")];
 const cancelled = ["cancelled", null];
 
-/** These replicas have applied nothing after this position. */
+/** Stops these replicas from applying anything after this position. */
 function holdAt(replicas: readonly FakeReplica[], position: Position | undefined): void {
   for (const replica of replicas) replica.standsAt = position;
 }
@@ -49,7 +46,7 @@ describe("a front-end with a lease", () => {
   });
   afterEach(() => holdAt(world.replicas, undefined));
 
-  test("shows a cancelled order as cancelled from then on, even if replicas lag, without a barrier", async () => {
+  test("never shows a cancelled order as active, even if replicas lag, and needs no barrier", async () => {
     const leader = present(world.replicas[2], "the leader");
     await until("a lease is held", () => leader.leases.begun > 0);
     const { path, before } = await cancelOne(world);
@@ -70,7 +67,7 @@ describe("a front-end with a lease", () => {
 describe("a front-end without a lease", () => {
   const world = shareWorld({ replicas: 3 });
 
-  test("shows a cancelled order as cancelled from then on, behind a barrier", async () => {
+  test("uses a barrier, so that it never shows a cancelled order as active", async () => {
     const leader = present(world.replicas[2], "the leader");
     const { path, before } = await cancelOne(world);
     holdAt(world.replicas.slice(0, 2), before);
@@ -87,7 +84,7 @@ describe("a front-end without a lease", () => {
     assert.deepEqual(shownBy(await reading), cancelled);
   });
 
-  test("shows an existing order without a majority, marked unless it was cancelled, but never reports one as missing", async () => {
+  test("without a majority, marks an uncancelled order as stale and never reports an order as missing", async () => {
     const { path, before } = await cancelOne(world);
     world.replicas[2]?.lead(1, undefined, false);
     await until("nobody leads", () =>

@@ -37,13 +37,13 @@ export type Skus = ReadonlyMap<ItemId, string>;
 
 const noSkus: Skus = new Map();
 
-/** The columns of what some markets do not use: they come last, and only if they are used. */
+/** Optional columns. They come last, and appear only if the market uses their feature. */
 export interface UsedColumns {
-  /** Unset: if any item has one. */
+  /** Whether to include the sku column. By default it is included if any item has a sku. */
   readonly hasSkus?: boolean;
   readonly hasReturns?: boolean;
   readonly hasLocations?: boolean;
-  /** What each line has brought in, after returns and cancellations. It needs `hasReturns`. */
+  /** Whether to include each line's revenue after returns and cancellations. Requires `hasReturns`. */
   readonly hasRevenue?: boolean;
 }
 

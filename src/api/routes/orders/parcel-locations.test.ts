@@ -5,7 +5,7 @@ import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-
 const places = ["north", "south", "reserve"];
 const one = { lines: [{ line: 0, quantity: 1 }] };
 
-test("a parcel leaves from any location that has its units", async (t) => {
+test("a parcel can ship from any location that has its units", async (t) => {
   const { ok, add, refused, world } = await shopFor(t);
   for (const name of places) await ok("POST /locations", { name, sells: name !== "reserve" });
   let name = "";
@@ -41,7 +41,7 @@ test("a parcel leaves from any location that has its units", async (t) => {
     return orders;
   };
 
-  await t.test("one order's units that are booked there go first", async () => {
+  await t.test("a parcel first takes its own order's units that are booked at its location", async () => {
     await stock(1, 1);
     const order = await buy(2);
     await ok(`${order}/fulfillments`, { ...one, location: "south" });
@@ -52,7 +52,7 @@ test("a parcel leaves from any location that has its units", async (t) => {
     );
   });
 
-  await t.test("the other order then ships from where a unit is left", async () => {
+  await t.test("an order whose unit another parcel took ships from the location that has a unit left", async () => {
     for (const body of [{ location: "north" }, {}]) {
       const { b } = await crossed();
       await refused("not-at-location", `${b}/fulfillments`, { location: "south" });
@@ -62,7 +62,7 @@ test("a parcel leaves from any location that has its units", async (t) => {
     }
   });
 
-  await t.test("or is cancelled, and its unit is for sale or written off there", async () => {
+  await t.test("cancelling an order whose unit another parcel took restocks or writes off the remaining unit", async () => {
     await ok(`${(await crossed()).b}/cancel`);
     await expect([1, 0], [1, 0]);
     await ok(`${(await crossed()).b}/cancel`, { restock: false });
@@ -71,20 +71,20 @@ test("a parcel leaves from any location that has its units", async (t) => {
     await expect([1, 0], [1, 0]);
   });
 
-  await t.test("an undone or returned parcel is on the shelf that it left", async () => {
+  await t.test("an undone or returned parcel goes back to the location that it shipped from", async () => {
     await ok(`${(await crossed()).a}/fulfillments/cancel`, { id: 1 });
     await expect([0, 0], [1, 1]);
     await ok(`${(await crossed()).a}/return`, one);
     await expect([1, 0], [1, 1]);
   });
 
-  await t.test("a delivery replaces the other order's unit", async () => {
+  await t.test("new stock replaces the unit that a parcel took from another order", async () => {
     await crossed();
     await ok(`PATCH /stocks/${name}`, { delta: 3, location: "south" });
     await expect([1, 2], [1, 3]);
   });
 
-  await t.test("a count in a file changes nothing either", async () => {
+  await t.test("importing a correct stock count changes nothing after a parcel took another order's unit", async () => {
     await crossed();
     const body = `name,location,on hand\n${name},north,1\n${name},south,0\n`;
     const reply = await world.get("/stocks/import?setStock=true&column=quantity=on+hand", {
@@ -95,7 +95,7 @@ test("a parcel leaves from any location that has its units", async (t) => {
     assert.partialDeepStrictEqual(reply.body, { data: { changed: 0 } });
   });
 
-  await t.test("a held unit can be taken, and the waiting list is offered the one that is left", async () => {
+  await t.test("a parcel can take a held unit, and the waiting list is offered the remaining unit", async () => {
     await stock(1, 1);
     const order = await buy();
     const hold = await ok("POST /holds", linesOf({ [name]: 1 }));
@@ -110,7 +110,7 @@ test("a parcel leaves from any location that has its units", async (t) => {
     await expect([0, 0], [1, 0]);
   });
 
-  await t.test("a bundle from a location that does not sell frees its booked units", async () => {
+  await t.test("shipping a bundle from a location that does not sell frees the units booked for it", async () => {
     await stock(1, 1, 5);
     await add("Pair", { uses: [{ name, units: 2 }] });
     const order = await buy(1, "Pair");

@@ -42,7 +42,7 @@ export function placeBatch(call: Call): void {
     isAbandoned = true;
     context.batchWindow.hurry();
   });
-  /** The rejection ends the process. */
+  /** Rethrowing causes an unhandled rejection, which ends the process. */
   const fail = (error: unknown): never => {
     respondInternalError(http);
     throw error;

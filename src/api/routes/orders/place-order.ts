@@ -34,8 +34,9 @@ export function orderTraits({ lines, side, sourcing, adjustments, metadata }: Or
 }
 
 /**
- * Why orders are not accepted at present, if so. The market may not support their fields yet. Only the shop sets
- * adjustments. The market may also let only clients with its token or the scope `stock` sell, which raises a stock.
+ * Returns the error if these orders cannot be accepted at present. The market may not support their fields yet. Only
+ * the shop sets adjustments. The market may also let only clients with its token or the scope `stock` sell, which
+ * raises a stock.
  */
 export function ordersProblem(
   context: RouteContext,

@@ -1,4 +1,4 @@
-/** What clients are told of the refusals of orders and cancellations. */
+/** The HTTP errors for refused orders and cancellations. */
 
 import { decimal } from "../../../market/values/money.ts";
 import { commonKinds, orderNotFound } from "../../http/request/problem.ts";

@@ -6,6 +6,6 @@ export const restock = optional(
   describe("`false`: the units are written off, instead of being sold again.", flag),
 );
 
-/** The command's field. It is absent by default, so that older rules understand the command. */
+/** Builds the command's write-off field. It is absent by default, so that older rules understand the command. */
 export const writeOffUnless = (isRestocked = true): { readonly writeOff?: true } =>
   isRestocked ? {} : { writeOff: true };

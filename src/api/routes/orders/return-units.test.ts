@@ -14,7 +14,7 @@ interface Change {
   readonly stock: readonly { readonly quantity: number }[];
 }
 
-test("some units of an order are taken back, and every later answer about the order says so", async () => {
+test("a partial return appears in every later reply about the order", async () => {
   await world.post("/orders", { lines: [{ name: "FishCo", quantity: 5 }] });
   const back = { lines: [{ line: 0, quantity: 2 }] };
   assert.equal((await world.post("/orders/0/return", back)).status, 200);
@@ -47,7 +47,7 @@ test("some units of an order are taken back, and every later answer about the or
   );
 });
 
-test("a malformed return says what is wrong, and changes nothing", async () => {
+test("a malformed return is refused with the reason, and changes nothing", async () => {
   const line = { line: 0, quantity: 1 };
   const cases: readonly (readonly [body: unknown, message: RegExp])[] = [
     [{}, /lines must be a list of 1 to 100 lines; got nothing/],

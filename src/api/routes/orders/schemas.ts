@@ -61,7 +61,7 @@ const line = named(
   ),
 );
 
-/** What `Renderer.purchase` writes: always, and where it applies. */
+/** The schemas of the required and the optional fields that `Renderer.purchase` writes. */
 export const purchaseFacts = {
   lines: array(line),
   total: describe("In the currency's main unit.", decimal),
@@ -77,7 +77,7 @@ export const purchaseDetails = {
   customer: string,
 };
 
-/** The order's number stands under each name that it is known by. */
+/** The fields of an order in replies. The order number appears under each of its field names. */
 const orderFacts = {
   number: integer,
   order_number: describe("The same as `number`.", integer),

@@ -36,7 +36,7 @@ const vatOf = (collectedMinor: number, refundedMinor: number) => ({
   taxes: [{ label: "VAT", collectedMinor, refundedMinor, netMinor: collectedMinor - refundedMinor }],
 });
 
-test("a cancellation refunds the tax on its own day, and its reversal leaves that day unchanged", async (t) => {
+test("a cancellation refunds tax on the day of the cancellation, and a reversal leaves that day's report unchanged", async (t) => {
   const { ok, refused, onDay, report, exported, quantities } = await withOrder(t, [vat]);
   const taxes = [{ label: "VAT", included: false, amountMinor: 1900 }];
   const cancelled = { refundId: 1, refundMinor: 11_900, refundBreakdown: { goodsMinor: 10_000, taxes } };
@@ -71,7 +71,7 @@ test("a cancellation refunds the tax on its own day, and its reversal leaves tha
   ]);
 });
 
-test("a swapped size is taxed once", async (t) => {
+test("an item that is exchanged for another size is taxed only once", async (t) => {
   const { ok, refused, report, exported } = await withOrder(t, [vat]);
   await ok("POST /orders/0/exchange", { return: one, ...linesOf({ Coat: 1 }), adjustments: [vat] });
   assert.partialDeepStrictEqual(await report(), { total: vatOf(3800, 1900) });
@@ -110,7 +110,7 @@ test("a market with the rules of version 0.4 accepts nothing that its replicas c
     await refused("unavailable", request, body);
 });
 
-test("a report sums the taxes beyond the 100 largest, and the export has each label as text", async (t) => {
+test("a report combines all taxes beyond the 100 largest, and the export writes each tax label as text", async (t) => {
   const many = Array.from({ length: 103 }, (_, i) => ({ ...vat, label: `=${i}`, amountMinor: i + 1 }));
   const { report, exported } = await withOrder(t, many);
   assert.partialDeepStrictEqual(await report(), {

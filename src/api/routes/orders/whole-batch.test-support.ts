@@ -1,4 +1,4 @@
-/** A batch's body, read in one go, where it does not matter how long that takes. */
+/** Parses a batch's body in one step, for tests in which blocking the thread does not matter. */
 
 import type { OrderRequest } from "../../../features/orders/order-request.ts";
 import type { Problem } from "../../http/request/problem.ts";

@@ -1,4 +1,4 @@
-/** What packers read, record and upload. No reply has amounts. */
+/** The routes with which packers list orders, record parcels and upload tracking. No reply includes amounts of money. */
 
 import type { OrderNumber } from "../../../lib/units.ts";
 import { packingOrder } from "../../../market/changes/packing-order.ts";

@@ -27,7 +27,7 @@ type ImportCall = Call<undefined, { readonly dryRun?: boolean }>;
 
 const ordersAtOnce = 32;
 
-/** Returns a sentence if the rows contradict each other. */
+/** Returns an error message if the rows contradict each other. */
 function shipmentOf(state: OrderState, rows: readonly ParcelRow[]) {
   const { order, tracking = "", location } = rows[0] as ParcelRow;
   const lines = rows.flatMap(({ units }) => units ?? []);

@@ -31,7 +31,7 @@ test("a packer", async (t) => {
   await ok("POST /orders/1/refunds", { refundMinor: 100 });
   await buy({ Download: 1 });
 
-  await t.test("ships, and sees no amounts, also in a repeated reply", async () => {
+  await t.test("can ship orders but sees no amounts, even in a replayed reply", async () => {
     const ship = () =>
       ok(
         "POST /to-ship/0/fulfillments",
@@ -63,7 +63,7 @@ test("a packer", async (t) => {
     await refused("forbidden", "GET /orders?format=csv&shipping=false", undefined, packer);
   });
 
-  await t.test("gets only open parts that ship, and sees which orders are refunded", async () => {
+  await t.test("sees only unshipped parts that require shipping, and which orders are refunded", async () => {
     const { orders, next = "" } = await client.ordersToShip({ limit: 1 });
     assert.deepEqual(
       orders.flatMap(({ parts }) => parts.map(({ name, quantity }) => `${quantity} ${name}`)),
@@ -120,7 +120,7 @@ test("a packer", async (t) => {
     });
   });
 
-  await t.test("is told what is wrong with a file, of which nothing is shipped", async () => {
+  await t.test("gets the errors of an invalid file, and none of its parcels is shipped", async () => {
     for (const [row, expected] of [
       ["3,3.4E+19", /Line 3: A spreadsheet/],
       ["three,B", /not an order number/],
@@ -136,7 +136,7 @@ test("a packer", async (t) => {
     assert.equal((await ok("GET /orders/3")).fulfillments.length, 1);
   });
 
-  await t.test("is sent to the shelf on which a unit is left", async () => {
+  await t.test("is directed to the location that still has a unit", async () => {
     await ok("POST /locations", { name: "south" });
     await add("Mug", { quantity: 1, requiresShipping: true });
     await ok("PATCH /stocks/Mug", { delta: 1, location: "south" });
@@ -148,7 +148,7 @@ test("a packer", async (t) => {
   });
 
   await t.test(
-    "is told if the rest of an exchanged order was refunded, but still ships its gift",
+    "sees that the rest of an exchanged order was refunded, but still ships its free item",
     async () => {
       await add("Sticker", { quantity: 5, priceMinor: 0, requiresShipping: true });
       const [refunded, gift] = [await buy({ LP: 2 }), await buy({ LP: 1, Sticker: 1 })];

@@ -13,16 +13,16 @@ import { isWorkbook, readWorkbook } from "../../spreadsheets/xlsx/workbook.ts";
 import { lineUnits } from "../orders/return-fields.ts";
 
 export const parcelRowsMax = 10_000;
-/** A title and notes above the table have fewer rows. */
+/** The header is searched for in this many rows, which leaves room for a title and notes above the table. */
 const headerRowsMax = 20;
 
 export interface ParcelRow {
   readonly fileLine: number;
   readonly order: OrderNumber;
-  /** Absent: the row's units have not left yet. */
+  /** Absent if the row's units have not been shipped yet. */
   readonly tracking?: string;
   readonly location?: string;
-  /** Absent: all that the order has left. */
+  /** If absent, the row covers all of the order's unshipped units. */
   readonly units?: { readonly line: number; readonly quantity: number };
 }
 
@@ -52,7 +52,7 @@ function columnsOf({ cells }: TableRecord): Columns {
 const isHeader = (record: TableRecord): boolean =>
   ["order", "tracking"].every((column) => columnsOf(record).has(column));
 
-/** Returns a sentence if the row is wrong. */
+/** Parses a row, or returns an error message. */
 function readRow({ line: fileLine, cells, isUnclosed }: TableRecord, columns: Columns): ParcelRow | string {
   if (isUnclosed) return "A quotation mark has no counterpart. Add or remove one.";
   const given = [...columns].map(([column, i]) => [column, restoreFormulas(cells[i] ?? "").trim()] as const);

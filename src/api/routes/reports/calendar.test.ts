@@ -17,7 +17,7 @@ const days = [
   ["Asia/Kathmandu", "2027-03-01", "2027-02-28T18:15", 24, 24],
   ["Pacific/Kiritimati", "2020-01-01", "2019-12-31T10:00", 24, 24],
   ["Etc/GMT+12", "2020-01-01", "2020-01-01T12:00", 24, 24],
-  // Its clocks change by half an hour.
+  // This zone's clocks change by half an hour.
   ["Australia/Lord_Howe", "2024-10-06", "2024-10-05T13:30", 23.5, 24],
   ["Australia/Lord_Howe", "2024-04-07", "2024-04-06T13:00", 24.5, 24],
   // Midnight is skipped, and repeated.

@@ -16,7 +16,7 @@ export interface TimeZone {
   offsetAt(quarter: number): number;
 }
 
-/** Intl would also take an offset of any number of minutes. */
+/** Only zone names are allowed, because Intl would also accept an offset of any number of minutes. */
 export const zoneName = /^[A-Z][\w/+-]{1,63}$/;
 
 /** Undefined if the IANA database has no zone of this name. */
@@ -42,7 +42,10 @@ export function dayAt(zone: TimeZone, unixMs: number): number {
   return Math.floor((quarter + zone.offsetAt(quarter)) / perDay);
 }
 
-/** `offsetAt` for quarters that ascend from `first`. Intl is slow, and no zone changes its clocks twice in a day. */
+/**
+ * A faster `offsetAt` for ascending quarters from `first`. It saves slow Intl calls, because no zone changes its offset
+ * twice a day.
+ */
 function offsetsFrom(zone: TimeZone, first: number): TimeZone["offsetAt"] {
   let offset = zone.offsetAt(first);
   let knownThrough = first;

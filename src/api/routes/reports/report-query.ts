@@ -9,7 +9,7 @@ import { field, mustBe, type ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter } from "../../http/schemas/url.ts";
 import { dayAt, findTimeZone, periodsOf, zoneName } from "./calendar.ts";
 
-/** Three years by day, and three months by hour. */
+/** The longest report: three years if grouped by day, and three months if grouped by hour. */
 const daysMax = { day: 1_096, hour: 92 } as const;
 
 const day = field({ type: "string", pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}$" }, (value) => {

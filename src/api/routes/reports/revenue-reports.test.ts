@@ -62,14 +62,14 @@ test("orders count on the day on which they were placed, net of later returns an
   });
 });
 
-test("without days, the report is of today", async () => {
+test("a report without a date range covers today", async () => {
   const before = Date.now();
   const { since, until, periods } = await report("timeZone=Pacific/Kiritimati&by=hour");
   assert.ok(Date.parse(since) <= Date.now() && before < Date.parse(until));
   assert.equal(periods.length, 24);
 });
 
-test("the longest reports are served, and a wrong request says what to change", async () => {
+test("reports of the maximum length are served, and an invalid request is refused with advice", async () => {
   assert.equal((await report("from=2027-01-01&to=2029-12-31")).periods.length, 1_096);
   assert.equal((await report("from=2027-07-01&to=2027-09-30&by=hour")).periods.length, 92 * 24);
   for (const [query, message] of [
@@ -89,7 +89,7 @@ test("the longest reports are served, and a wrong request says what to change", 
   }
 });
 
-test("a replica of an older version is asked for neither a report nor an order's history", async (t) => {
+test("report and order-history queries are never sent to a replica of an older version", async (t) => {
   const older = await worldFor(t, {
     prepare(replica) {
       replica.protocol = protocolSince.claims;

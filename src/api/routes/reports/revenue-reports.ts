@@ -63,7 +63,7 @@ export class RevenueReports {
   }
 }
 
-/** The goods that were paid for are those of the revenue, and those that have come back since. */
+/** The amount paid for goods is the revenue plus the value of the goods returned since. */
 function shownCash({ revenueMinor, returnedMinor }: RevenueTotals, { exchangedMinor, ...cash }: CashTotals) {
   const { discountMinor, shippingMinor, feeMinor, taxMinor } = cash;
   const paidMinor = [

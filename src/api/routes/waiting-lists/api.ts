@@ -212,7 +212,7 @@ export const api = featureApi({
   replies: {
     offers: { show: renderOffers },
     "entries-removed": { show: ({ removed, remaining }) => JSON.stringify({ removed, remaining }) },
-    // A remembered reply has no customer, and the first must not differ from it.
+    // The customer is omitted, because a replayed reply has none and must equal the original reply.
     "waiting-list-entry": {
       show: ({ entry, place }) =>
         renderEntry(withoutCustomer(entry), place === undefined ? "left" : "waiting", place),

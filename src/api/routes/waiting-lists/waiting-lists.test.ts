@@ -22,7 +22,7 @@ async function soldOut(t: TestContext, fields: object = {}) {
 }
 
 describe("a waiting list", { concurrency: true }, () => {
-  test("gets a cancelled unit in the same command, and passes it on when the offer is declined or expires", async (t) => {
+  test("is offered a cancelled unit immediately, and passes it to the next entry if the offer is declined or expires", async (t) => {
     const { ok, refused, join, offered, world } = await soldOut(t, { quantity: 1 });
     await refused("item-available", "POST /waiting-list", { name: "Rare", customer: "ann" });
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 1 });
@@ -49,7 +49,7 @@ describe("a waiting list", { concurrency: true }, () => {
     assert.deepEqual([customer, reference, await ok("GET /waiting-list")], ["cy", "w3", []]);
   });
 
-  test("makes 100 offers in one command, and withholds only what the others wait for until the next tick", async (t) => {
+  test("makes 100 offers per command, and reserves only the remaining entries' units until the next tick", async (t) => {
     const { ok, refused, join, restock, offered, world } = await soldOut(t);
     const names = Array.from({ length: 105 }, (_, i) => `c${i}`);
     for (const name of names) await join(name);
@@ -66,7 +66,7 @@ describe("a waiting list", { concurrency: true }, () => {
     assert.deepEqual(await offered(), names);
   });
 
-  test("passes over an entry that does not fit, which keeps its place", async (t) => {
+  test("skips an entry that cannot be filled, without losing that entry's place", async (t) => {
     const { ok, refused, join, restock, offered, quantities } = await soldOut(t, { maxPerCustomer: 3 });
     await refused("customer-limit", "POST /waiting-list", { name: "Rare", customer: "ann", quantity: 4 });
     await join("ann", { quantity: 3 });
@@ -82,7 +82,7 @@ describe("a waiting list", { concurrency: true }, () => {
     );
   });
 
-  test("makes no offer outside the sale dates, and lets nobody overtake it when they begin", async (t) => {
+  test("makes no offer outside the sale dates, and has priority over other buyers when the sale begins", async (t) => {
     const { ok, refused, join, restock, offered, world } = await soldOut(t);
     await join("ann");
     await ok("PATCH /stocks/Rare", { availableFrom: "2026-01-01T00:00:05Z" });
@@ -94,7 +94,7 @@ describe("a waiting list", { concurrency: true }, () => {
     assert.deepEqual(await offered(), ["ann"]);
   });
 
-  test("is one line for all items that share a quota", async (t) => {
+  test("is a single queue for all items that share a stock", async (t) => {
     const { add, refused, join, restock, offered } = await soldOut(t);
     for (const name of ["Adult", "Child"]) await add(name, { uses: [{ name: "Rare" }] });
     await join("ann", { name: "Child" });
@@ -168,7 +168,7 @@ describe("a waiting customer's place", { concurrency: true }, () => {
     assert.equal((await ok(`POST /holds/${id}/confirm`)).customer, "ann");
   });
 
-  test("survives releases during a pause, in which nobody else can buy", async (t) => {
+  test("is kept when units are released while offers are paused, and nobody else can buy those units", async (t) => {
     const { ok, send, refused, join, restock, offered, waiting, world } = await soldOut(t);
     const client = new BazaarClient({ url: world.url });
     t.after(() => client.close());
@@ -205,7 +205,7 @@ describe("a waiting customer's place", { concurrency: true }, () => {
     assert.deepEqual(await waiting(), ["1 ann 1 Kid", "1 ann 1 A1", "1 ann 1 A2", "1 bob 1 Adult"]);
   });
 
-  test("ends with purchases in a sale, so a cancelled unit is offered to the next customer", async (t) => {
+  test("is removed when they buy in a sale, so a cancelled unit is offered to the next customer", async (t) => {
     const { ok, join, restock, offered, waiting, world } = await soldOut(t);
     await join("ann", { quantity: 3 });
     await join("bob");
@@ -224,7 +224,7 @@ describe("a waiting customer's place", { concurrency: true }, () => {
   });
 });
 
-test("a write-off takes what a bundle uses, and is refused for buyers, unnamed holds and sell orders", async (t) => {
+test("a write-off removes a bundle's components, and is refused for buyers, unnamed holds and sell orders", async (t) => {
   const { ok, refused, add, quantities, world } = await soldOut(t, { quantity: 9 });
   await add("Pair", { uses: [{ name: "Rare", units: 2 }] });
   const { number } = await ok("POST /orders", { name: "Pair", quantity: 3 });

@@ -87,7 +87,7 @@ function showView(
   return show(context, audience === "staff" ? sale : { ...sale, ...visible }, time, more);
 }
 
-/** `body` gives the whole reply. */
+/** Answers the request. `body` renders the complete reply. */
 function answerWith(
   { context, http }: Call,
   body: (found: FoundSales) => string | Problem,
@@ -120,7 +120,7 @@ function visitQueue({ context, http, parameter: name, body }: Visit, rooms: Room
         return respondProblem(http, explainRefusal(context, { reason: "sale-not-found", sale: name }));
       if (room === "unavailable") return respondProblem(http, noNews);
       const nowMs = context.now();
-      // Even without an answer, the buyer is still there.
+      // Record the visit first: the buyer is present even if the request gets no answer.
       const place = room.visit(customer, ticket, nowMs);
       if (nowMs > room.heardMs + unheardMsMax) return respondProblem(http, noNews);
       rooms.answers[place.status]++;

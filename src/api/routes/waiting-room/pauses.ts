@@ -1,10 +1,13 @@
-/** How long a waiting buyer is told to pause, in seconds. Anybody may get a short pause. A long one needs a barrier. */
+/**
+ * Computes how many seconds a waiting buyer should pause before polling again. A long pause is allowed only behind a
+ * barrier, which guarantees that the buyer is not admitted meanwhile.
+ */
 import { barredFrom, barredUntil, shortPauseMax } from "../../../features/waiting-room/barriers.ts";
 import type { SaleView } from "../../../features/waiting-room/queries.ts";
 
-/** A short pause is a second longer for so many buyers who are ahead. A crowd with few free units asks less often. */
+/** A short pause grows by one second for each group of this many buyers ahead. A crowd with few free units polls less often. */
 const placesPerSecond = { usual: 200, crowded: 50, perUnit: 0.1 } as const;
-/** Early buyers come back spread over a time, so many a second. */
+/** Buyers who came before the opening are spread out so that this many poll again per second. */
 const returnsPerSecond = 5_000;
 /** A long pause takes this share of the time until the barrier expires. Assumption: clock rates differ by at most 10 %. */
 const barredShare = { min: 0.65, max: 0.9 } as const;

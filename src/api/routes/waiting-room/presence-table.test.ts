@@ -6,7 +6,7 @@ import { type Presence, PresenceTable } from "./presence-table.ts";
 
 const salt = 0x9e37_79b9;
 
-test("the table agrees with a map while a crowd comes, leaves at once and returns, and so does its census", () => {
+test("the presence table and its census match a reference map while a crowd arrives, leaves and returns", () => {
   const [table, model, random] = [new PresenceTable(salt), new Map<number, Presence>(), seededRandom(3)];
   const lots = Array.from({ length: 40_000 }, () => Math.floor(random() * 2 ** 32));
   const [missed, threshold] = [2 ** 20, 2 ** 22];
@@ -37,7 +37,7 @@ test("the table agrees with a map while a crowd comes, leaves at once and return
   assert.equal(table.size, model.size);
 });
 
-test("when the whole front of a long queue leaves, the same census lists those behind it", () => {
+test("when the whole front of a long queue leaves, the census immediately lists the buyers behind it", () => {
   const table = new PresenceTable(salt);
   for (let rank = 0; rank < 20_000; rank++) table.set(rank, { rank, dueMs: 0, untilMs: rank });
   assert.deepEqual(
@@ -46,7 +46,7 @@ test("when the whole front of a long queue leaves, the same census lists those b
   );
 });
 
-test("a full table takes no further buyer, and still updates those that it has", () => {
+test("a full presence table adds no new buyers, but still updates existing ones", () => {
   const table = new PresenceTable(salt);
   const presence = { rank: 1, dueMs: 0, untilMs: 0 };
   for (let lot = 0; lot <= 2 ** 20; lot++) table.set(lot, presence);

@@ -4,12 +4,12 @@
  */
 import { type Census, everybody, selectionAfter, takeCensus } from "../../../features/waiting-room/census.ts";
 
-/** The most rows. Further buyers are not stored. */
+/** Maximum number of rows. Further buyers are not stored. */
 const rowsMax = 2 ** 20;
 const firstCapacity = 64;
 /** The last growth copies only 8,192 rows. The operating system provides the pages of the arrays when they are first written. */
 const growthFactor = 128;
-/** A census also looks at so many rows to remove the buyers who are gone. */
+/** Each census also sweeps this many rows, to remove buyers who have left. */
 const sweptRows = 8_192;
 
 export interface Presence {

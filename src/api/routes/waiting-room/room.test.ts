@@ -25,14 +25,14 @@ const opensAfterMs = 5_000;
 interface Habits {
   readonly buyers: number;
   readonly units: number;
-  /** The shares of those who leave before the opening, and who leave when they are admitted. */
+  /** The fractions of buyers who leave before the opening, and who leave when they are admitted. */
   readonly early?: number;
   readonly late?: number;
   /** The time from admission to order, during which the buyer does not poll. */
   readonly choosingMs?: number;
   /** When the leader's estimates are lost, together with the first front-end. */
   readonly hostDiesMs?: number;
-  /** Requests are delayed more and more, up to this. */
+  /** The delay of requests grows until it reaches this value. */
   readonly backlogMs?: number;
   /** The start and end of a period in which no front-end runs. */
   readonly outageMs?: readonly [number, number];
@@ -163,17 +163,17 @@ test("the sale does not stall when most of the queue has left, before or after b
   assert.ok(seconds < 420 && admitted < 450, `${seconds} s, ${admitted} admitted`);
 });
 
-test("buyers who take their time to choose are not joined by others", () => {
+test("no extra buyers are admitted while admitted buyers are still choosing", () => {
   assert.equal(play({ buyers: 300, units: 100, choosingMs: 50_000 }).admitted, 100);
 });
 
-test("when a host dies with the leader, the next one waits for that front-end's buyers instead of passing them", () => {
+test("when the leader and a front-end die together, the new leader does not skip that front-end's buyers", () => {
   const { admitted, seconds } = play({ buyers: 600, units: 100, hostDiesMs: 4_500 });
   assert.equal(admitted, 100);
   assert.ok(seconds > 30 && seconds < 45, `${seconds} s`);
 });
 
-test("buyers are not taken for gone and passed while an overloaded market answers all of them late", () => {
+test("buyers are not skipped as absent while an overloaded market answers all of them late", () => {
   const { admitted } = play({ buyers: 1_500, units: 100, late: 0.3, backlogMs: 20_000 });
   assert.ok(admitted < 180, `${admitted} admitted`);
 });
@@ -206,7 +206,7 @@ test("an overdue buyer is counted while polls wait at the front-end, for up to t
   assert.equal(countedAt(700_000, 500), 0);
 });
 
-test("after an outage of all front-ends, the first who return do not move the threshold past the others", () => {
+test("after an outage of all front-ends, the first buyers to return do not cause the others to be skipped", () => {
   assert.equal(play({ buyers: 600, units: 100, outageMs: [4_500, 50_000] }).admitted, 100);
 });
 
@@ -215,7 +215,7 @@ test("buyers who come in one second of an open sale are all counted before any i
     assert.equal(play({ buyers: 600, units: 100, burstMs }).admitted, 100);
 });
 
-test("ever more buyers are admitted for a last unit that few want", () => {
+test("admissions speed up when admitted buyers keep declining the last unit", () => {
   const { seconds } = play({ buyers: 300, units: 100, declining: 100 });
   assert.ok(seconds < 660, `${seconds} s`);
 });
@@ -223,8 +223,8 @@ test("ever more buyers are admitted for a last unit that few want", () => {
 /** A few hundred buyers get the pauses of a large crowd. The barriers ignore the stock, as if it had come after them. */
 const crowded = { barrierTicksMax: 300, farPollsPerTick: 0.5, unbarredPerUnit: 0, unbarredPerTick: 0.5 };
 
-test("long pauses change nobody's turn, also if processes die or a client asks sooner", () => {
-  // They come just before the leader plans barriers, and too late to be admitted before that.
+test("long polling pauses do not change the admission order, even if processes die or a client polls early", () => {
+  // The buyers arrive just before the leader plans barriers, and too late to be admitted before that.
   const sale = { buyers: 300, units: 240, burstMs: 8_000 };
   const namesOf = ({ winners }: ReturnType<typeof play>) => winners.map(({ name }) => name).sort();
   const expected = namesOf(play(sale));
@@ -244,14 +244,14 @@ test("long pauses change nobody's turn, also if processes die or a client asks s
   }
 });
 
-test("a crowd that pauses through the opening is back before anybody is admitted", () => {
+test("nobody is admitted until the buyers who were told to pause past the opening have returned", () => {
   const rules = { barrierEveryTicks: 2, earlyPollsPerTick: 0.5 };
   const { pauses, admitted, skipped, seconds } = play({ buyers: 300, units: 100, rules, hostDiesMs: 9_000 });
   assert.ok(pauses.some((pause) => pause > 150) && seconds < 620, `${seconds} s`);
   assert.deepEqual([admitted, skipped.length], [100, 0]);
 });
 
-test("a step that was decided before a barrier does not pass it, and neither a later barrier nor a restore lifts it", () => {
+test("an admission barrier holds against a step decided earlier, a later barrier and a restore", () => {
   const shop = openShop();
   const { market } = shop;
   const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
@@ -274,7 +274,7 @@ test("a step that was decided before a barrier does not pass it, and neither a l
   assert.deepEqual(restored?.barriers, [{ rank: 0, until: market.ticks + 600 }]);
 });
 
-test("a sale that is sold out lets go of its waiting list although a front-end's reports are missing", () => {
+test("a sold-out sale stops blocking the waiting list, even if a front-end's reports are missing", () => {
   const { market } = openShop();
   const run = (...commands: Parameters<typeof apply>[1]["commands"]) =>
     apply(market, { at: start, commands }, new StoredRowCache(schema));

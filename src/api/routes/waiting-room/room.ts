@@ -16,7 +16,7 @@ import { pauseBeforeOpening, pauseInQueue } from "./pauses.ts";
 import { type Presence, PresenceTable } from "./presence-table.ts";
 import { issueTicket, lotsOf, seedOf, type Ticket } from "./ticket.ts";
 
-/** A buyer counts as gone who is late by this and by half of the pause. A long pause counts like the longest short one. */
+/** A buyer counts as gone when overdue by this plus half of their pause. A long pause is counted as the longest short pause. */
 const graceSeconds = 3;
 /** The number of returning buyers from which the room estimates how late all buyers are. */
 const returnsMeasured = 100;
@@ -39,16 +39,19 @@ export interface Place {
 }
 
 export class Room {
-  /** Tells the leader this room's reports from others, also from those of an earlier process. */
+  /** Lets the leader distinguish this room's reports from those of other rooms, including rooms of an earlier process. */
   readonly id = randomInt(2 ** 32);
   view: SaleView;
-  /** When the view came, by the monotonic clock. */
+  /** When the leader's view of the sale arrived, by the monotonic clock. */
   heardMs: number;
   /** When the view was requested. It is no older than that. */
   #askedMs: number;
   readonly #keys: RouteContext["idempotencyKeys"];
   readonly #lotOf: (customer: string) => number;
-  /** The market's time less the monotonic clock. A view's time is up to a tick old, so the highest is the best. */
+  /**
+   * The market's time minus the monotonic clock. A view's time lags by up to a tick, so the highest offset seen is the
+   * most accurate.
+   */
   #offsetMs: number;
   readonly #present = new PresenceTable(this.id);
   /** Under overload every request is delayed. Buyers who are only as late as all others have not left. */
@@ -82,7 +85,10 @@ export class Room {
     return this.#present.takeCensus(nowMs - this.#commonDelayMs, missedBelow(sale, ticks), thresholdOf(sale));
   }
 
-  /** `customer`: from `customerKey`. `ticket`: theirs, if they have brought one. */
+  /**
+   * Handles one poll by a buyer. `customer` comes from `customerKey`, and `ticket` is the ticket that the buyer sent,
+   * if any.
+   */
   visit(customer: string, ticket: Ticket | undefined, nowMs: number): Place {
     const { sale, ticks, available, held, census } = this.view;
     const time = nowMs + this.#offsetMs;
@@ -123,7 +129,7 @@ export class Room {
       this.#remember(lot, place, this.#pausing(rank, retryIn, nowMs), nowMs);
       return { ticket: issued, status, retryIn, sale: state, available, held, rank, place };
     }
-    // A shop may stop asking while its buyer chooses.
+    // A shop may stop polling while its admitted buyer is choosing items.
     const choosing = sale.unitsPerBuyer === undefined ? sale.admissionSeconds / 2 : sale.admissionSeconds;
     const untilMs = nowMs + 1_000 * Math.max(2 + graceSeconds, isSoldOut ? 0 : choosing);
     this.#remember(lot, place, { rank, dueMs: Number.POSITIVE_INFINITY, untilMs }, nowMs);
@@ -154,7 +160,7 @@ export class Room {
     this.#delaysMs = [];
   }
 
-  /** A customer with several tickets counts with the best that is in use. */
+  /** Records a buyer as present. A customer with several tickets is counted at the best rank that is in use. */
   #remember(lot: number, place: number, presence: Presence, nowMs: number): void {
     const known = this.#present.get(lot);
     if (known !== undefined) this.#noteReturn(nowMs - known.dueMs);

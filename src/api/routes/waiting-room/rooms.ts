@@ -1,4 +1,7 @@
-/** A front-end's waiting rooms. Each is opened by its first buyer, and then exchanges a report for the sale's state with the leader. */
+/**
+ * A front-end's waiting rooms. A room opens with its first buyer. It then sends reports to the leader, which replies
+ * with the sale's state.
+ */
 
 import { foldName } from "../../../market/values/names.ts";
 import type { Background, FeatureSample } from "../../http/feature-api.ts";
@@ -92,7 +95,7 @@ export class Rooms implements Background {
         slot.room = typeof found === "object" && view?.sale.state !== "ended" ? found : undefined;
       slot.isAsking = false;
       for (const then of waiting) then(found);
-      // Those who came meanwhile may know of a sale that this read was too early for.
+      // Requests that arrived during the read may concern a sale that was created after it.
       if (slot.room !== undefined) for (const then of slot.waiting.splice(0)) then(slot.room);
       else if (slot.waiting.length > 0) this.#ask(name, slot, now());
       else this.#slots.delete(name);

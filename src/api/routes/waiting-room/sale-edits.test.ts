@@ -76,7 +76,7 @@ test("no edit takes an item out of its sale, or puts it into two", async (t) => 
   assert.deepEqual((await ok("GET /sales/a")).items, ["Boar"]);
 });
 
-test("a variant leaves its product only if it escapes no limit", async (t) => {
+test("a variant cannot leave its product if it would escape a limit by doing so", async (t) => {
   const { ok, add, why } = await shopOf(t);
   for (const name of ["A1", "A2", "A3"]) await add(name, { quantity: 2, product: "A" });
   await ok("PATCH /product-groups/A", { maxPerCustomer: 1 });
@@ -86,7 +86,7 @@ test("a variant leaves its product only if it escapes no limit", async (t) => {
   assert.equal(await why("PATCH /stocks/A2", { product: null, maxPerCustomer: 1 }), "loses-terms");
 });
 
-test("a quota cannot be linked while units are held that it would not count", async (t) => {
+test("an item cannot start using a shared stock while it has held units that the stock would not count", async (t) => {
   const { ok, add, why } = await shopOf(t);
   await add("Hall", { quantity: 10 });
   await add("Adult", { quantity: 50 });
@@ -99,7 +99,7 @@ test("a quota cannot be linked while units are held that it would not count", as
   assert.equal(await why("PATCH /stocks/Adult", { uses: [{ name: "Hall", units: 2 }] }), "held");
 });
 
-test("a sale has available what can be bought, through quotas and in any order of its items", async (t) => {
+test("a sale's available units account for shared stocks, regardless of the order of its items", async (t) => {
   const { ok, add } = await shopOf(t);
   await add("Hall", { quantity: 5, retired: true });
   await add("Family", { uses: [{ name: "Hall", units: 4 }] });
@@ -114,7 +114,7 @@ test("a sale has available what can be bought, through quotas and in any order o
   assert.equal((await ok("POST /sales/drop/queue", { customer: "ann" })).status, "sold-out");
 });
 
-test("a postponed sale keeps its places, and admits nobody before the new opening", async (t) => {
+test("a postponed sale keeps the buyers' places in the queue, and admits nobody before the new opening", async (t) => {
   const { ok, refused, why, world } = await shopOf(t);
   await ok("POST /sales", { name: "drop", items: ["FishCo"], opensAt: "2026-01-01T00:01:00Z" });
   const { ticket } = await ok("POST /sales/drop/queue", { customer: "ann" });

@@ -33,7 +33,7 @@ async function saleOf(t: TestContext, sale: object = { items: ["Rare"] }) {
 }
 
 describe("a sale", { concurrency: true }, () => {
-  test("lets nobody but an administrator take its units without a ticket, in any way", async (t) => {
+  test("requires a ticket for every way of taking its units, except from an administrator", async (t) => {
     const { ok, why, send, world, quantities } = await saleOf(t);
     const [admin, web] = [await addKey(world, "admin"), await addKey(world, "checkout")];
     const { id } = await ok("POST /holds", { name: "Other", quantity: 1 });
@@ -50,7 +50,7 @@ describe("a sale", { concurrency: true }, () => {
     await ok("POST /orders", rare);
   });
 
-  test("gives an early buyer the rank that its published seed says, however often they ask", async (t) => {
+  test("ranks an early buyer according to the published seed, however often the buyer polls", async (t) => {
     const { ok, visit, waitFor, created, why, world } = await saleOf(t, {
       items: ["Rare"],
       opensAt: "2026-01-01T00:01:00Z",
@@ -81,7 +81,7 @@ describe("a sale", { concurrency: true }, () => {
     assert.ok((await visit({ customer: "bob" })).rank >= 2 ** 28);
   });
 
-  test("says how long a pausing crowd delays its admissions, also if the opening is moved forward", async (t) => {
+  test("reports how long admissions wait for pausing buyers, even if the opening is moved earlier", async (t) => {
     const { ok, visit, beCounted, world } = await saleOf(t, {
       items: ["Rare"],
       opensAt: "2100-01-01T00:00:00Z",
@@ -95,7 +95,7 @@ describe("a sale", { concurrency: true }, () => {
     assert.partialDeepStrictEqual(await ok("GET /sales/drop"), { status: "open", admitted: 0, admitsIn: 60 });
   });
 
-  test("admits a customer once, and a refusal spends nothing", async (t) => {
+  test("admits a customer for one purchase, and a refused order does not use up the admission", async (t) => {
     const { ok, refused, waitFor, why, world } = await saleOf(t, { products: ["shoe"] });
     const { ticket } = await waitFor("admitted", { customer: "ann" });
     const order = { name: "Rare", quantity: 1, customer: "ann", ticket };
@@ -115,7 +115,7 @@ describe("a sale", { concurrency: true }, () => {
     assert.equal((await ok("POST /sales/drop/end")).buyers, 1);
   });
 
-  test("sends who has missed their admission to the end, and says when all is held and when it is gone", async (t) => {
+  test("moves a buyer who missed their admission to the back, and reports when all units are held or sold", async (t) => {
     const { ok, waitFor, visit, why, world } = await saleOf(t);
     const first = await waitFor("admitted", { customer: "ann" });
     const { id } = await ok("POST /holds", { name: "Rare", quantity: 2 }, local);
@@ -131,7 +131,7 @@ describe("a sale", { concurrency: true }, () => {
     await waitFor("sold-out", { ticket });
   });
 
-  test("admits nobody during a pause, and keeps freed units from the waiting list while its buyers need them", async (t) => {
+  test("admits nobody while paused, and withholds freed units from the waiting list while its buyers need them", async (t) => {
     const { ok, waitFor, visit, beCounted, world, quantities } = await saleOf(t);
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 2 }, local);
     const entry = await ok("POST /waiting-list", { name: "Rare", customer: "bob", quantity: 2 });
@@ -151,7 +151,7 @@ describe("a sale", { concurrency: true }, () => {
     await ok("POST /orders", { name: "Rare", quantity: 1, customer: "ann", ticket: place.ticket });
   });
 
-  test("of a quota admits buyers for its users, and one of an item that comes later is not sold out", async (t) => {
+  test("of a shared stock admits buyers for the items that use it, and is not sold out before its item is available", async (t) => {
     const { ok, waitFor, add, why } = await saleOf(t);
     await ok("PATCH /stocks/Rare", { retired: true });
     const { ticket } = await waitFor("admitted", { customer: "ann" });
@@ -165,7 +165,7 @@ describe("a sale", { concurrency: true }, () => {
     );
   });
 
-  test("that is sold out leaves a declined offer to the next on the waiting list", async (t) => {
+  test("that is sold out lets a declined offer pass to the next customer on the waiting list", async (t) => {
     const { ok, waitFor, visit, beCounted, world } = await saleOf(t);
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 2 }, local);
     const join = (customer: string) => ok("POST /waiting-list", { name: "Rare", quantity: 2, customer });
@@ -180,7 +180,7 @@ describe("a sale", { concurrency: true }, () => {
     assert.equal((await ok(`GET /waiting-list/${second.id}`)).status, "offered");
   });
 
-  test("has a name and items of its own while it runs", async (t) => {
+  test("shares neither its name nor its items with another running sale", async (t) => {
     const { ok, refused, send } = await saleOf(t);
     await refused("sale-exists", "POST /sales", { name: "Drop", items: ["Other"] });
     await refused("sale-overlaps", "POST /sales", { name: "next", products: ["Shoe"] });

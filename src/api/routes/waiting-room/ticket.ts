@@ -38,7 +38,7 @@ export const forged = problem(
   "This market has not issued the ticket. Send it exactly as it came from the sale's queue, or join the queue without one.",
 );
 
-/** It stays secret until the sale has opened. */
+/** Derives the seed of a sale's draw. The seed stays secret until the sale has opened. */
 export const seedOf = (keys: Keys, nonce: Hash128): string =>
   keys.secretFor(`sale:${formatHash(nonce)}`).toString("hex");
 
@@ -68,7 +68,7 @@ export interface Ticket extends Omit<Admission, "lot"> {
 /** Nearly all tickets are of the same sale, so its nonce is parsed once. */
 let lastNonce = { text: "", sale: parseHash("") };
 
-/** Undefined if the market has not issued it. */
+/** Verifies and parses a ticket. Returns undefined if this market did not issue it. */
 export function readTicket(keys: Keys, text: string): Ticket | undefined {
   const end = text.lastIndexOf(".");
   if (!isSameSignature(text.slice(end + 1), signatureOf(keys, text.slice(0, end)))) return undefined;
@@ -80,7 +80,7 @@ export function readTicket(keys: Keys, text: string): Ticket | undefined {
   );
 }
 
-/** The request with what its ticket says. Whether that admits it is for the market's rules to decide. */
+/** Adds the content of the ticket to a request. The market's rules decide whether the ticket admits the buyer. */
 export function withAdmission<T extends object>(
   { idempotencyKeys: keys, replicas }: Pick<RouteContext, "idempotencyKeys" | "replicas">,
   request: Ticketed<T>,

@@ -106,7 +106,7 @@ function queueFor(units: number, buyers: number, unitsPerBuyer: number | undefin
   };
 }
 
-test("of four buyers who each want two of four units, the first in line loses only without the limit", () => {
+test("when four buyers each want two of four units, unitsPerBuyer ensures that the first in line gets theirs", () => {
   const outcomes = [undefined, 2].map((unitsPerBuyer) => {
     const { wait, buy } = queueFor(4, 4, unitsPerBuyer);
     return [wait(8), [3, 2, 1, 0].filter((buyer) => buy(buyer, 2) === "placed")];
@@ -117,18 +117,18 @@ test("of four buyers who each want two of four units, the first in line loses on
   ]);
 });
 
-test("units are kept for a hold while it can grow, and a remainder goes to one buyer", () => {
+test("units stay reserved for a hold while it can grow, and leftover units admit one buyer", () => {
   const { wait, hold, buy } = queueFor(3, 5, 2);
   assert.deepEqual([wait(8), hold(0, 1), wait(5)], [1, "hold", 1]);
   assert.deepEqual([wait(admissionSeconds), buy(1, 1), wait(5)], [2, "placed", 3]);
 });
 
-test("buyers are paced for the largest pack of a quota, inside or outside the sale", () => {
+test("admissions are paced for the largest pack that uses a shared stock, even a pack outside the sale", () => {
   assert.equal(queueFor(8, 9, 2, ["Single", "Pair"]).wait(8), 2);
   assert.equal(queueFor(8, 9, 2, ["LP", "Pair"]).wait(8), 4);
 });
 
-test("whenever buyers act and leaders change, nobody takes a unit that a better, unexpired admission wants", () => {
+test("no buyer takes a unit that a better-ranked admitted buyer wants, despite random timing and leader changes", () => {
   for (let seed = 1; seed <= byDepth(20, 40, 1_000); seed++) {
     const random = seededRandom(seed);
     const limit = integerBetween(random, 1, 4);
@@ -152,7 +152,7 @@ test("whenever buyers act and leaders change, nobody takes a unit that a better,
   }
 });
 
-test("paced by the scarcest item, nobody takes a unit of any item that a better, unexpired admission wants", () => {
+test("with scarcest pacing, no buyer takes a unit of any item that a better-ranked admitted buyer wants", () => {
   const offers = [
     ["LP", "LP", 1],
     ["Pair", "LP", 2],
@@ -194,7 +194,7 @@ test("a leftover unit admits one buyer at a time, until it is sold or the pacing
   }
 });
 
-test("the scarcest item is kept while a hold can swap to it, and goes to the next in line when its hold expires", () => {
+test("the scarcest item stays reserved while a hold can swap to it, and goes to the next in line when its hold expires", () => {
   const { wait, hold, swap, buy, pace } = queueFor(2, 30, 2, ["LP", "CD"]);
   pace("scarcest");
   assert.deepEqual([wait(8), hold(0, 2, "CD"), wait(5), wait(admissionSeconds)], [1, "hold", 1, 2]);
@@ -202,13 +202,13 @@ test("the scarcest item is kept while a hold can swap to it, and goes to the nex
   assert.deepEqual([wait(590), wait(15), buy(2, 2)], [2, 3, "placed"]);
 });
 
-test("paced by the scarcest item, a hold can still shrink after its admission", () => {
+test("with scarcest pacing, a hold can still shrink after its admission has ended", () => {
   const { wait, hold, swap, pace } = queueFor(2, 30, 2, ["LP", "CD"]);
   pace("scarcest");
   assert.deepEqual([wait(8), hold(0, 2), wait(admissionSeconds + 5), swap(0, 1)], [1, "hold", 1, "hold"]);
 });
 
-test("a pacing is set at creation or later, and the strict one needs units per buyer", async (t) => {
+test("pacing can be set at creation or later, and scarcest pacing requires unitsPerBuyer", async (t) => {
   const { ok, refused } = await shopFor(t);
   const [sale, strict] = [{ name: "drop", items: ["FishCo"] }, { pacing: "scarcest" }];
   await refused("no-units-per-buyer", "POST /sales", { ...sale, ...strict });
@@ -223,7 +223,7 @@ test("a pacing is set at creation or later, and the strict one needs units per b
   assert.equal((await ok("GET /sales/drop")).pacing, "total");
 });
 
-test("an admission takes no more than the limit, by an order, a pack, a growing hold or an exchange", async (t) => {
+test("an admitted buyer cannot exceed unitsPerBuyer through an order, a pack, a growing hold or an exchange", async (t) => {
   const { ok, add, refused } = await shopFor(t);
   await add("LP", { quantity: 30 });
   await add("Pair", { uses: [{ name: "LP", units: 2 }] });
@@ -247,7 +247,7 @@ test("an admission takes no more than the limit, by an order, a pack, a growing 
   await ok("POST /orders", linesOf({ LP: 5 }), local);
 });
 
-test("with the market's default, a sale gets its items' limit, or else the default, and enough for its largest bundle", async (t) => {
+test("if the market has a default unitsPerBuyer, a new sale uses its items' limit or that default, raised to fit its largest bundle", async (t) => {
   const { ok, add } = await shopFor(t);
   await add("LP", { quantity: 9, maxPerOrder: 5, maxPerCustomer: 3 });
   await add("Family", { uses: [{ name: "BoarCo", units: 4 }] });

@@ -35,7 +35,7 @@ test("a sale is reported if its items are hidden, it has no limit, or a bundle e
   assert.deepEqual(kindsOf(await ok("GET /sale-warnings")), ["bundle-too-large"]);
 });
 
-test("the client is told of a sale whose scarcest item can go to a later buyer, or slows it down", async (t) => {
+test("a sale is reported if its scarcest item can go to a later buyer, or slows down admissions", async (t) => {
   const { ok, add, world } = await shopFor(t);
   const client = new BazaarClient({ url: world.url });
   t.after(() => client.close());

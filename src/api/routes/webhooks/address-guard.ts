@@ -14,13 +14,16 @@ export type AllowsAddress = (address: string) => boolean;
 /** A service of Azure that only its virtual machines reach. It is in no registry. */
 const azureHost = "168.63.129.16";
 
-/** All that IANA assigns at present. */
+/** The only IPv6 range from which IANA currently assigns global addresses. */
 const globalUnicast = ipaddr.IPv6.parseCIDR("2000::/3");
 
 /** NAT64 (RFC 6052): the last 32 bits are an IPv4 address, to which a gateway translates. */
 const nat64 = ipaddr.IPv6.parseCIDR("64:ff9b::/96");
 
-/** The address that a connection ends at. Undefined for one with a zone, such as fe80::1%eth0, which belongs to one link. */
+/**
+ * Parses the address that a connection would really reach. Undefined for an address with a zone, such as fe80::1%eth0,
+ * which belongs to one link.
+ */
 function parse(address: string): ipaddr.IPv4 | ipaddr.IPv6 | undefined {
   // The library would also read forms such as 0x7f.1, which sockets take for names.
   if (isIP(address) === 0 || address.includes("%")) return undefined;
@@ -52,7 +55,10 @@ function machineAddresses(): readonly string[] {
  */
 const sitePrefixBits = 48;
 
-/** `own`: the addresses of this machine, as `address/bits`. If the system does not tell them, no address is allowed. */
+/**
+ * Allows public addresses other than this machine's, which `own` lists as `address/bits`. If they cannot be listed,
+ * nothing is allowed.
+ */
 export function allowsPublicAddresses(own: () => readonly string[] = machineAddresses): AllowsAddress {
   return (address) => {
     if (!isPublicAddress(address)) return false;
@@ -65,7 +71,7 @@ export function allowsPublicAddresses(own: () => readonly string[] = machineAddr
   };
 }
 
-/** Neighbours in IPv6 count too: in a private network they have public addresses. */
+/** Whether the address is this machine's, or in its IPv6 network. Hosts in a private IPv6 network have public addresses. */
 function isOrAdjoins(address: string, own: string): boolean {
   const [host = "", length] = own.split("/");
   const [target, mine] = [parse(address), parse(host)];
@@ -82,7 +88,7 @@ export function hostOf({ hostname }: URL): string {
   return hostname.replace(/^\[(.*)\]$/, "$1");
 }
 
-/** Whether the URL contains an address that is not allowed. What a name stands for is found out when it is used. */
+/** Whether the URL's host is an IP address that is not allowed. Host names are checked later, when they are resolved. */
 export function namesRefusedAddress(url: URL, allows: AllowsAddress): boolean {
   const host = hostOf(url);
   return isIP(host) !== 0 && !allows(host);

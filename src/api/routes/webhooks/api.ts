@@ -64,7 +64,7 @@ const ofFailure = { error: string, failingSince: timestamp };
 const overlapEndsAt = describe("Until then, deliveries are also signed with the previous secret.", timestamp);
 const shown = named("Webhook", reply(facts, { ...ofFailure, overlapEndsAt }));
 
-/** Gives the URL in the form that the URL standard gives it. */
+/** Validates a webhook's URL, and normalises it according to the URL standard. */
 const address = field(
   {
     type: "string",

@@ -46,9 +46,9 @@ export interface DeliveriesHost {
 interface Running {
   readonly delivery: Delivery;
   readonly receiver: Receiver;
-  /** The attempts that the market knows about. */
+  /** The delivery attempts that have been reported to the market. */
   reported: Attempts;
-  /** The row with the latest rotation that was read. */
+  /** The webhook's row with the newest secret that has been read. */
   row: WebhookRow;
 }
 
@@ -134,11 +134,11 @@ export class Deliveries {
       if (hasCaughtUp && this.#host.replicas.isWorkIdle) {
         this.#wakeUp ??= Promise.withResolvers();
         await this.#wakeUp.promise;
-        // A follower may not have applied the change yet that the leader has reported.
+        // A follower may not yet have applied the change that the leader reported.
         if (!this.#host.replicas.isWorkIdle) return await this.#readLatest(after);
       }
       const page = await this.#readPage(after, webhookLimits.page, after);
-      // The rows begin with their number.
+      // The encoded rows begin with their count.
       hasCaughtUp = page?.rows[0] === 0;
       return page;
     };
@@ -180,7 +180,7 @@ export class Deliveries {
     }
   }
 
-  /** Reports news, and from time to time that this front-end is still there. */
+  /** Reports new delivery results to the market, and periodically renews this front-end's claims. */
   async #report(claims: readonly WebhookReport[]): Promise<void> {
     const nowMs = this.#host.now();
     const renews = nowMs >= this.#nextRenewalMs;
@@ -194,14 +194,14 @@ export class Deliveries {
     if (reports.length > 0 && !(await this.#submit(reports))) return;
     for (const { running, attempts, report } of sent) {
       running.reported = attempts;
-      // Its loop has ended. A webhook that is resumed needs a new delivery.
+      // The delivery's loop has ended. A webhook that is resumed needs a new delivery.
       if (report.isFinal) this.#fail(running.delivery);
     }
     if (renews) this.#nextRenewalMs = nowMs + webhookLimits.renewMs;
     if (claims.length > 0) [this.#nextRoundMs, this.#nextRenewalMs] = [nowMs, nowMs];
   }
 
-  /** The receiver wants no more changes, and the market knows. */
+  /** Ends a delivery whose receiver wants no more changes, after the market has recorded that. */
   #fail({ webhook, error = "" }: Delivery): void {
     if (!this.#running.has(webhook)) return;
     this.#failed++;
@@ -261,7 +261,7 @@ export class Deliveries {
     this.#running.set(webhook, running);
     delivery.run().catch((error: unknown) => {
       if (this.#running.get(webhook)?.delivery !== delivery) return;
-      // The next round begins again, because the claim remains.
+      // This front-end keeps its claim, so the next round restarts the delivery.
       delivery.counts.failed++;
       emit({ kind: "webhook-failing", webhook, error: `unexpected error: ${String(error)}` });
       this.#end(webhook);

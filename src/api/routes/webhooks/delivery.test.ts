@@ -69,7 +69,7 @@ async function deliverWithFailovers(market: FakeMarket, random: Random, until: n
       if (random() < 0.05)
         committed = position(Math.max(committed, delivery.report(noAttempts, false).delivered));
       if (random() > 0.02) continue;
-      // It is killed, without a last report. Its request may still arrive.
+      // The delivery is killed without a final report. Its request in flight may still arrive.
       delivery.stop();
       running.delete(delivery);
     }
@@ -79,7 +79,7 @@ async function deliverWithFailovers(market: FakeMarket, random: Random, until: n
   return received;
 }
 
-test("whatever fails, the first arrivals of all changes are in order and without gaps", async (t) => {
+test("despite failures, the receiver gets all changes in order and without gaps, apart from duplicates", async (t) => {
   const market = tradedMarket();
   const { rows } = market.rows({ ...everything, after: 0 });
   const expected = Array.from(renderChanges(renderer, rows), ({ id }) => id);
@@ -111,7 +111,7 @@ function deliveryOf(market: FakeMarket, host: Pick<DeliveryHost, "post" | "wallC
   });
 }
 
-test("a failure is reported once, so that a later report cannot undo resume", async () => {
+test("a failure is reported once, so that a later report cannot undo an operator's resume", async () => {
   let posts = 0;
   const post = async (): Promise<Attempt> => (++posts === 1 ? { kind: "delivered" } : failed);
   const delivery = deliveryOf(tradedMarket(), { post, wallClock: () => 0 });
@@ -125,7 +125,7 @@ test("a failure is reported once, so that a later report cannot undo resume", as
   await ended;
 });
 
-test("the lag stays between pages, and ends when there are no more changes", async () => {
+test("the reported delivery lag persists between pages, and drops to zero when no changes remain", async () => {
   const lags: number[] = [];
   const post = async (): Promise<Attempt> => ({ kind: "delivered" });
   const host = { post, wallClock: () => Number.MAX_SAFE_INTEGER };

@@ -33,7 +33,7 @@ export interface DeliveryHost {
   /** The first changes after this position, from a state that includes every change acknowledged before the call. */
   readLatest(after: Position): Promise<ChangePage | undefined>;
   post(message: Message): Promise<Attempt>;
-  /** An attempt failed, after one that succeeded. */
+  /** Called when an attempt fails after a successful one. */
   onFailing(error: string): void;
   onRecovered(): void;
   readonly random: Random;
@@ -90,7 +90,7 @@ export class Delivery {
     return this.counts.delivered !== delivered || this.counts.failed !== failed;
   }
 
-  /** Says only what is new since the last report: repeating an old failure would undo that an operator has resumed it. */
+  /** Reports only what is new since the last report. Repeating an old failure would undo an operator's resume. */
   report(last: Attempts, releases: boolean): WebhookReport {
     const accepted = this.counts.delivered > last.delivered;
     const common = { webhook: this.webhook, delivered: this.#delivered, accepted, isFinal: false, releases };
@@ -99,7 +99,7 @@ export class Delivery {
     return { ...common, error, isFinal: isGone };
   }
 
-  /** Resolves when it is stopped, or the receiver wants no more changes. */
+  /** Resolves when the delivery is stopped, or the receiver wants no more changes. */
   async run(): Promise<void> {
     while (!this.#stopped) {
       const page = await this.#host.readPage(this.#delivered);
@@ -142,7 +142,7 @@ export class Delivery {
     return last !== undefined;
   }
 
-  /** Returns when the receiver has the change, or this is stopped. */
+  /** Returns when the receiver has the change, or the delivery is stopped. */
   async #deliver(rendered: RenderedChange): Promise<void> {
     const { post, now, random, onFailing, onRecovered } = this.#host;
     while (!this.#stopped) {
@@ -170,7 +170,7 @@ export class Delivery {
     }
   }
 
-  /** The change as it is now. Undefined if no replica answers. */
+  /** Rereads a change, because its customer may have been erased. Undefined if no replica answers. */
   async #readAgain({ id, row }: RenderedChange): Promise<RenderedChange | undefined> {
     const { readLatest, renderer, now } = this.#host;
     if (now() >= this.#fresh.untilMs || !this.#fresh.changes.has(id)) {

@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 const page = new URL("../../../../docs/webhooks.md", import.meta.url);
 
 export interface ReceiverExample {
-  /** What it has printed: the id of each new change. */
+  /** The receiver's output: the id of each new change. */
   readonly lines: readonly string[];
 }
 

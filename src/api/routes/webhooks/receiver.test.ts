@@ -18,7 +18,7 @@ import { allowsAllAddresses, isPublicAddress } from "./address-guard.ts";
 import type { ConnectionOptions } from "./allowed-connection.ts";
 import { Receiver } from "./receiver.ts";
 
-/** Every name stands for these addresses. */
+/** A DNS lookup that resolves every name to these addresses. */
 const resolvesTo =
   (...addresses: readonly string[]): LookupFunction =>
   (_, __, then) =>
@@ -44,7 +44,7 @@ function receiverFor(t: TestContext, url: string, options: ConnectionOptions = a
   return receiver;
 }
 
-/** A server that answers with `answer`, and a receiver of its own. */
+/** Starts a server that replies with `answer`, and creates a `Receiver` for it. */
 async function served(t: TestContext, answer: RequestListener, path = "/"): Promise<Receiver> {
   const port = await listen(t, createServer(answer));
   return receiverFor(t, `http://shop.example:${port}${path}`);
@@ -61,7 +61,7 @@ const failure = (error: string, more: object = {}): object => ({
   ...more,
 });
 
-test("sends the body and headers, and keeps the connection", async (t) => {
+test("a delivery sends its body and headers, and keeps the connection open", async (t) => {
   const seen: unknown[] = [];
   const sockets = new Set<unknown>();
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -106,7 +106,7 @@ test("a long reply is not read to its end", async (t) => {
   assert.deepEqual(await receiver.post("{}", {}), { kind: "delivered" });
 });
 
-test("a kept connection that the receiver has closed is replaced", async (t) => {
+test("a keep-alive connection that the receiver has closed is replaced", async (t) => {
   let requests = 0;
   const receiver = await served(t, (request, response) => {
     requests++;
@@ -118,7 +118,7 @@ test("a kept connection that the receiver has closed is replaced", async (t) => 
   assert.equal(requests, 3);
 });
 
-test("without a server the attempt fails, and closing ends a request", async (t) => {
+test("an attempt fails if no server listens, and close() aborts a request in flight", async (t) => {
   const server = createServer();
   const port = await listen(t, server);
   const unanswered = receiverFor(t, `http://127.0.0.1:${port}`);
@@ -173,7 +173,7 @@ test("nothing connects to an address that is not allowed", async (t) => {
     assert.deepEqual(await receiver.post("{}", {}), notAllowed, host);
   }
   assert.equal(connections, 0);
-  // The address of the connection counts, whatever was allowed before.
+  // The open connection's address is checked again, even if the lookup allowed it.
   let asked = 0;
   const changing = { allows: () => ++asked === 1, lookup: resolvesTo("127.0.0.1") };
   const closed = new Promise((resolve) =>

@@ -15,11 +15,11 @@ export type Attempt =
   | { readonly kind: "delivered" }
   | {
       readonly kind: "failed";
-      /** Short, because it is stored. */
+      /** The error message. It is short, because the market stores it. */
       readonly error: string;
       /** The receiver wants no more requests. */
       readonly isGone: boolean;
-      /** The receiver asks to be left alone for so long. */
+      /** The delay that the receiver requested with `Retry-After`. */
       readonly retryAfterMs: number;
     };
 
@@ -50,7 +50,7 @@ export class Receiver {
       connecting = openAllowedConnection(this.#url, this.#options, (error, connection) => {
         // The next attempt may have begun.
         if (this.#connecting === connecting) this.#connecting = undefined;
-        // The declared type has no connection-less form, but Node calls it like this itself.
+        // The callback's type requires a connection, but Node itself omits it on errors.
         opened?.(error, connection as Socket);
       });
       this.#connecting = connecting;
@@ -81,7 +81,7 @@ export class Receiver {
     const { promise, resolve } = Promise.withResolvers<Attempt | "connection-was-stale">();
     const { pathname, search, host } = this.#url;
     const sent = request({
-      // The agent makes the connections. These two only name the one that is kept.
+      // The agent opens the connections. `host` and `port` only serve as the key of the keep-alive connection.
       host: this.#url.hostname,
       port: this.#url.port,
       agent: this.#agent,

@@ -4,8 +4,8 @@ import { position } from "../../../lib/units.ts";
 import { IdempotencyKeys } from "../../http/writes/idempotency-keys.ts";
 import { sign, signingSecrets, webhookSecret } from "./signature.ts";
 
-test("signs like the specification's own library", () => {
-  // libraries/javascript/src/webhook.test.ts, "sign function works".
+test("signatures match those of the Standard Webhooks reference library", () => {
+  // The test vector of Standard Webhooks, from "sign function works" in libraries/javascript/src/webhook.test.ts.
   const secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
   const signature = sign(secret, "msg_p5jXN8AQM9LWM0D4loKWxJek", 1_614_265_330, '{"test": 2432232314}');
   assert.equal(signature, "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=");

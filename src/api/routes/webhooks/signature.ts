@@ -21,7 +21,7 @@ export function signingSecrets(webhook: WebhookRow, at: number): readonly Positi
   return overlaps ? [rotation.current, rotation.previous] : [currentSecret(webhook)];
 }
 
-/** The secret that the command at this position made, in the form that Standard Webhooks gives it. */
+/** Derives the secret created by the command at this position, in the Standard Webhooks format. */
 export function webhookSecret(keys: Pick<IdempotencyKeys, "secretFor">, made: Position): string {
   return `whsec_${keys.secretFor(`webhook:${made}`).toString("base64")}`;
 }

@@ -139,7 +139,7 @@ test("during an overlap, the documented receiver accepts deliveries with the pre
   await until("the change", () => receiver.lines.length > 0);
 });
 
-test("a receiver that is gone gets nothing until its webhook is resumed", async (t) => {
+test("a receiver that answered 410 Gone gets nothing until its webhook is resumed", async (t) => {
   const world = await worldFor(t, { allowsPrivateWebhooks: true });
   const ids: (string | undefined)[] = [];
   const server = createServer((request, response) => {
@@ -155,7 +155,7 @@ test("a receiver that is gone gets nothing until its webhook is resumed", async 
   assert.deepEqual([ids.length, (await listed(world))[0]?.status], [2, "failed"]);
   assert.match(await (await fetch(`${world.url}/metrics`)).text(), /bazaar_webhooks_failed\S* 1/);
   assert.equal((await world.post(`/webhooks/${id}/resume`, {})).status, 200);
-  // It is still gone. This time the operator resumes as soon as the market knows.
+  // The receiver is still gone. This time the operator resumes the webhook as soon as the market has recorded the failure.
   await until(
     "the next failure",
     () => ids.length === 3 && world.market.webhooks[0]?.failure?.isFinal === true,
@@ -186,7 +186,7 @@ for (const [status, what] of [
     const [follower] = world.replicas;
     assert.ok(follower !== undefined);
     await add(world, `http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
-    // They are on one page of changes.
+    // These orders are on one page of changes.
     const order = { ...fish, customer: "erased-ada", reference: "erased-basket" };
     await world.post("/orders/batch", { orders: [order, order, { ...fish, customer: "bob" }] });
     await until("the first attempt", () => first !== undefined);

@@ -1,10 +1,10 @@
-/** Collects what an import skips, shortens or reads otherwise than it is written, so that each cause is reported once. */
+/** Collects what an import skips, shortens or reinterprets, so that each cause is reported once. */
 
 /** Something that is imported, but perhaps not as its user meant it. */
 export interface FileWarning {
-  /** Absent: it concerns the whole file. */
+  /** Absent if the warning concerns the whole file. */
   readonly line?: number;
-  /** Complete sentences. */
+  /** The warning's text, in complete sentences. */
   readonly warning: string;
 }
 
@@ -24,7 +24,7 @@ export class FileNotes {
     if (++cause.count <= linesListed) cause.lines.push(line);
   }
 
-  /** One for each cause, at its first line. */
+  /** Returns one warning for each cause, with the first line on which it occurred. */
   warnings(): readonly FileWarning[] {
     return Array.from(this.#causes, ([sentence, { lines, count }]) => {
       const [line = 0, ...others] = lines;

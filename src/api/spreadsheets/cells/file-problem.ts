@@ -4,11 +4,11 @@ export interface FileProblem {
   readonly line?: number;
   /** Complete sentences: what is wrong, and what to do. */
   readonly problem: string;
-  /** If another choice of columns may mend it: the file's headings. */
+  /** The file's headings. They are included if choosing other columns may fix the problem. */
   readonly headings?: readonly string[];
 }
 
-/** The first 200, without those that are too long to be meant as one. */
+/** Returns the first 200 headings, without cells that are too long to be headings. */
 export const offeredHeadings = (headings: readonly string[]): readonly string[] =>
   headings.filter(({ length }) => length > 0 && length <= 100).slice(0, 200);
 

@@ -1,4 +1,4 @@
-/** Makes texts of files fit for items, whose texts are short and have one line. */
+/** Adapts a file's texts to an item's fields, which are short and have a single line. */
 import { invisibleCharacter } from "../../../market/values/invisible-characters.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 

@@ -2,7 +2,7 @@
  * Numbers as people and spreadsheets write them: `1,234.50`, `1.234,50`, `1 234,50`, `1'234.50`, `$17.99`, `1.8E+01`.
  *
  * Most numbers show by themselves whether a comma or a point separates their decimals. But `1,234` may be a thousand or
- * one and a bit. The other numbers of the file decide that. It is never guessed.
+ * the decimal 1.234. The other numbers of the file decide that. It is never guessed.
  */
 
 import { isCurrency } from "../../../market/definition/currency.ts";
@@ -55,14 +55,14 @@ const after = new RegExp(`(?<=\\d)\\s*${signs}\\.?$`, "u");
 interface Cell {
   /** Sign, digits, marks and exponent. */
   readonly number: string;
-  /** The sign or code beside it. */
+  /** The currency symbol or code beside the number. */
   readonly currency: string | undefined;
 }
 
 /** Removes what only decorates a number: spaces and apostrophes between thousands, and a currency. */
 export function undecorated(cell: string): Cell {
   const isPlain = /^[\x20-\x7e]*$/.test(cell);
-  // Raised digits may be cents or a footnote, and would become ordinary ones.
+  // Superscript digits may be cents or a footnote, and normalisation would turn them into ordinary digits.
   if (!isPlain && /\p{No}/u.test(cell)) return { number: cell, currency: undefined };
   // Normalisation also turns digits of full width into ordinary ones, and no-break spaces into spaces.
   const text = (isPlain ? cell : cell.normalize("NFKC")).trim().replace(/^\u2212/, "-");
@@ -77,7 +77,7 @@ export function undecorated(cell: string): Cell {
 
 const shape = /^([+-]?)(\d[\d.,]*|[.,]\d+)(?:E([+-]?\d{1,3}))?$/i;
 
-/** Which mark separates the decimals in this cell, if it tells. `either`: it has a mark that may be both. */
+/** Detects a cell's decimal mark. Returns `either` if the mark could separate decimals or thousands. */
 export function decimalMarkIn(cell: string): DecimalMark | "either" | undefined {
   const [, , body = "", exponent] = shape.exec(undecorated(cell).number) ?? [];
   return markOf(body, exponent);
@@ -108,7 +108,7 @@ function isNumber(body: string, mark: DecimalMark): boolean {
 }
 
 export interface NumberFormat {
-  /** Decides where a number does not show it. */
+  /** The decimal mark to assume for ambiguous numbers. */
   readonly mark: DecimalMark;
   /** The decimals that the number may have. Zeros beyond them do not count. */
   readonly decimals: number;
@@ -116,10 +116,7 @@ export interface NumberFormat {
   readonly currency?: string;
 }
 
-/**
- * The number, multiplied by 10^decimals and exact. Otherwise what is wrong with it, as the rest of a sentence that
- * begins with the cell.
- */
+/** Parses a number exactly, scaled by 10^decimals. On error, returns the rest of a message that begins with the cell's text. */
 export function readNumber(
   cell: string,
   { mark, decimals, currency: expected }: NumberFormat,
@@ -150,7 +147,7 @@ function currencyProblem(given: string, expected: string | undefined): string | 
   return mayMean(given, expected) ? undefined : `is not in ${expected}, the market's currency`;
 }
 
-/** Signs that formats of cells show, besides those that people type. */
+/** Currency symbols that appear in cell formats, in addition to those that people type. */
 const formatSigns: Readonly<Record<string, string>> = {
   ...{ US$: "USD", R$: "BRL", A$: "AUD", CA$: "CAD", HK$: "HKD", NT$: "TWD", NZ$: "NZD", MX$: "MXN" },
   ...{ 円: "JPY", "JP¥": "JPY", "CN¥": "CNY", 원: "KRW", R: "ZAR", Rp: "IDR", RM: "MYR" },
@@ -170,8 +167,8 @@ export function mayMean(sign: string, currency: string): boolean {
 }
 
 /**
- * Calculated numbers may have an error in their last digits: `2.6100000000000003`. In numbers with a longer whole part,
- * it cannot be told from decimals.
+ * Removes floating-point error such as in `2.6100000000000003`. With a long integer part, the error cannot be told from
+ * real decimals.
  */
 function withoutNoise(parts: readonly string[]): readonly string[] {
   const [whole = "", fraction = ""] = parts;

@@ -1,22 +1,22 @@
 /**
- * Spreadsheets take codes made of digits for numbers: `4006381333931` becomes `4.00638E+12`, and `00423` becomes
- * `423`. The original cannot be told from the result, but a known code can be recognised in it.
+ * Spreadsheets take codes made of digits for numbers: `4006381333931` becomes `4.00638E+12`, and `00423` becomes `423`.
+ * The original cannot be recovered from the result, but a known code can be recognised in it.
  */
 
 const rounded = /^\d(?:[.,](\d+))?E\+\d+$/i;
 const withDecimals = /^(\d+)[.,]0+$/;
 
-/** Whether the text is certainly no code, but what a spreadsheet made of one. */
+/** Whether the text is certainly a code that a spreadsheet has corrupted by reading it as a number. */
 export function isSpoiledCode(text: string): boolean {
   return rounded.test(text) || withDecimals.test(text);
 }
 
-/** Spreadsheets keep so many digits of a number. */
+/** Spreadsheets keep this many significant digits. */
 const digitsKept = 15;
 
 const withoutNeedlessDecimals = (number: string): string => number.replace(/[.,]0*$|([.,]\d*?)0+$/, "$1");
 
-/** The number that a spreadsheet makes of the code, if it takes it for one. */
+/** How a spreadsheet displays the code if it reads the code as a number. */
 function asShown(code: string): string | undefined {
   const [, whole = "", decimals = ""] = /^\+?0*(\d+)([.,]\d+)?$/.exec(code) ?? [];
   if (whole === "") return undefined;
@@ -32,7 +32,7 @@ export function exponentCodes(text: string): readonly string[] {
 /** Spreadsheets write these words in capitals. */
 const truthValues = /^(?:TRUE|FALSE|WAHR|FALSCH|VRAI|FAUX|VERDADERO|FALSO|VERO|WAAR|ONWAAR)$/;
 
-/** Whether a spreadsheet may have made `text` of this code, or of another text. */
+/** Whether a spreadsheet's automatic conversion may have turned `code`, which can be any text, into `text`. */
 export function mayComeFrom(text: string, code: string): boolean {
   if (truthValues.test(text)) return text === code.toUpperCase();
   if (withoutNeedlessDecimals(text).replace(",", ".") === asShown(code)?.replace(",", ".")) return true;

@@ -7,7 +7,7 @@ export interface TableRecord {
   /** The line on which the record begins, from 1. */
   readonly line: number;
   readonly cells: readonly string[];
-  /** A quotation mark in it has no counterpart. The rest of the file would be a single cell, and is not read. */
+  /** Set if the record has an unclosed quotation mark. The rest of the file would be a single cell, and is not read. */
   readonly isUnclosed?: true;
 }
 

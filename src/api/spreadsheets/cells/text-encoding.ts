@@ -13,7 +13,7 @@ export interface TextEncoding {
   readonly label: string;
   /** Bytes of the byte order mark. */
   readonly skipped: number;
-  /** The encoding was assumed from the text. A reader should show that text to whoever knows how it should look. */
+  /** Whether the encoding was guessed. The user should then be shown a sample of the text to check. */
   readonly isAssumed: boolean;
 }
 
@@ -25,7 +25,7 @@ const byteOrderMarks: readonly (readonly [label: string, mark: readonly number[]
   ["utf-16be", [0xfe, 0xff]],
 ];
 
-/** Files that are no text, by their first bytes. */
+/** The signatures of file formats that are not text. */
 const otherFormats: readonly (readonly [start: string, what: string])[] = [
   ["\u00d0\u00cf\u0011\u00e0", "a workbook of an old Excel (.xls), or one with a password"],
   ["%PDF", "a PDF"],
@@ -35,7 +35,7 @@ const otherFormats: readonly (readonly [start: string, what: string])[] = [
 /** This many bytes are searched for the zero bytes of UTF-16. */
 const sampleBytes = 4_096;
 
-/** UTF-16 without a mark: separators, digits and line ends have a zero byte, always on the same side. */
+/** Detects UTF-16 without a byte order mark: separators, digits and line ends have a zero byte, always on the same side. */
 function isUtf16(bytes: Uint8Array): "utf-16le" | "utf-16be" | undefined {
   const sample = bytes.subarray(0, sampleBytes);
   const zeros = [0, 0];
@@ -88,7 +88,7 @@ function decodeWindows1252(bytes: Uint8Array): string {
   return text.replace(/[\u0080-\u009f]/g, (one) => windows1252.charAt(one.charCodeAt(0) - firstSpecial));
 }
 
-/** In Windows-1252, these stand between or after letters only if the text is in another encoding. */
+/** Patterns that appear when text in another encoding is wrongly decoded as Windows-1252. */
 const misread = [
   // UTF-8 beside other bytes: `Ã¤`.
   /[\u00c2-\u00c5][\u00a0-\u00bf\u2013-\u203a\u20ac\u0160\u0161\u0178\u017d\u017e]/,
@@ -96,7 +96,8 @@ const misread = [
   /[\u0080-\u009f]/,
   // Punctuation and signs within a word, as accents of MS-DOS, Mac OS and Eastern Europe appear: `K„se`, `£ódź`.
   /\p{L}[‚ƒ„…†‡ˆ‰‹‘“”•˜›¡¢£¤¥¦§¨©«¬®¯°±²³´µ¶·¸¹º»¼½¾¿×÷]\p{Ll}/u,
-  // Letters that Mac OS has for é and ö, and which are frequent in Eastern Europe, whose encoding differs in others.
+  // Mac OS's é and ö decode to these letters. They are also common in Eastern European text, whose other letters would
+  // be wrong.
   /[ŠšŽžŸ]/,
   // A capital with an accent after a small letter.
   /\p{Ll}[ŒÀ-ÖØ-Þ]/u,
@@ -109,7 +110,7 @@ const pieceBytes = 64 * 1024;
 const lineFeed = 0x0a;
 const beyondAscii = /[^\0-\x7f]/;
 
-/** Reads whole lines in pieces, with pauses between them. */
+/** Checks for signs that the text is not Windows-1252. It reads chunks of whole lines, and pauses between them. */
 async function notWindows1252(bytes: Uint8Array, pause: () => Promise<void>): Promise<string | undefined> {
   let line = 1;
   for (let start = 0; start < bytes.length; ) {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { openItemFile } from "../item-file.ts";
 import { readNamedColumns } from "./named-columns.ts";
 
-/** The heading of each column, or the problem. `named`: as after `--column`. */
+/** Returns the heading chosen for each column, or the error. `named` has the syntax of `--column`. */
 async function columnsOf(
   file: string,
   ...named: readonly string[]
@@ -44,7 +44,7 @@ test("a heading with a word that changes its meaning is ignored", async () => {
     assert.deepEqual(await columnsOf(`name,${heading}\nA,5\n`), { name: "name" }, heading);
 });
 
-test("a known name is preferred to words, and between equals the user is asked", async () => {
+test("an exact column name beats a match by words, and the user is asked about a tie", async () => {
   assert.equal((await columnsOf("name,Qty available,Stock\nA,5,6\n")).quantity, "Stock");
   assert.match(
     await problemIn("name,Qty available,Qty on hand\nA,5,6\n"),
@@ -53,7 +53,7 @@ test("a known name is preferred to words, and between equals the user is asked",
   assert.match(await problemIn("name,price,price\nA,5,6\n"), /--column price=2 or --column price=3/);
 });
 
-test("a sale price is the price only if customers can pay no other", async () => {
+test("a sale price column is used as the price only if the file has no other selling price", async () => {
   const price = async (headings: string): Promise<string | undefined> => {
     const { price, problem } = await columnsOf(`name,${headings}\nA,5,6\n`);
     return price ?? problem?.slice(0, 4);
@@ -66,7 +66,7 @@ test("a sale price is the price only if customers can pay no other", async () =>
   assert.equal(await price("Unit price,Price tax excluded or Price tax included"), "Both");
 });
 
-test("yes and no are no quantity, but counts under the same headings are", async () => {
+test("a column of yes and no is not read as a quantity, but numbers under the same heading are", async () => {
   const quantity = async (table: string): Promise<string | undefined> =>
     (await columnsOf(`sku,${table}`)).quantity;
   assert.equal(await quantity("In stock?\nA,1\nB,0\nC,backorder\n"), undefined);

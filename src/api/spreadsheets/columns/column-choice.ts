@@ -1,4 +1,4 @@
-/** Decides which heading of a table is which column. Where two may be the same column, it asks. */
+/** Maps a table's headings to item columns. If two headings could be the same column, the user is asked. */
 import { foldHeading, type HeadingMeaning, matches } from "./heading-meaning.ts";
 import { countHeadings, type ItemColumn, itemColumns } from "./item-columns.ts";
 import { columnFlag, columnKey, type NamedColumns, placesOf } from "./named-columns.ts";
@@ -14,17 +14,17 @@ export interface TableStart {
 export interface ColumnChoice {
   /** The index of each column that the table has. */
   readonly columns: ReadonlyMap<ItemColumn, number>;
-  /** The index of `Product ID`, if it yields to a heading such as `Product Code/SKU`. */
+  /** The index of `Product ID`, if a heading such as `Product Code/SKU` was preferred as the sku. */
   readonly idPlace?: number;
   /** The quantities are only 0 and 1, under a heading such as `In stock`: they may mean no and yes. */
   readonly mayBeYesNo: boolean;
-  /** Warnings about headings that were not read, although they may be meant. */
+  /** Warnings about ignored headings that the user may have meant to import. */
   readonly doubts: readonly string[];
 }
 
 /**
- * `known`: the columns of a shop's format that the user has not named, each with the places that it may have.
- * Otherwise returns what is wrong, as sentences.
+ * Chooses the columns, or returns an error message. `known` has the candidate indexes of the shop format's columns that
+ * the user has not named.
  */
 export function chooseColumns(
   start: TableStart,
@@ -62,7 +62,7 @@ export function chooseColumns(
           : meant;
     const rivals = column === "price" ? pricePlaces(places, free, table) : mostCertain(places, table);
     const filled = rivals.filter((i) => filledCells(i, table.rows).length > 0);
-    // An empty regular price does not make a discount the price.
+    // A discount column is not used as the price merely because the regular price column is empty.
     const isDiscount = filled.some((i) => salePrice.test(foldHeading(headings[i] ?? "")));
     const [chosen, other] = isDiscount ? rivals : filled.length > 0 ? filled : rivals.slice(0, 1);
     if (chosen === undefined) continue;
@@ -115,7 +115,7 @@ function yieldingIdPlace({ headings, meanings }: TableStart): number | undefined
   return place >= 0 && skus.length > 0 && skus.every((sku) => sku?.match !== "own name") ? place : undefined;
 }
 
-/** `Product` groups variants only beside their options or its terms. In other files it has the names. */
+/** A `Product` column groups variants only if the file also has options or product terms. Otherwise it holds the item names. */
 function withProducts(table: TableStart, named: NamedColumns): TableStart {
   const hasVariants = table.meanings.some(
     (meaning, i) =>
@@ -128,7 +128,7 @@ function withProducts(table: TableStart, named: NamedColumns): TableStart {
 
 const isExport = ({ meanings }: TableStart): boolean => meanings.some((one) => one?.column === "exported");
 
-/** Whether a column that should have pairs has other texts, such as what a thing is good for. */
+/** Whether a column that should have `name=value` pairs has free text instead, such as a description of an item's uses. */
 function isProse(place: number, table: TableStart): boolean {
   const pair = table.meanings[place]?.column === "uses" ? /=\s*\d+\s*(?:;|$)/ : /=/;
   const cells = filledCells(place, table.rows);
@@ -166,7 +166,7 @@ function bothMayBe(column: ItemColumn, places: readonly number[], headings: read
 
 export const isCountHeading = (heading = ""): boolean => countHeadings.includes(foldHeading(heading));
 
-/** A count such as `counted` yields to an equally certain heading, and to any heading if it is empty. */
+/** Picks the best-matching headings. A column such as `counted` loses a tie, and loses to any other column if it is empty. */
 function mostCertain(places: readonly number[], { headings, meanings, rows }: TableStart): readonly number[] {
   const counts = places.filter((i) => isCountHeading(headings[i]));
   const others = places.filter((i) => !counts.includes(i));
@@ -199,7 +199,7 @@ function pricePlaces(
   return [...best, ...unknown.filter((i) => has(/price\b/, i) && !has(otherPrice, i))];
 }
 
-/** Yes and no are never a quantity. What may be either is one only if the file has no other. */
+/** Picks the quantity columns. A yes/no column never qualifies, and an ambiguous column only if the file has no other. */
 function quantityPlaces(places: readonly number[], table: TableStart): readonly number[] {
   const counts = places.filter((i) => yesNo(i, table) === "no");
   return counts.length > 0 ? counts : places.filter((i) => yesNo(i, table) === "perhaps");
@@ -214,7 +214,7 @@ function yesNo(place: number, { headings, rows }: TableStart): "yes" | "perhaps"
   const isQuestion = heading.includes("?");
   const cells = filledCells(place, rows);
   if (cells.length > 0 && cells.every((cell) => /^(?:y|n|yes|no)$/i.test(cell))) return "yes";
-  // A count sheet may instead say there whether, when or by whom an item was counted.
+  // In a stocktake sheet, this column may instead say whether, when or by whom an item was counted.
   if (
     isCountHeading(heading) &&
     cells.length > 0 &&

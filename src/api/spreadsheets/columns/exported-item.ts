@@ -16,17 +16,20 @@ export type TextField = (typeof textFields)[number];
 const fields = [...textFields, ...fixedTermColumns, ...linkColumns] as const;
 type Field = (typeof fields)[number] | (typeof flagColumns)[number];
 
-/** The names of the flags that an item has precede its cell, in any form. */
+/** In every version of the format, the cell begins with the names of the item's flags. */
 const flagsPattern = new RegExp(`^(?:(?:${flagColumns.join("|")}):)*`);
 
 export interface ExportedItem {
-  /** Whether it was exported from this market. In another one, its id is that of another item. */
+  /** Whether the item was exported from this market. In another market, its id belongs to a different item. */
   isFrom(market: string): boolean;
   readonly id: number;
   readonly priceMinor: number;
-  /** `supplied`: its `adjustedUnits` then. It differs today if somebody else has changed the stock. */
+  /**
+   * The stock at export time. `supplied` was the item's `adjustedUnits`, which differ now if somebody else has changed
+   * the stock.
+   */
   stockAt(location: string): { readonly quantity: number; readonly supplied: number };
-  /** Whether it had free units at a location other than these and `default`. */
+  /** Whether the item had free units at a location other than these and `default`. */
   hadUnitsBesides(locations: readonly string[]): boolean;
   /** Whether the field had this text. */
   had(field: Field, text: string | undefined): boolean;
@@ -34,19 +37,19 @@ export interface ExportedItem {
 
 const encoder = new TextEncoder();
 
-/** A text as an import reads it. */
+/** Normalises a text in the same way as an import does. */
 export function comparableText(text: string): string {
   return cleanName(text).normalize("NFC");
 }
 
-/** Equal for all spellings by which an import finds the same item or location. */
+/** A key that is equal for all spellings by which an import finds the same item or location. */
 export const nameKey = (name: string): string => foldName(comparableText(name));
 
 function fingerprint(text: string | undefined): string {
   return text === undefined ? "0" : hash128(encoder.encode(comparableText(text)))[0].toString(36);
 }
 
-/** `market`: what identifies the market. */
+/** Builds an item's `as exported` cell. `market` identifies the market. */
 export function describeExported(item: ItemRow, market: string): string {
   return [...flagColumns.filter((flag) => item.terms?.[flag]), describeFields(item, market)].join(":");
 }

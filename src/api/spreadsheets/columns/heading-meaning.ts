@@ -9,10 +9,10 @@ export interface HeadingMeaning {
   readonly match: (typeof matches)[number];
 }
 
-/** A longer cell is no heading. */
+/** A longer cell is not treated as a heading. */
 const headingCharactersMax = 100;
 
-/** What stands in brackets. */
+/** Matches a remark in brackets. */
 const remark = /[([{](.*?)[)\]}]/g;
 
 const columns = Object.keys(itemColumns) as readonly ItemColumn[];
@@ -34,7 +34,7 @@ const columnsByName: ReadonlyMap<string, ItemColumn> = new Map(
   columns.flatMap((column) => itemColumns[column].map((name) => [joined(name), column] as const)),
 );
 
-/** The column that has this among its names. */
+/** Finds the column that has this name or alias. */
 export function columnCalled(name: string): ItemColumn | undefined {
   return columnsByName.get(joined(foldHeading(name)));
 }

@@ -18,7 +18,7 @@ export type ItemColumn =
   | "exported"
   | "currency";
 
-/** The texts of a row's columns. */
+/** The cell texts of one row, keyed by column. */
 export type ColumnCells = Partial<Record<ItemColumn, string>>;
 
 export const numberColumns = ["price", "priceMinor", "quantity", "maxPerOrder", "maxPerCustomer"] as const;
@@ -26,7 +26,7 @@ export const numberColumns = ["price", "priceMinor", "quantity", "maxPerOrder", 
 /** The headings under which a count sheet has the units that were found on the shelf. */
 export const countHeadings: readonly string[] = ["counted", "physical count", "gezählt"];
 
-/** All are in the form of `foldHeading`. The first name of each column is its own, which exports write. */
+/** The accepted headings of each column, normalised by `foldHeading`. The first is the canonical name, which exports write. */
 export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...string[]]>> = {
   name: [
     "name",
@@ -154,7 +154,7 @@ export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...strin
   availableUntil: ["available until"],
   unit: ["unit", "unit of measure", "uom", "einheit", "mengeneinheit", "unité", "unidad", "unità", "eenheid"],
   location: ["location"],
-  // In most files this heading is over the names: see `chooseColumns`.
+  // In most files, the column with this heading holds the item names (see `chooseColumns`).
   product: ["product"],
   options: ["options"],
   productTerms: ["product terms"],

@@ -15,15 +15,15 @@ import { columnFlag } from "./named-columns.ts";
 import { type TermColumn, termColumns } from "./term-columns.ts";
 
 /**
- * What a shop's item is called if an earlier row has its name: `Mug (mug-2)`. If the market has an item of that name, the
- * row is about it, also in a file that lacks the earlier row.
+ * The names that a shop's item gets if an earlier row has its name, such as `Mug (mug-2)`. If the market has an item
+ * with such a name, the row matches it, even in a file without the earlier row.
  */
 export interface CodedNames {
   readonly name: string;
   readonly product?: string;
 }
 
-/** What a row is in its shop. Unlike the row's name, this does not depend on other rows. */
+/** A row's identity in the shop system that exported it. Unlike the row's name, this does not depend on other rows. */
 export interface RowSource {
   readonly stored: ItemSource;
   /** The sources that the same item may have if it was imported in another form, or by version 0.4. */
@@ -32,25 +32,28 @@ export interface RowSource {
   readonly id?: { readonly variant: string; readonly isUnique: boolean };
   /** Absent if the item has an id of its own, instead of a handle and options. */
   readonly handle?: string;
-  /** Its names without a code, and with its handle or id. */
+  /** The item's names in two forms: plain, and with its handle or id appended. */
   readonly plain: CodedNames;
   readonly coded: CodedNames;
 }
 
 /** What a row of a plain table says about its item, if the table has columns such as `Size`. */
 export interface TableVariant extends Pick<RowSource, "stored" | "plain" | "coded"> {
-  /** The name that its variants share. */
+  /** The name that the product's variants share. */
   readonly name: string;
   readonly options: readonly Pair[];
-  /** The row has no options, and so many rows of its name have some. `isProduct`: it seems only to describe them. */
+  /**
+   * Set if this row has no options but `variants` rows of the same name do. `isProduct` means that it seems only to
+   * describe them.
+   */
   readonly beside?: { readonly variants: number; readonly isProduct: boolean };
 }
 
-/** What finds a row's item, besides its name and sku. */
+/** The fields that match a row to its item, besides name and sku. */
 interface RowIdentity {
   /** The name in a plain table, if the sku was added to it. */
   readonly baseName?: string;
-  /** The name that the item gets beside other rows, or without them. */
+  /** The item's alternative name. Which name it gets depends on whether other rows share its name. */
   readonly otherName?: string;
   readonly coded?: CodedNames;
   readonly source?: RowSource;
@@ -74,12 +77,12 @@ export interface FileStock {
   readonly quantity: number;
 }
 
-/** Empty cells are absent. Texts are as in the file, but for white space at their ends, and line breaks. */
+/** One parsed row. Empty cells are absent. Texts are unchanged, except for line breaks and surrounding white space. */
 export interface ItemFileRow extends RowIdentity {
   readonly line: number;
   readonly name?: string;
   readonly sku?: string;
-  /** Its `Product ID`, which version 0.3 stored as the sku although the file has skus. */
+  /** The row's `Product ID`, which version 0.3 stored as the sku although the file has skus. */
   readonly formerSku?: string;
   readonly title?: string;
   readonly topic?: string;
@@ -93,11 +96,11 @@ export interface ItemFileRow extends RowIdentity {
   readonly product?: string;
   readonly options?: readonly Pair[];
   readonly productTerms?: readonly Pair[];
-  /** The names of the items that it uses, and their units. */
+  /** The names of the items that this item uses, with the units of each. */
   readonly uses?: readonly Pair[];
   /** The item's terms as the file writes them. Numbers have only digits. */
   readonly terms?: Readonly<Partial<Record<TermColumn, string>>>;
-  /** What the item was when the file was exported. */
+  /** The item's state when the file was exported. */
   readonly exported?: ExportedItem;
 }
 
@@ -105,20 +108,23 @@ export interface RowFormat {
   readonly currency: string;
   readonly decimals: number;
   readonly mark: DecimalMark;
-  /** Where the units of a row are that does not say it. */
+  /** The location for rows that do not name one. */
   readonly location: string;
-  /** Shops count below 0 what they have oversold. */
+  /** Whether quantities may be negative, which is how shops record oversold items. */
   readonly hasNegativeStocks: boolean;
   readonly roundsPrices: boolean;
 }
 
-/** Names and skus are looked up, many at once. No item has one that is nearly as long. Of titles, no more is read. */
+/**
+ * Maximum length of a name or sku, far above what an item can have. It bounds the size of bulk lookups. Longer titles
+ * are cut.
+ */
 export const textCharactersMax = 1_000;
 
 /** Maximum length of a cell in a column of pairs. It is several times what an item can have. */
 const pairCharactersMax = 20_000;
 
-/** Text of UTF-8 that was once read as Windows-1252, and spreadsheets' errors. */
+/** Matches UTF-8 text that was once decoded as Windows-1252, and the error values of spreadsheets. */
 export const spoiledText = /[ÃÂ][\u0080-\u00bfŒœŠšŸŽžƒˆ˜–—‘’‚“”„†‡•…‰‹›€™]|â€|\ufffd/;
 const errorText = /^#(?:N\/A|REF!|NAME\?|VALUE!|DIV\/0!|NUM!|NULL!)$/;
 
@@ -126,7 +132,7 @@ const pairColumns = ["options", "productTerms", "uses"] as const;
 const textColumns = ["name", "sku", "title", "topic", "product", "location", ...pairColumns] as const;
 type Texts = Partial<Record<(typeof textColumns)[number], string>>;
 
-/** Returns the texts as items can have them, or what is wrong, as sentences. */
+/** Returns the row's texts in a form that items accept, or an error message. */
 function readTexts(cells: ColumnCells, note: Note): Texts | string {
   const texts: Texts = {};
   for (const column of textColumns) {
@@ -153,7 +159,7 @@ function readTexts(cells: ColumnCells, note: Note): Texts | string {
   return texts;
 }
 
-/** Reports it if the text must be shortened. */
+/** Shortens a text to fit an item's field, with a warning if it was too long. */
 export function fitted(text: string, what: string, note: Note): string {
   const clean = cleanName(text);
   const short = shortened(clean);
@@ -162,7 +168,7 @@ export function fitted(text: string, what: string, note: Note): string {
   return short;
 }
 
-/** What a variant is called if its file does not say. `label`: what tells it from the others. */
+/** The default name of a variant. `label` distinguishes it from the product's other variants. */
 export function variantName(product: string, label: string): string {
   return label === "" ? product : `${product} - ${label}`;
 }
@@ -170,7 +176,10 @@ export function variantName(product: string, label: string): string {
 export const optionsLabel = (options: readonly Pair[]): string =>
   options.map(({ value }) => value).join(" / ");
 
-/** Returns what is wrong, as sentences; `undefined` for a row that says nothing, such as one of units below the headings. */
+/**
+ * Parses a row, or returns an error message. Returns `undefined` for a row without item data, such as units of measure
+ * below the headings.
+ */
 export function readItemRow(
   line: number,
   row: RowCells,
@@ -248,7 +257,7 @@ function numberIn(cell: string, { mark }: RowFormat, decimals: number, currency?
   return readNumber(text, { mark: text === cell ? mark : ".", decimals, ...(currency && { currency }) });
 }
 
-/** The most that a shop keeps of a price. */
+/** The most decimal places that a shop stores for a price. */
 const shopDecimals = 6;
 
 function readPrice(cell: string, format: RowFormat, note: Note): number | string {

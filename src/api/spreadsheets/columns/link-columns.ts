@@ -8,10 +8,10 @@ export const linkColumns = ["product", "options", "productTerms", "uses"] as con
 
 export type LinkColumn = (typeof linkColumns)[number];
 
-/** `undefined`: the cell is empty. */
+/** Formats pairs as a cell. Returns `undefined` for an empty cell. */
 export const pairsCell = (pairs: readonly Pair[] = []): string | undefined => writePairs(pairs) || undefined;
 
-/** `links`: of a row as it is shown. `undefined`: the cell is empty. */
+/** Formats one link column from the links of an item as the API shows it. Returns `undefined` for an empty cell. */
 export function linkCell(column: LinkColumn, links: ItemLinks | undefined): string | undefined {
   switch (column) {
     case "product":

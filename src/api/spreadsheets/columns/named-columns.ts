@@ -1,4 +1,4 @@
-/** Columns that the user names, as in `--column price="Regular price"`, where the headings of a file do not tell. */
+/** Columns that the user names, as in `--column price="Regular price"`, when a file's headings are not enough. */
 import { columnCalled, foldHeading } from "./heading-meaning.ts";
 import { type ItemColumn, itemColumns } from "./item-columns.ts";
 
@@ -29,7 +29,7 @@ export function readNamedColumns(texts: readonly string[]): NamedColumns | strin
   return named;
 }
 
-/** The indexes of the headings that are written so, or else differ only in case and punctuation. */
+/** The indexes of the headings that match exactly or, if none does, that differ only in case and punctuation. */
 export function placesOf(heading: string, headings: readonly string[]): readonly number[] {
   const where = (form: (text: string) => string): readonly number[] => {
     const wanted = form(heading);

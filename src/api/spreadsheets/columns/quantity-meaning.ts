@@ -15,7 +15,7 @@ export const shelfHeadings = ["committed read-only", "on hand read-only"] as con
 const saysOnHand = /[oi]n ?hand|physical|counted|gezählt/;
 const saysAvailable = /avail|sellable|salable|\bfree\b|lieferbar|verfügbar|dispon[ií]|beschikbaar/;
 
-/** `heading` is that of a column of quantities, without the name of its store. */
+/** Classifies a quantity column. `heading` is the column's heading without the store name. */
 export function quantityMeaning(heading: string, headings: readonly string[]): QuantityMeaning {
   const words = foldHeading(heading);
   if (saysOnHand.test(words)) return "onHand";

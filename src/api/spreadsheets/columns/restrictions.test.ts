@@ -11,7 +11,7 @@ async function termsOf(text: string): Promise<readonly unknown[]> {
 
 const retired = { retired: "yes" };
 
-test("a column that takes an item off sale retires it, and never puts one on sale", async () => {
+test("a restriction column can retire an item, but never puts an item back on sale", async () => {
   for (const [heading, off, on] of [
     ["active", "false", "true"],
     ["Published", "FALSE", "TRUE"],
@@ -32,7 +32,7 @@ test("a product's restrictions apply to all its variants", async () => {
   ]);
 });
 
-test("a restriction that is not applied is warned of, in the rows that have it", async () => {
+test("a restriction that the import cannot apply causes a warning for the affected rows", async () => {
   const namedColumns = new Map([["retired", ""]] as const);
   for (const [heading, free, cell] of [
     ["active", "1", "0"],

@@ -1,6 +1,6 @@
 /**
- * Columns with which other systems restrict selling. Each is read, or warned of. They only ever add a restriction, so an
- * old file cannot put on sale what was retired here.
+ * Columns with which other systems restrict selling. Each is either imported or reported in a warning. They only ever
+ * add a restriction, so an old file cannot put on sale what was retired here.
  */
 import type { Note } from "../cells/file-notes.ts";
 import { no, yes } from "../cells/yes-no.ts";
@@ -13,7 +13,7 @@ interface Rule {
   readonly heading: RegExp;
   /** Cells that restrict nothing. */
   readonly free: RegExp;
-  /** Cells that are understood, and what they set. All others are warned of. */
+  /** The cell values that the import understands, and what they set. Any other value causes a warning. */
   readonly read?: {
     readonly cell: RegExp;
     readonly column: "retired" | "maxPerOrder";
@@ -73,7 +73,7 @@ export interface Restriction extends Pick<Rule, "free" | "read"> {
   readonly heading: string;
 }
 
-/** `used`: the places of the columns that are read otherwise. */
+/** Finds the columns that restrict selling. `used` has the indexes of columns that are already read for another purpose. */
 export function findRestrictions(
   headings: readonly string[],
   used: readonly number[],
@@ -90,7 +90,7 @@ export function findRestrictions(
   });
 }
 
-/** The cells that replace the record's own. */
+/** Applies the restrictions to a record, and returns the cells that override the record's own. */
 export function restrictedCells(
   record: readonly string[],
   restrictions: readonly Restriction[],

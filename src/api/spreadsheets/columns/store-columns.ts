@@ -3,7 +3,7 @@ import { restoreFormulas } from "../cells/formula-text.ts";
 
 export interface FileLocation {
   readonly name: string;
-  /** Absent: the file does not say. A new location then sells. */
+  /** Whether the location's stock is for sale. If the file does not say, a new location sells. */
   readonly sells?: boolean;
 }
 

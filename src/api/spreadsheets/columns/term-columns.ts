@@ -1,7 +1,7 @@
 /** The columns with the terms on which items are sold, as exports write them. */
 import type { ItemTerms } from "../../../market/items/item-terms.ts";
 
-/** Every export has these. `as exported` has a fingerprint of each, so the list must not change. */
+/** Every export has these columns. `as exported` has a fingerprint of each, so the list must not change. */
 export const fixedTermColumns = [
   "retired",
   "maxPerOrder",
@@ -11,14 +11,14 @@ export const fixedTermColumns = [
   "unit",
 ] as const satisfies readonly (keyof ItemTerms)[];
 
-/** An export has each of these only if some item needs it. */
+/** An export has each of these columns only if some item needs it. */
 export const flagColumns = ["hidden", "requiresShipping", "coversBundles"] as const;
 
 export const termColumns = [...fixedTermColumns, ...flagColumns] as const;
 
 export type TermColumn = (typeof termColumns)[number];
 
-/** `undefined`: the cell is empty. */
+/** Formats one of an item's terms as a cell. Returns `undefined` for an empty cell. */
 export function termCell(column: TermColumn, terms: ItemTerms | undefined): string | undefined {
   const value = terms?.[column];
   if (value === undefined) return undefined;

@@ -4,21 +4,21 @@ import { listHeadings } from "./column-choice.ts";
 import { shelfHeadings } from "./quantity-meaning.ts";
 import type { Restriction } from "./restrictions.ts";
 
-/** These words mark a column, but no import reads them: some are yes in one language and no in another. */
+/** These words identify a yes/no column, but are never interpreted: some mean yes in one language and no in another. */
 const otherWords =
   /^(?:f|on|off|nee|waar|onwaar|nej|nei|sant|falskt|kyllä|ei|sì|sim|não|nao|verdadeiro|tak|nie|prawda|fałsz|ano|áno|ne|igen|nem|da|nu|evet|hayır|ya|tidak|có|không|да|нет|не|так|ні|истина|ложь|ναι|όχι|כן|לא|نعم|لا|是|否|はい|いいえ|예|아니요|[✓✔✗✘×○])$/iu;
 
 /** These letters mean yes beside `N` or `F`, but alone they may be sizes. */
 const initials = /^[ost]$/i;
 
-/** Shops' files have many such columns of their own. Those with these words do not take an item off sale. */
+/** Shops' files have many yes/no columns. A column whose heading has one of these words does not take an item off sale. */
 const shopSettings =
   /featured|review|at?tribut|tax|gift|image|position|sort|weight|grams|backorder|config|decimal|increments|google|ship|on sale|condition|alert|modifier|markdown/i;
 
 export class YesNoColumns {
   readonly #headings: readonly string[];
   readonly #isShopFile: boolean;
-  /** The places of the columns that have had nothing but yes and no, and up to two of their values. */
+  /** The indexes of the columns that have contained only yes and no so far, each with up to two of its values. */
   readonly #candidates = new Map<number, Set<string>>();
 
   /** Columns that are known as restrictions have warnings of their own. */

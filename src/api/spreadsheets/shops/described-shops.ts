@@ -13,9 +13,9 @@ interface ShopDescription
     Pick<ShopFormat, "name" | "signs" | "columns" | "translations" | "hasNoIds"> {
   /** Captures the store in the heading of its quantities. */
   readonly stores?: RegExp;
-  /** The part of a heading that does not count. */
+  /** Matches the part of a heading to ignore. */
   readonly remark?: RegExp;
-  /** The part of a cell that does not count. */
+  /** Matches the part of a cell to ignore, for each column. */
   readonly dropped?: Readonly<Partial<Record<ItemColumn, RegExp>>>;
 }
 
@@ -36,7 +36,7 @@ export function formatOf(description: ShopDescription): ShopFormat {
   };
 }
 
-/** `#` stands for each number. */
+/** Expands numbered headings, in which `#` is the placeholder for the number. */
 export const numbered = (
   name: string,
   value: string,

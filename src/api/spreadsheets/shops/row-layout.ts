@@ -1,4 +1,4 @@
-/** Reads the rows of any system from a description of how they belong together. Lists of headings are alternatives. */
+/** Reads a shop's rows, given a description of how they group into products. Each list of headings holds alternatives. */
 
 import { foldName } from "../../../market/values/names.ts";
 import type { Note } from "../cells/file-notes.ts";
@@ -13,13 +13,16 @@ import { untrackedNote } from "../columns/item-row.ts";
 import { numberCell, shownAs, withoutNumberSign } from "../xlsx/workbook-cells.ts";
 import { noteOtherPrice, type ShopItem, type ShopReader, type ShopRow, wholeIn } from "./shop-format.ts";
 
-/** Holds for a row whose cell under one of the headings matches. */
+/** A condition on a row. It is true if the cell under one of the headings matches the pattern. */
 type Condition = readonly [cell: RegExp, ...headings: string[]];
 
 export interface RowLayout {
-  /** What the rows of a product share. Default: the name. A row with neither belongs to the product above. */
+  /**
+   * The column whose value all rows of a product share; by default the name. A row with neither belongs to the product
+   * above.
+   */
   readonly handle?: readonly string[];
-  /** Where a variant has the sku, id or name of its product. */
+  /** The column in which a variant gives the sku, id or name of its product. */
   readonly parent?: readonly string[];
   /** Rows that belong to the product above, whatever their name and handle say. */
   readonly isChild?: Condition;
@@ -31,12 +34,12 @@ export interface RowLayout {
   readonly optionList?: Condition;
   /** A cell with further options, such as `size=42; color=red` or `XL`. */
   readonly optionCell?: readonly string[];
-  /** What a variant costs more than its product. */
+  /** The column with the amount that a variant adds to its product's price. */
   readonly surcharge?: string;
-  /** Says no or `none` if stock is not counted, and `product` if the variants share one. */
+  /** The column that says no or `none` if stock is not tracked, and `product` if the variants share one stock. */
   readonly tracking?: readonly string[];
   readonly discounts?: readonly string[];
-  /** Rows that are skipped, by the reason. */
+  /** The conditions under which rows are skipped, keyed by the reason. */
   readonly skipped?: Readonly<Record<string, Condition>>;
   /** Rows with choices that the file does not list as variants. */
   readonly hasChoices?: Condition;
@@ -47,7 +50,7 @@ const keyOf = (text: string): string => nameKey(oneLine(text));
 const holds = (row: ShopRow, [cell, ...headings]: Condition | [] = []): boolean =>
   cell?.test(row(...headings)) === true;
 
-/** `names`: those that the product's first row gives to the options. */
+/** Reads a row's options. `names` are the option names from the product's first row. */
 export function optionsOf(row: ShopRow, layout: RowLayout, names: readonly string[] = []): readonly Pair[] {
   if (holds(row, layout.isProduct)) return [];
   if (layout.optionList !== undefined) {
@@ -94,22 +97,22 @@ function withSurcharge(price: string, surcharge: string): string {
 
 interface Product {
   readonly id: string;
-  /** What its variants may call it. */
+  /** The identifiers by which variants may refer to this product. */
   readonly keys: readonly string[];
   readonly cells: ColumnCells;
   readonly optionNames: readonly string[];
   readonly tracking: string;
-  /** Its row is also its first variant. */
+  /** Whether the product's row is also its first variant. */
   readonly isVariant: boolean;
 }
 
-/** What the rows of a product's variants have together. */
+/** A summary of all variant rows of one product. */
 interface Variants {
   count: number;
   units: number;
   hasQuantity: boolean;
   lacksPrice: boolean;
-  /** One of them has no name, or names its parent, so the product's row cannot be an item of its own. */
+  /** Set if a variant has no name, or names its parent, so the product's row cannot be an item of its own. */
   needsProduct: boolean;
   readonly skus: Set<string>;
 }
@@ -160,7 +163,7 @@ export class LayoutReader implements ShopReader {
       note("The variant's product is not in the file, so it is read as an item by itself.");
     const options = optionsOf(row, layout);
     if (product === undefined || (!isVariant && !own.name)) return { id: "", cells, options };
-    // In a plain table, a size or colour alone makes no variant: the row has the name that it has in any other table.
+    // In a plain table, a size or colour alone does not make a row a variant, so the row keeps its ordinary name.
     if (layout.parent && isVariant && !this.#repeated.has(key)) return { id: product.id, cells, options };
     const counts = product.keys.flatMap((one) => this.#variants.get(one) ?? []);
     const beside = this.#besideVariants(product, counts);
@@ -242,7 +245,7 @@ export class LayoutReader implements ShopReader {
     const options = given.length > 0 ? given : [{ name: "Variant", value: own.sku || own.name || "" }];
     const cells = { ...own };
     if (optionList !== undefined || keyOf(own.name ?? "") === keyOf(name)) cells.name = "";
-    // A sibling's price is its own, and so are its terms if each row is complete.
+    // A variant does not inherit a sibling's price. If each row is complete, it does not inherit the terms either.
     const terms =
       product.isVariant && own.name
         ? []

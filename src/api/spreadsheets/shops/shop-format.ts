@@ -12,24 +12,27 @@ import type { TableVariant } from "../columns/item-row.ts";
 export type ShopRow = (...headings: readonly string[]) => string;
 
 export interface ShopItem {
-  /** Tells the item from others of the same name or sku. Empty: its sku does. Options follow a handle on further lines. */
+  /**
+   * Distinguishes items with the same name or sku. It is empty if the sku suffices. A handle is followed by options,
+   * one per line.
+   */
   readonly id: string;
-  /** What tells it from others of the same name in a few characters, if it has no sku. Default: `id`. */
+  /** A short text that distinguishes an item without a sku from others of the same name. Default: `id`. */
   readonly hint?: string;
-  /** They replace the row's own. A variant without a name is called after its product and options. */
+  /** Cells that override the row's own. A variant without a name is named after its product and options. */
   readonly cells?: ColumnCells;
   readonly variant?: {
-    /** Tells the product from others of the same name. */
+    /** Distinguishes the product from others of the same name. */
     readonly productId: string;
     readonly product: string;
     readonly options: readonly Pair[];
-    /** What stands after the product's name. Default: the values of the options. */
+    /** The text that follows the product's name in the variant's name. Default: the values of the options. */
     readonly label?: string;
   };
-  /** The options of a plain table's row that is the only one of its name, and therefore no variant. */
+  /** The options of a row in a plain table that shares its name with no other row, and so is not a variant. */
   readonly options?: readonly Pair[];
   readonly beside?: TableVariant["beside"];
-  /** The name that the item gets beside other rows, or without them. */
+  /** The item's alternative name. Which name it gets depends on whether other rows share its name. */
   readonly otherName?: string;
   /** The item is the stock that its product's variants share. */
   readonly isPool?: true;
@@ -48,7 +51,7 @@ export interface ShopReader {
 export interface ShopFormat {
   /** The format's name in replies. */
   readonly name: string;
-  /** The file has all of these headings. `|` separates alternatives. */
+  /** The headings that a file must have to be recognised as this format. `|` separates alternatives. */
   readonly signs: readonly string[];
   /**
    * The headings of each column, the preferred one first. If the file has several prices, the user is asked. Columns
@@ -63,21 +66,21 @@ export interface ShopFormat {
   readonly applies?: readonly string[];
   /** Each item has an id that no other shop uses, and products have none. */
   readonly hasTokens?: true;
-  /** A row has neither a handle nor an id, so its title stands for them. */
+  /** Set if rows have neither a handle nor an id, so that the title identifies them. */
   readonly hasNoIds?: true;
-  /** The file has only stocks, of items that exist. */
+  /** Set if the file lists only the stock of existing items. */
   readonly isInventory?: true;
-  /** The file's stores have all units of the shop, also those that another file has put at `default`. */
+  /** Set if the file's stores account for all of the shop's units, including those that another file put at `default`. */
   readonly listsAllStores?: true;
   /** The headings of the units that the shop has sold and not yet shipped, and that its quantities leave out. */
   readonly committed?: readonly string[];
   /** Prices have more decimals than the shop shows. */
   readonly roundsPrices?: true;
-  /** Removes from a heading what does not count. */
+  /** Strips the part of a heading that is ignored for matching. */
   readonly bareHeading?: (heading: string) => string;
   /** The store whose quantities are in this column. */
   storeOf?(heading: string): string | undefined;
-  /** Translates a cell of such a column. */
+  /** Translates a cell of a store's quantity column. */
   storeValue?(cell: string, store: string, row: ShopRow, note: Note): string;
   open(): ShopReader;
 }

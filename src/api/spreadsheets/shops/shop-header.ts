@@ -9,7 +9,7 @@ import { square } from "./square.ts";
 import { vendure } from "./vendure.ts";
 import { wooCommerce } from "./woocommerce.ts";
 
-/** The first one that fits is taken. */
+/** The known formats. The first that matches a file is used. */
 const formats: readonly ShopFormat[] = [
   ...[shopifyInventoryRows, shopifyInventoryColumns, shopifyProducts],
   ...[wooCommerce, magentoCatalog, magentoSources, square, prestaShop, vendure],

@@ -110,7 +110,7 @@ export const shopifyInventoryRows: ShopFormat = {
   committed: ["Committed (not editable)", "Committed"],
 };
 
-/** Each other heading is the name of a store. */
+/** Any heading that does not match this pattern is the name of a store. */
 const noStore = /^(?:handle|title|sku|barcode|price|hscode|coo|binname|(?:option\d|variant).*)$/;
 
 export const shopifyInventoryColumns: ShopFormat = {

@@ -14,7 +14,7 @@ import {
   shippingOfType,
 } from "./shop-format.ts";
 
-/** WooCommerce has no limit. */
+/** Maximum number of attribute columns that are read. WooCommerce itself has no limit. */
 const attributesRead = 20;
 
 /** A row may have several types: `variation, virtual`. */
@@ -24,16 +24,19 @@ const is = (type: string, row: ShopRow): boolean =>
     .split(",")
     .some((one) => one.trim() === type);
 const idOf = (row: ShopRow): string => (row("ID") === "" ? row("SKU") : `id:${row("ID")}`);
-/** What variations may call the product in this row. */
+/** The identifiers by which variations may refer to the product in this row. */
 const keysOf = (row: ShopRow): readonly string[] => [idOf(row), row("SKU")].filter(Boolean).map(integerId);
 const parentOf = (row: ShopRow): string => integerId(row("Parent"));
 const inheritsStock = ({ quantity = "" }: ColumnCells): boolean => /^(?:parent)?$/i.test(quantity);
 
 function open(): ShopReader {
   const parents = new Map<string, { readonly id: string; readonly cells: ColumnCells }>();
-  /** Products, as variations without a stock of their own name them. */
+  /** The products whose stock is shared by variations, by the identifier that those variations use. */
   const shared = new Set<string>();
-  /** The products of which such a variation is virtual. It would be shipped if the shared stock required shipping. */
+  /**
+   * The products that share their stock with a virtual variation. That stock must not require shipping, or the
+   * variation would too.
+   */
   const virtual = new Set<string>();
   return {
     survey(row, cells) {

@@ -6,11 +6,11 @@ export interface CellFormat {
   readonly isScientific?: true;
   /** The width to which an integer is filled with zeros. */
   readonly digits?: number;
-  /** The sign or code that is shown beside it. */
+  /** The currency symbol or code that is shown beside the number. */
   readonly currency?: string;
 }
 
-/** Ranges of ids. Those from 27 to 36 and from 50 are East Asian and Thai. */
+/** The id ranges of built-in date formats. Ids 27 to 36, and those from 50, are East Asian and Thai. */
 const builtInDates = [
   [14, 22],
   [27, 36],

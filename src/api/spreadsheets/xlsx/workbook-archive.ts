@@ -19,7 +19,7 @@ export type ReadPart = (path: string, visitor: XmlVisitor) => Promise<boolean>;
 
 const localName = (name: string): string => name.slice(name.indexOf(":") + 1);
 
-/** The parser cuts references to characters down to 16 bits. */
+/** The XML parser truncates character references to 16 bits, which would corrupt emoji. */
 const withEmoji = (text: string): string =>
   text.replace(/&#([1-9]\d{4,5}|x[1-9a-f][\da-f]{4});/gi, (_, code: string) =>
     String.fromCodePoint(Number(`0${code}`)),

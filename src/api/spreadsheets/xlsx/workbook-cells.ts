@@ -1,27 +1,27 @@
 /**
- * The cells of a workbook as those of a text file, so that one reader serves both. A row stays one line, and a number
- * keeps its point, whatever mark the texts around it have.
+ * Converts a workbook's cells to CSV cells, so that one reader serves both formats. A row stays one line. A number
+ * keeps its decimal point, whichever decimal mark the text cells use.
  */
 import { dayMs } from "../../../lib/iso-time.ts";
 
 /**
- * Follows a number whose decimal mark is certainly a point. After it stands what the number is shown as: nothing, a
- * currency, or `date`. No text has this character, because XML forbids it.
+ * A marker appended to a number whose decimal mark is certainly a point. The display format follows it: nothing, a
+ * currency, or `date`. XML forbids this character, so no text contains it.
  */
 const numberSign = "\uffff";
 
 /** Stands for a formula whose value was not saved. */
 export const uncomputed = "#FORMULA!";
 
-/** Spreadsheets show so many digits. The others are noise: 0.1 + 0.2 is stored as 0.30000000000000004. */
+/** Spreadsheets show this many significant digits. The others are noise: 0.1 + 0.2 is stored as 0.30000000000000004. */
 const digitsKept = 15;
 
-/** `stored`: a number as the workbook has it. */
+/** Converts a number, as the workbook stores it, to a cell. */
 export function numberCell(stored: string, currency = ""): string {
   if (currency === "" && /^\d{1,15}$/.test(stored)) return stored;
   const number = Number(Number(stored).toPrecision(digitsKept));
   if (!Number.isFinite(number)) return stored;
-  // A code of this length has lost digits, which its reader sees by the exponent.
+  // A code this long has lost digits. Writing it with an exponent lets the import detect that.
   if (Math.abs(number) >= 10 ** digitsKept) return number.toExponential().toUpperCase();
   return currency === "" && Number.isInteger(number) ? String(number) : `${number}${numberSign}${currency}`;
 }
@@ -32,10 +32,10 @@ export const scientificCell = (stored: string): string =>
 export const withoutNumberSign = (cell: string): string =>
   cell.includes(numberSign) ? cell.replace(/\uffff.{0,4}$/, "") : cell;
 
-/** A currency's sign, `date`, or nothing. */
+/** Returns a number cell's display format: a currency symbol, `date`, or an empty string. */
 export const shownAs = (cell: string): string => cell.slice(withoutNumberSign(cell).length + 1);
 
-/** Workbooks count days. Returns Unix milliseconds, rounded to seconds. */
+/** Converts a workbook's serial day number to Unix milliseconds, rounded to seconds. */
 export function serialTime(days: number, countsFrom1904: boolean): number {
   const epoch = countsFrom1904 ? Date.UTC(1904, 0, 1) : Date.UTC(1899, 11, 30);
   return epoch + Math.round((days * dayMs) / 1_000) * 1_000;
@@ -48,6 +48,6 @@ export function dateCell(ms: number): string {
   return `${date.toISOString().slice(0, -5).replace("T00:00:00", "").replace("T", " ")}${numberSign}date`;
 }
 
-/** A vertical tab is white space like a line break, but does not count as a line. */
+/** Formats a CSV cell. Line breaks become vertical tabs, which are white space but do not shift line numbers. */
 export const csvCell = (text: string): string =>
   /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""').replace(/[\r\n]/g, "\v")}"` : text;

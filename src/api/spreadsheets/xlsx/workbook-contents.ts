@@ -5,12 +5,12 @@ import { type ReadPart, WorkbookRefusal, type XmlVisitor } from "./workbook-arch
 import { workbookLimits } from "./workbook-limits.ts";
 
 export interface WorkbookContents {
-  /** Their names, by their paths in the archive. */
+  /** The sheets' names, keyed by their paths in the archive. */
   readonly sheets: ReadonlyMap<string, string>;
   readonly strings: readonly string[];
   readonly formats: readonly CellFormat[];
   readonly countsFrom1904: boolean;
-  /** Its writer asks that all formulas be computed when it is opened. */
+  /** Whether the workbook requests that all formulas be recalculated when it is opened. */
   readonly needsCalculation: boolean;
 }
 
@@ -73,7 +73,7 @@ export async function readContents(read: ReadPart): Promise<WorkbookContents> {
   return { sheets, strings, formats, countsFrom1904, needsCalculation };
 }
 
-/** Excel allows no more. */
+/** Maximum length of a number format, as in Excel. */
 const formatCharactersMax = 255;
 
 async function readFormats(read: ReadPart, path: string): Promise<readonly CellFormat[]> {

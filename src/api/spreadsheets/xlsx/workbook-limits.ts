@@ -1,4 +1,4 @@
-/** A workbook beyond these is refused. Its reader needs the heap, the text, and a copy of the file. */
+/** A workbook that exceeds these limits is refused. The reader's memory is its heap, the CSV text, and a copy of the file. */
 export const workbookLimits = {
   /** Maximum size of the XML that is read. Pictures are not unpacked. */
   unpackedBytes: 128 * 1024 * 1024,

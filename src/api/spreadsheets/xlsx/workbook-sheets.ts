@@ -1,4 +1,4 @@
-/** Turns the sheets of a workbook into text with commas, cell by cell. It takes seconds, so it runs in a thread. */
+/** Turns the sheets of a workbook into CSV, cell by cell. It takes seconds, so it runs in a thread. */
 import { type FileProblem, saveAsCsv } from "../cells/file-problem.ts";
 import { openArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
 import { csvCell, dateCell, numberCell, scientificCell, serialTime, uncomputed } from "./workbook-cells.ts";

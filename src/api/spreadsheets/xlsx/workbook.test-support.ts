@@ -3,7 +3,7 @@ import { zipSync } from "fflate";
 
 const relations = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
 
-/** A string is a text. Otherwise the attributes and the value of a cell. */
+/** A string is a text cell. A pair gives a cell's XML attributes and its value. */
 type Cell = string | readonly [attributes: string, value: string];
 
 export const number = (stored: string): Cell => ["", stored];

@@ -8,7 +8,7 @@ import { number, sheetXml, workbook } from "./workbook.test-support.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 import { readSheetTexts } from "./workbook-sheets.ts";
 
-test("a workbook's codes stay texts, its numbers have 15 digits, and problems name its rows", async () => {
+test("a workbook's codes stay text, its numbers keep 15 significant digits, and errors give row numbers", async () => {
   const items = sheetXml([
     ["name", "sku", "price", "quantity"],
     ["Two\nlines, &quot;ä&quot;", "00423", number("17.989999999999998"), number("2.9999999999999996")],
@@ -34,7 +34,7 @@ test("a workbook's codes stay texts, its numbers have 15 digits, and problems na
   assert.deepEqual([read.sheet, read.warnings[0]], ["Items", 'These sheets were not read: "Help".']);
 });
 
-test("between sheets of items the user is asked, and the answer is followed", async () => {
+test("if several sheets contain items, the user is asked which to read", async () => {
   const sheet = (name: string): string =>
     sheetXml([
       ["name", "price"],
@@ -46,7 +46,7 @@ test("between sheets of items the user is asked, and the answer is followed", as
   assert.deepEqual(chosen.rows, ["B 100"]);
 });
 
-test("a workbook is refused while it is unpacked, whatever size its directory states", async (t) => {
+test("an oversized workbook is refused during unpacking, whatever size its zip directory claims", async (t) => {
   const limits: { unpackedBytes: number } = workbookLimits;
   t.mock.property(limits, "unpackedBytes", 2 ** 20);
   const file = Buffer.from(workbook({ Items: " ".repeat(2 ** 20) }));
@@ -55,7 +55,7 @@ test("a workbook is refused while it is unpacked, whatever size its directory st
   assert.match(JSON.stringify(await readSheetTexts(file)), /larger than 1 MiB when it is unpacked/);
 });
 
-test("a value far from the table, and another kind of archive, are refused", async () => {
+test("a workbook with a cell far outside its table is refused, and so is a zip file that is not a workbook", async () => {
   const far =
     '<worksheet><sheetData><row r="900000"><c r="XFD900000"><v>1</v></c></row></sheetData></worksheet>';
   assert.match(
@@ -75,7 +75,7 @@ async function textOf(sheet: string): Promise<string> {
   return "problem" in sheets ? sheets.problem : new TextDecoder().decode(sheets[0]?.bytes);
 }
 
-test("a code that became a power of ten keeps its exponent, by which an import recognises it", async () => {
+test("a code converted to scientific notation keeps its exponent, so that an import can recognise it", async () => {
   const text = await textOf(sheetXml([[['s="4"', "12000"], ['s="4"', "4006381333930"], number("12000")]]));
   assert.match(text, /^1\.2E\+4.,4006381333930,12000\n$/);
 });
@@ -89,7 +89,7 @@ test("a formula without a saved value is an error, but one whose value is an emp
   assert.equal(await textOf(sheet), "5,#FORMULA!,,#FORMULA!\n");
 });
 
-test("a formula stored as 0 is refused if the workbook asks to be computed, and only where it is read", async () => {
+test("a formula stored as 0 is refused if the workbook needs recalculation, but only in imported cells", async () => {
   const rows = [
     ["name", "price", "margin"],
     ["A", number("0")],
@@ -117,7 +117,7 @@ test("a price that is formatted in another currency is refused", async () => {
   assert.deepEqual(cellFormat(164, "[$-407]d/\\ mmm\\ yy;@"), { isDate: true });
 });
 
-test("date cells are read as UTC in both systems of dates, and the last day is included", async () => {
+test("date cells are read as UTC in the 1900 and 1904 date systems, and the last day is included", async () => {
   for (const [day, settings] of [
     [46_447, ""],
     [44_985, '<workbookPr date1904="1"/>'],
@@ -138,7 +138,7 @@ test("date cells are read as UTC in both systems of dates, and the last day is i
   }
 });
 
-test("shared texts are joined from their runs, and count each time they are used", async (t) => {
+test("shared strings are joined from their runs, and count towards the size limit at each use", async (t) => {
   const limits: { textBytes: number } = workbookLimits;
   t.mock.property(limits, "textBytes", 100);
   const strings =
@@ -161,7 +161,7 @@ test("a sheet that is larger than the reader's heap is read", async (t) => {
   assert.deepEqual((await readFile(workbook({ Items }))).rows, ["A"]);
 });
 
-test("a blank value and an uncomputed 0.0 are no zeros, and a sheet's name keeps its emoji", async () => {
+test("a blank value and an uncomputed 0.0 are not read as zero, and a sheet's name keeps its emoji", async () => {
   const sheet = sheetXml([[number(" "), ['t="s"', "\n"], number("0.0")]]).replace("<v>0", "<f>X1</f>$&");
   const file = workbook({ "&#127861;": sheet }, '<calcPr fullCalcOnLoad="1"/>');
   assert.deepEqual(await readSheetTexts(file), [{ name: "🍵", bytes: Buffer.from(",,#FORMULA!\n") }]);

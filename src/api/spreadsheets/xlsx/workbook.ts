@@ -1,4 +1,4 @@
-/** Reads workbooks (`.xlsx`) in a thread, which alone loads the libraries, and ends with the file. */
+/** Reads each workbook (`.xlsx`) in a thread that ends afterwards. Only that thread loads the libraries. */
 import { moduleUrl } from "../../../lib/module-url.ts";
 import { startThread } from "../../../lib/threads/start-thread.ts";
 import { type FileProblem, saveAsCsv } from "../cells/file-problem.ts";

@@ -69,14 +69,14 @@ const hrefOf = (path: string): string => path + location.hash;
 
 const sellPath = (place: string): string => `/sell${place.replace(/^\/(?=\?|$)/, "")}`;
 
-/** The place in Sell that a path of the console names, if any. */
+/** The location within the Sell area that a console path refers to, if any. */
 function placeOf(path: string): string | undefined {
   if (path === "/stock") return "/items";
   const [, rest] = /^\/sell(?:\/|(?=\?|$))(.*)/.exec(path) ?? [];
   return rest === undefined ? undefined : `/${rest}`;
 }
 
-/** The console has the operator's token, so its own rights stand for the scopes of a key. */
+/** Derives key scopes from the console's rights, because the console uses the operator's token instead of a key. */
 const scopesOf = ({ rights }: ViewState): readonly Scope[] =>
   rights.control ? ["read", "checkout", "stock"] : ["read"];
 
@@ -125,7 +125,7 @@ export function App(props: AppProps): JSX.Element {
     title,
     links: screens.map((each) => ({ ...each, href: hrefOf(pathOf(each.path)), isCurrent: each === current })),
   });
-  // A closed market sells real goods.
+  // A market that requires keys sells real goods.
   const isForLearning = state.rights.lab || kinds.includes("open");
   const areas = [
     area("Sell", sellScreens(scopesOf(state)), sellPath),

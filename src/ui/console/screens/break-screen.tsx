@@ -1,4 +1,4 @@
-/** Faults to cause: each with its command, and with what the group can still survive. */
+/** The fault-injection screen. It shows each fault's command, and how many more failures the replicas can survive. */
 
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";

@@ -24,7 +24,7 @@ export interface ChartProps {
   readonly everyMs?: number;
   readonly marks: readonly Mark[];
   readonly window: Window;
-  /** The time that the reader points at. */
+  /** The time under the user's pointer. */
   readonly pointed: number | undefined;
 }
 

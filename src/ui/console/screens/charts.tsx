@@ -18,7 +18,7 @@ const spans = [
 ] as const;
 
 const markTexts = { fault: "fault", end: "healed", leader: "new leader" } as const;
-/** Marks this close to the pointer are named. */
+/** Event marks within this fraction of the time axis from the pointer get a label. */
 const nearShare = 0.012;
 const stepMs = 1_000;
 

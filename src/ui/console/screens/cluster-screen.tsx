@@ -1,4 +1,4 @@
-/** What is wrong and what to do about it, then the cluster as a picture and as a table. */
+/** The cluster screen: current problems with advice, then the cluster as a diagram and as a table. */
 import type { JSX } from "preact";
 import type { ClusterStatus } from "../../../protocol/process.ts";
 import { type ProcessRow, strengthOf } from "../../model/majority.ts";
@@ -13,7 +13,7 @@ const severityText = {
   notice: "Ends by itself",
 } as const;
 
-/** A view of the past offers no remedies. */
+/** The cluster's state at one time. For a past time, no fixes are offered. */
 interface Moment {
   readonly isPast: boolean;
 }
@@ -128,7 +128,7 @@ function ProcessTable({ cluster }: { readonly cluster: ClusterStatus }): JSX.Ele
   );
 }
 
-/** A cluster at one moment. Of the past there are no measurements. */
+/** Shows a cluster at one time. Measurements are available only for the present. */
 export function ClusterView(
   props: ScreenProps & { readonly cluster: ClusterStatus; readonly isPast?: boolean },
 ): JSX.Element {
@@ -149,7 +149,7 @@ export function ClusterView(
 }
 
 export function ClusterScreen({ state, actions }: ScreenProps): JSX.Element {
-  // The last status would say that all is well.
+  // After the market has stopped, its last status would wrongly show it as healthy.
   if (state.ended)
     return (
       <Empty>

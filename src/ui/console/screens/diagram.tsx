@@ -16,7 +16,7 @@ export function stateText(row: ProcessRow, { leader, term }: ClusterStatus): str
   return row.state === "follower" ? "follows" : (row.state ?? "ready");
 }
 
-/** A word for colours and shapes. */
+/** The style name that selects a process's colour and shape. */
 export function toneOf(row: ProcessRow, cluster: ClusterStatus): "leader" | "good" | "odd" | "bad" {
   if (row.life === "paused" || row.life === "down" || row.life === "failed") return "bad";
   if (row.life === "starting" || row.silent || row.state === "recovering" || row.diskFull) return "odd";

@@ -6,7 +6,7 @@ export interface LessonText {
   readonly attack: string;
   readonly question: string;
   readonly choices: readonly string[];
-  /** The index of the choice that comes true. */
+  /** The index of the correct prediction. */
   readonly right: number;
   readonly reason: string;
   readonly page: string;

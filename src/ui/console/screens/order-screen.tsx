@@ -75,7 +75,7 @@ const leaseText = (holders: readonly string[]): string =>
     ? `It told ${holders[0]}, which held a lease, to drop the items from its cache`
     : `It told ${holders.join(" and ")}, which held leases, to drop the items from their caches`;
 
-/** The way of an order, by time. */
+/** The steps of an order's path through the cluster, in time order. */
 function stepsOf(trace: OrderTrace, frontends: readonly string[]): readonly Step[] {
   const { timing, entry, leader, holders, replicas, repeats, cancelled } = trace;
   const via = frontends.length === 1 ? `, to ${frontends[0]}` : "";

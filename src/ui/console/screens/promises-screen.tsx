@@ -1,4 +1,7 @@
-/** Each promise with its verdict, and of a broken one the smallest history that shows it. */
+/**
+ * Shows each guarantee with its verdict. For a violated guarantee, it also shows the smallest history that proves the
+ * violation.
+ */
 import type { JSX } from "preact";
 import { type PromiseName, type PromiseVerdict, promiseNames } from "../../model/frames.ts";
 import { timeOfDay } from "../../shared/format.ts";
@@ -20,7 +23,7 @@ const texts: Readonly<Record<PromiseName, readonly [string, string]>> = {
 
 const verdictTexts = { holds: "holds", "not-judged": "not judged yet", broken: "broken" } as const;
 
-/** Verdicts come every six seconds while the shoppers get answers. */
+/** A verdict older than this is outdated. New verdicts arrive every six seconds while the shoppers get answers. */
 const oldMs = 25_000;
 
 interface JudgedProps {

@@ -1,4 +1,4 @@
-/** Moves through a market's past, with the same picture of the cluster as live. */
+/** Replays a market's history, with the same cluster diagram as the live view. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { marksOf } from "../../model/chart.ts";
@@ -15,7 +15,7 @@ const eventsShown = 60;
 
 const dateOf = (at: number): string => new Date(at).toLocaleDateString("en", { dateStyle: "medium" });
 
-/** The market's orders over the whole time, with the chosen one marked. */
+/** Charts the orders of the whole recording, and marks the selected time. */
 function Orders(props: {
   readonly recording: Recording;
   readonly count: Recording["counts"][number];
@@ -83,7 +83,7 @@ export function Replay(props: ScreenProps & { readonly recording: Recording }): 
               disabled={place === undefined}
               onClick={(event) => {
                 setCount(place);
-                // The arrow keys go on from there.
+                // Move the focus, so that the arrow keys continue from the clicked time.
                 event.currentTarget.closest("section")?.querySelector("input")?.focus();
               }}
             >

@@ -150,7 +150,7 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
       const quantity = current.quantity - 1;
       if (quantity === 0) return reload();
       const reply = await actions.market("PATCH", `${resource}/${id}`, { delta: -quantity });
-      // Somebody has bought some in between.
+      // A 409 means that somebody bought units since the stock was read.
       if (reply.status === 409 && tries < triesMax) continue;
       dataOf(reply);
       if (quantity > 0) setRemoved({ id, name, quantity });

@@ -1,4 +1,4 @@
-/** What `watch` tells, newest first, with filters. It stands still while somebody reads further down. */
+/** Shows the events that `watch` prints, newest first, with filters. The list stops updating while it is scrolled down. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { ShownEvent } from "../../model/frames.ts";
