@@ -22,7 +22,7 @@ const month = { PUT: 0, GET: 0, DELETE: 0, LIST: 0, "listed keys": 0 };
 const now = (): number => Date.now();
 const lastIndex = (): number => Math.floor(now() / orderMs);
 
-/** Adds the requests to `month`, as those of a run of `runMs`. */
+/** Wraps the archive so that its requests are counted in `month`, scaled from a run of `runMs` to a month. */
 function counted(objects: MarketObjects, runMs: number): MarketObjects {
   const count = (name: keyof typeof month): MarketObjects => {
     month[name] += (30 * dayMs) / runMs;
@@ -73,7 +73,10 @@ async function ship(runMs: number): Promise<void> {
   }
 }
 
-/** Its segments follow from the clock. They read as pruned, which takes the same request and no decoding. */
+/**
+ * A fake archive whose segments are computed from the clock. Reading one reports it as pruned, which costs the same
+ * request and needs no decoding.
+ */
 function growingArchive(): MarketObjects {
   const others = new MemoryObjects();
   const missing = new ArchiveFailure("pruned", undefined, "missing");
@@ -121,7 +124,7 @@ async function maintain(runMs: number): Promise<void> {
         report: () => {},
       });
   };
-  // The start does not count.
+  // The requests of the first round are not counted.
   await round(archive);
   for (let ms = 0; ms < runMs; ms += maintenanceMs) await round(counted(archive, runMs));
 }

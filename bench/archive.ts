@@ -36,7 +36,7 @@ function processorSeconds(market: Market): number {
   return userSeconds + systemSeconds;
 }
 
-/** Microseconds of all the market's processes for one order. */
+/** Measures the processor time per order of all the market's processes, in microseconds. */
 async function costOf(market: Market, work: Work["measure"]): Promise<number> {
   const [orders, seconds] = [await ordersOf(market), processorSeconds(market)];
   await work({ url: market.url, parts: async () => new Map(), close: async () => {} }, roundSeconds);

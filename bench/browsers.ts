@@ -2,9 +2,10 @@
  * A program that plays a crowd of browsers on loopback. Each sends one preflight, obeys `retryIn`, and
  * keeps its connection until the market closes it. Every TLS handshake is a full one.
  *
- * First the crowd gathers, and the program says when that is done. Its second message is the result of the time after that. Buyers
- * return on time throughout, whatever is unanswered. Most pauses outlast the measurement, so new browsers join during it until there
- * are as many polls as the crowd needs in the long run. Joining costs the market more than a poll.
+ * First the crowd gathers, and the program says when that is done. Its second message is the result of the time after
+ * that. Buyers return on time throughout, however many requests are unanswered. Most pauses outlast the measurement, so
+ * new browsers join during it until there are as many polls as the crowd needs in the long run. Joining costs the
+ * market more than a poll.
  */
 import { connect, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -27,18 +28,18 @@ export interface CrowdResult {
   readonly polls: number;
   /** The polls a second that the final crowd sends if nobody joins. It follows from the last `retryIn` of each buyer. */
   readonly demand: number;
-  /** How many were opened. */
+  /** The number of connections that were opened. */
   readonly connections: number;
   /** Buyers who got an error, or an answer so late that a front-end may count them as gone. */
   readonly errors: number;
 }
 
-/** The crowd gathers until it has this size, or for so many times as long as the measurement. */
+/** The crowd grows until it has this many buyers, or until this multiple of the measurement's duration has passed. */
 const gathering = { buyers: 200_000, times: 2.5 } as const;
-/** Buyers who join together return together, so in a second the crowd grows by at most the greater of these. */
+/** Buyers who join together return together, so the crowd's growth per second is limited to the greater of these two values. */
 const growth = { buyers: 600, share: 0.05 } as const;
 const inFlightMax = 2_000;
-/** While so many requests are unanswered, nobody joins. */
+/** No buyer joins while this many requests are unanswered. */
 const joiningMax = 32;
 const lateMs = 3_000;
 const tickMs = 5;
@@ -82,7 +83,7 @@ function open(buyer: Buyer): Socket {
     if (buyer.socket !== socket) return;
     buyer.socket = undefined;
     if (buyer.awaits === undefined) return;
-    // A browser repeats a request that has crossed the close of a kept connection.
+    // A browser retries a request if the server closed the keep-alive connection just as the request was sent.
     if (isUsed) send(buyer, buyer.awaits);
     else received(buyer, "");
   });
@@ -161,7 +162,7 @@ function newBuyer(): Buyer {
   };
 }
 
-/** Sends the polls that are due. About every millisecond, it yields the seconds since the last time. */
+/** Sends the polls that are due. About every millisecond, it yields the seconds since the previous yield. */
 async function* play(durationSeconds: number): AsyncGenerator<number> {
   let nowMs = performance.now();
   for (const endMs = nowMs + 1_000 * durationSeconds; nowMs < endMs; await sleep(1)) {
@@ -176,7 +177,7 @@ async function* play(durationSeconds: number): AsyncGenerator<number> {
 }
 
 async function gather(): Promise<void> {
-  // With TLS, a crowd must not grow faster than this machine can shake hands with it.
+  // With TLS, a crowd must not grow faster than this machine can complete its handshakes.
   const join = secureContext ? visit : joinThroughShop;
   let allowed = 0;
   for await (const passed of play(gathering.times * seconds)) {

@@ -25,7 +25,7 @@ const { values } = parseArgs({
 const ordersAtFirst = Number(values.orders);
 const seconds = Number(values.seconds);
 const customers = 10_000;
-/** Small enough that a batch is submitted in one part, with or without names. */
+/** This is small enough that a batch is submitted in one part, with or without names. */
 const ordersPerBatch = 500;
 const fillSeconds = 5;
 const rounds = 5;
@@ -33,7 +33,7 @@ const roundSeconds = Math.ceil(seconds / rounds);
 
 interface Cost {
   readonly ordersPerSecond: number;
-  /** Written to disk by all three replicas together. */
+  /** The bytes per order that all three replicas together write to disk. */
   readonly bytesPerOrder: number;
 }
 
@@ -50,7 +50,7 @@ async function bytesWritten(market: Market): Promise<number> {
 /** Number of different batches, sent in turn. */
 const bodiesMax = 200;
 
-/** `fields`: a Lua expression for further JSON of the order that is the `n`th of them all. */
+/** `fields` is a Lua expression for an order's extra JSON fields. In it, `n` is the order's running number. */
 function namedBatches(orders: number, fields: string): string {
   return scriptAdding(`
   for batch = 1, ${bodiesMax} do

@@ -1,4 +1,4 @@
-/** The headline's results as one table. Each row compares one system with one peer. */
+/** Formats the main ("headline") benchmark results as one table. Each row compares one system with one peer. */
 import type { Result, Sample } from "./measurement.ts";
 import { figure, median } from "./numbers.ts";
 import {
@@ -17,11 +17,11 @@ export interface HeadlineRow {
   /** The name that `--only` selects. */
   readonly name: string;
   readonly title: string;
-  /** The name of a work that only one group has, and of systems in that group. */
+  /** The name of a workload that only one group has. The row's system and peer must be in that group. */
   readonly work: string;
   readonly system: string;
   readonly peer?: string;
-  /** What the peer does, if that is another work. */
+  /** The peer's workload, if it differs from `work`. */
   readonly peerWork?: string;
   readonly shows: keyof typeof quantities;
 }
@@ -48,7 +48,7 @@ const quantities = {
   },
 } as const;
 
-/** What must be measured for a row: first of the system, then of its peer. */
+/** The measurements that a row needs: first the system's, then the peer's. */
 export const sidesOf = ({
   work,
   system,

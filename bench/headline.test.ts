@@ -8,7 +8,7 @@ import type { Result } from "./measurement.ts";
 import { writePages } from "./pages.ts";
 import { ratioPlot } from "./ratio-plot.ts";
 
-/** Rounds of two seconds. An operation takes 100 µs of processor time. */
+/** Builds a result with rounds of two seconds, in which an operation takes 100 µs of processor time. */
 const result = (system: string, p50Ms: number, ...operationsOfRounds: readonly number[]): Result => {
   const parts = [{ part: "node", userUs: 60, systemUs: 40, memoryMiB: 2_560 }];
   const samples = operationsOfRounds.map((operations, round) => {
@@ -30,7 +30,7 @@ const rows = [
 const comparisons = compare(rows, results);
 const table = headlineTable(comparisons, { date: "2026-12-23", commit: "abc", rounds: 3, seconds: 2 });
 
-test("a row has both results and the median of the rounds' ratios, and is left out without its peer", () => {
+test("a headline row shows both results and their median ratio, and is omitted if its peer was not measured", () => {
   assert.deepEqual(table.rows, [
     ["rate", "600/s", "theirs", "200/s", "4.00 (2.00–6.00)", "40.0 / 10.0", "90.0 / 90.0"],
     ["latency", "40.0 ms", "theirs", "10.0 ms", "4.00 of the time", "40.0 / 10.0", "90.0 / 90.0"],
@@ -39,7 +39,7 @@ test("a row has both results and the median of the rounds' ratios, and is left o
   ]);
 });
 
-test("the plot shows a higher rate as faster, and a longer time as slower by as much", () => {
+test("the plot shows a higher rate as faster, and a longer duration as proportionally slower", () => {
   const plot = ratioPlot(comparisons);
   assert.match(plot, /<desc>rate \/ theirs: 4.00; latency \/ theirs: 0.250</);
   const bars = plot.matchAll(/class="(faster|slower)" x="(\d+)" y="\d+" width="(\d+)"/g);
@@ -52,7 +52,7 @@ test("the plot shows a higher rate as faster, and a longer time as slower by as 
   assert.deepEqual([slower.x + slower.width, slower.width], [faster.x, faster.width]);
 });
 
-test("the headline goes into the page, and its plot beside it", (t) => {
+test("the headline table is written into the page, and its plot into a file beside it", (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-bench-test-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const read = (name: string): string => readFileSync(join(directory, name), "utf8");

@@ -1,4 +1,4 @@
-/** The rows that `npm run bench` measures without flags: the work that shops send, beside what they would use instead. */
+/** The rows that `npm run bench` measures without flags: typical shop workloads, on Bazaar and on its alternatives. */
 import type { HeadlineRow } from "./headline-table.ts";
 import { queue, shop } from "./scenarios.ts";
 

@@ -80,10 +80,10 @@ request = function()
   return requests[n % #requests + 1]
 end`;
 
-/** Sends what `calls` adds, in turn. `calls`: Lua that calls `add(method, path, body)`. */
+/** Builds a `wrk` script that cycles through requests. `calls` is Lua that adds each one with `add(method, path, body)`. */
 export const scriptAdding = (calls: string): string => `${preamble}\ninit = function(args)\n${calls}\nend`;
 
-/** Sends these requests in turn. */
+/** Builds a `wrk` script that cycles through these requests. */
 export function wrkScript(requests: readonly Request[]): string {
   const calls = requests.map(({ method, path, body }) => {
     const text = body === undefined ? "nil" : `[==[${body}]==]`;

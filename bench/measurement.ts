@@ -13,7 +13,7 @@ export interface Measured {
   readonly crowd?: { readonly buyers: number; readonly demand: number; readonly connections: number };
 }
 
-/** What the processes with one task used. */
+/** The resource use of all processes with one role. */
 export interface PartUse {
   readonly part: string;
   /** Microseconds of processor time for each operation. */
@@ -31,7 +31,7 @@ export interface Sample extends Measured {
   readonly othersShare: number;
 }
 
-/** One kind of work on one system, in all rounds. */
+/** The results of one workload on one system, for all rounds. */
 export interface Result {
   readonly group: string;
   readonly work: string;

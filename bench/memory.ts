@@ -11,7 +11,7 @@ const parts = Array.from({ length: 20 }, (_, i) => ({ name: `Part ${i}`, price: 
 const items = [...parts, { name: "Box", price: 1, uses: parts.map(({ name }) => ({ name })) }];
 const loads = [
   { name: "3,800 orders of 47 plain lines", id: 1, count: 3_800, clients: 2 },
-  // A front-end admits one such batch at a time.
+  // A front-end admits only one batch of this size at a time.
   { name: "2,330 orders of 47 bundles with 20 uses", id: items.length, count: 2_330, clients: 1 },
   { name: "3,800 such orders", id: items.length, count: 3_800, clients: 2 },
 ];

@@ -19,7 +19,7 @@ const browserFields = [
 
 export const preflight = `OPTIONS ${queuePath} HTTP/1.1\r\n${browserFields}\r\nAccess-Control-Request-Method: POST\r\nAccess-Control-Request-Headers: authorization,content-type\r\n\r\n`;
 
-/** Without a token, it is the short request of a shop's server. */
+/** Builds a browser's poll request or, without a token, the shorter request of a shop's server. */
 export function pollRequest(token: string | undefined, body: string, length = `${body.length}`): string {
   const fields =
     token === undefined ? "Host: localhost" : `Authorization: Bearer ${token}\r\n${browserFields}`;

@@ -1,4 +1,4 @@
-/** What `--markdown` writes: the headline into the given page, and its plot beside it. */
+/** Implements `--markdown`: writes the headline table into the given page, and its plot into a file beside the page. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type Table, withTable } from "./report.ts";
@@ -10,7 +10,7 @@ const plotText =
 
 export interface Headline {
   readonly table: Table;
-  /** SVG. */
+  /** The plot as SVG text. */
   readonly plot: string;
 }
 

@@ -11,9 +11,9 @@ test("after a change of leader, each process is compared with its own earlier ti
   assert.deepEqual(Object.fromEntries(timeByPart(before, after)), { followers: time(6), leader: time(8) });
 });
 
-test("a child that has ended counts only with its time since the first reading, and a new one with all", () => {
+test("an exited child counts only its processor time since the first reading, and a new child counts all of its time", () => {
   const before = [reading(1, "postgres", 2), reading(2, "postgres", 10)];
-  // The parent now has the 14 seconds of its child.
+  // The parent's time now includes the 14 seconds of its exited child.
   const after = [reading(1, "postgres", 16), reading(3, "postgres", 6)];
   assert.deepEqual(Object.fromEntries(timeByPart(before, after)), { postgres: time(10) });
 });

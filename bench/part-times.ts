@@ -1,7 +1,7 @@
 /** The processor time that each part of a system used between two readings. */
 import { type ProcessorTime, processorTime } from "./processes.ts";
 
-/** What a process has used since it started, and its task at the moment. */
+/** The processor time of a process since it started, and its current role. */
 export interface Reading extends ProcessorTime {
   readonly pid: number;
   readonly part: string;
@@ -12,9 +12,9 @@ export function readTimes(parts: ReadonlyMap<string, readonly number[]>): readon
 }
 
 /**
- * A process counts for the task that it has in the end: a follower may have become the leader. One that has ended
- * counts for the task that it had. Linux adds all its time to its parent's, so the parts are only right if both
- * have the same task, as in PostgreSQL. The sum is always right.
+ * Sums processor time by role. A process counts under its last role, because a follower may have become the leader.
+ * Linux adds an exited process's time to its parent's, so the split is only right if both have the same role, as in
+ * PostgreSQL. The total is always right.
  */
 export function timeByPart(
   before: readonly Reading[],

@@ -54,7 +54,7 @@ export function memoryMiB(pids: readonly number[]): number {
       const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, "latin1");
       kibibytes += Number(/^Pss: +(\d+)/m.exec(rollup)?.[1] ?? 0);
     } catch {
-      // It has ended.
+      // The process has exited.
     }
   }
   return kibibytes / 1_024;
@@ -63,7 +63,7 @@ export function memoryMiB(pids: readonly number[]): number {
 /** The time of all processors of this machine since it started, with the time that the host gave to others. */
 export function machineTime(): { readonly busySeconds: number; readonly totalSeconds: number } {
   const line = readFileSync("/proc/stat", "latin1").split("\n", 1)[0] ?? "";
-  // user, nice, system, idle, iowait, irq, softirq, steal
+  // The columns are user, nice, system, idle, iowait, irq, softirq and steal.
   const ticks = line.trim().split(/\s+/).slice(1, 9).map(Number);
   const total = ticks.reduce((sum, n) => sum + n, 0);
   const idle = (ticks[3] ?? 0) + (ticks[4] ?? 0);

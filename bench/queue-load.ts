@@ -22,7 +22,7 @@ import { shopOrigin } from "./workload.ts";
 import { scripted, type Work } from "./works.ts";
 
 const tokenLifetimeMs = 3_600_000;
-/** More than a front-end remembers tokens of, so that each poll's token is verified, as in a large crowd. */
+/** This exceeds the size of a front-end's token cache, so each poll's token is verified, as in a large crowd. */
 const pollingBuyers = 110_000;
 const checkoutEveryMs = 50;
 const warmUpCheckouts = 100;
@@ -54,7 +54,7 @@ async function post(
   return JSON.parse(answer).data;
 }
 
-/** A new market with a sale for each round. `tls` is a `shop` with a P-256 certificate. */
+/** Starts a new market with a sale for each round. The kind `tls` is the kind `shop` plus a P-256 certificate. */
 export function saleBazaar(name: string, kind: "open" | "shop" | "tls", options: MarketOptions = {}): System {
   const start = async (): Promise<Server> => {
     const token = randomUUID();
@@ -115,8 +115,8 @@ end`;
 };
 
 /**
- * A buyer holds a unit over a new connection, and the shop confirms over a kept one. Resolves to the times of both.
- * The buyer has the shop's address, which the front-end knows as it knows that of an admitted buyer.
+ * A buyer holds a unit over a new connection, and the shop confirms over a keep-alive connection. Resolves to the times
+ * of both. The buyer uses the shop's IP address, which the front-end recognises just as it would an admitted buyer's.
  */
 async function checkOut(server: Server, secret: string): Promise<readonly number[]> {
   const token = buyerToken(secret, randomUUID(), Date.now() + tokenLifetimeMs);
@@ -127,7 +127,7 @@ async function checkOut(server: Server, secret: string): Promise<readonly number
   return [heldMs - beganMs, performance.now() - heldMs];
 }
 
-/** The crowd of browsers.ts. The operations are its polls, and the latencies are those of checkouts beside it. */
+/** Runs the crowd of browsers.ts. Its polls count as operations, and the latencies are those of concurrent checkouts. */
 export const crowd: Work["measure"] = async (server, seconds) => {
   const secret = present(server.secret, "a key");
   const options: CrowdOptions = { port: Number(new URL(server.url).port), secret, ca: server.ca, seconds };

@@ -37,10 +37,10 @@ const group = {
 };
 const table = groupTable(group, results, facts);
 
-test("a row has medians with their range, and the ratio within a round", () => {
+test("a table row shows medians with their range, and ratios computed within each round", () => {
   assert.deepEqual(table.rows, [
     ["few orders", "ours", "1,500/s (1,000–2,000)", "1", "1.00", "2.00 (1.00–3.00)", "18.0 µs", "54.0"],
-    // Twice and three times as many as ours in the same rounds.
+    // This system does two and three times as many operations as the first system in the same rounds.
     [
       "",
       "theirs",
@@ -72,7 +72,7 @@ test("the processor time of an operation is listed by kind of process", () => {
   ]);
 });
 
-test("one value has no range", () => {
+test("a single measurement is shown without a range", () => {
   assert.equal(spread([3]), "3.00");
   assert.equal(spread([3, 5], " s"), "4.00 s (3.00–5.00)");
 });
@@ -100,7 +100,7 @@ test("a page's table is replaced below its heading, and all other text stays", (
   assert.equal(withTable(withTable(page, table), table), withTable(page, table));
 });
 
-test("a table is added below a heading without one, and to a page without its heading", () => {
+test("a table is added under a heading that has none, or appended if the page lacks the heading", () => {
   assert.equal(withTable("## Orders\n", table), withTable("", table));
   assert.equal(withTable("# Page\n", table), `# Page\n\n${markdown(table)}`);
 });

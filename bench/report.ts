@@ -10,7 +10,7 @@ export interface Table {
   readonly caption: string;
 }
 
-/** Names for people, and what the results do not say. */
+/** A group's display names, and the other facts that a report needs besides the results. */
 export interface ReportedGroup {
   readonly name: string;
   readonly title: string;
@@ -44,7 +44,10 @@ export function processorUs({ parts }: Sample): number {
 export const memoryOf = ({ parts }: Sample): number =>
   parts.reduce((sum, { memoryMiB }) => sum + memoryMiB, 0);
 
-/** The multiples of what the first system had in the same round. The machine's speed varies less within one. */
+/**
+ * Divides each sample by the first system's sample of the same round, because the machine's speed varies less within a
+ * round.
+ */
 export function ratios(samples: readonly Sample[], first: readonly Sample[], of = rateOf): readonly number[] {
   return samples.flatMap((sample) => {
     const same = first.find(({ round }) => round === sample.round);
@@ -82,7 +85,7 @@ function resultCell({ samples }: Result, isDuration: boolean): string {
   return withErrors(result, samples);
 }
 
-/** All results of a group: a row for each system at each work. */
+/** All results of a group: a row for each system and workload. */
 export function groupTable(group: ReportedGroup, results: readonly Result[], facts: RunFacts): Table {
   const own = results.filter((result) => result.group === group.name);
   const rows = group.works.flatMap(({ name, title, isDuration = false }) => {

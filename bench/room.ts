@@ -22,7 +22,7 @@ for (const buyers of [200_000, 500_000, 1_000_000]) {
   while (table.size < buyers) {
     const lot = Math.floor(Math.random() * 2 ** 48);
     table.set(lot, { rank: Math.floor(lot / 2 ** 20), dueMs: 0, untilMs: 1 });
-    // A census relies on the one before it, and a front-end takes one at least this often.
+    // Each census builds on the previous one, and a front-end takes a census at least this often.
     if (table.size % 10_000 === 0) timeCensus(0);
   }
   const bytes = Math.round((process.memoryUsage.rss() - residentBytes) / buyers);

@@ -15,7 +15,7 @@ import { startForked } from "./servers.ts";
 import { oneItemOrders } from "./workload.ts";
 import { closedLoop } from "./works.ts";
 
-test("each row of the headline selects just the work and the systems that it compares", () => {
+test("each headline row selects only the workload and the systems that it compares", () => {
   for (const { name, work, system, peer, peerWork = work } of headline) {
     const measured = selected(groups, headline, [name]).flatMap(({ systems, works }) =>
       works
@@ -32,7 +32,7 @@ test("each row of the headline selects just the work and the systems that it com
   }
 });
 
-test("a load reaches a server", { skip: !hasWrk() }, async () => {
+test("the load generator's requests reach a server", { skip: !hasWrk() }, async () => {
   const server = await startForked("./bare-server.ts");
   try {
     const closed = await closedLoop({ requests: oneItemOrders, connections: 2 })(server, 1);
@@ -43,7 +43,7 @@ test("a load reaches a server", { skip: !hasWrk() }, async () => {
   }
 });
 
-test("a run writes its results as JSON, also without git", { skip: !hasWrk() }, async () => {
+test("a benchmark run writes its results as JSON, even without git", { skip: !hasWrk() }, async () => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-bench-test-"));
   try {
     const json = join(directory, "results.json");

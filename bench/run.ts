@@ -77,7 +77,7 @@ function currentCommit(): string {
   return status === 0 ? stdout.trim() : "unknown";
 }
 
-// The sources may be edited while the benchmarks run.
+// The commit is read first, because the sources may be edited while the benchmarks run.
 const commit = currentCommit();
 const began = performance.now();
 const minutes = (): string => ((performance.now() - began) / 60_000).toFixed(1);

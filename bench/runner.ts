@@ -1,4 +1,4 @@
-/** Runs groups of benchmarks: in every round each system in turn, so that a slower minute meets them all. */
+/** Runs groups of benchmarks. The systems take turns in every round, so that a slow period of the machine affects them all. */
 import type { Measured, PartUse, Result, Sample } from "./measurement.ts";
 import { figure } from "./numbers.ts";
 import { readTimes, timeByPart } from "./part-times.ts";
@@ -49,7 +49,7 @@ async function sample(work: Work, server: Server, seconds: number, round: number
   return { ...measured, round, parts, clientUs: perOperation(clientSeconds), othersShare };
 }
 
-/** The systems, beginning with another one in each round, so that none is always the first. */
+/** Rotates the list of systems in each round, so that no system is always measured first. */
 const rotated = (systems: readonly System[], round: number): readonly System[] => {
   const first = (round - 1) % systems.length;
   return [...systems.slice(first), ...systems.slice(0, first)];
@@ -90,7 +90,7 @@ export async function run(groups: readonly Group[], options: RunOptions): Promis
       worksOf(group, system).some(({ isWarmUp }) => !isWarmUp),
     );
     const failed = new Set<System>();
-    // The others are still worth measuring, and the report names this one.
+    // If a system fails, the report names it, and the other systems are still measured.
     const attempt = async (system: System, action: () => Promise<void> | undefined): Promise<void> => {
       if (failed.has(system)) return;
       try {

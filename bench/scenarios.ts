@@ -9,11 +9,14 @@ import { hotItemHolds, shopOrders, shopReads } from "./shop-load.ts";
 import { batches, oneItemOrders, shopItemCount } from "./workload.ts";
 import { closedLoop, overNetwork, ownWarmUp, preferredLeader, rest, startTime, type Work } from "./works.ts";
 
-/** Systems that do the same work in turn. Each works in the order of the list, and starts anew for each round. */
+/**
+ * Systems that take turns running the same workloads. Each system is restarted for each round, and runs the workloads
+ * in list order.
+ */
 export interface Group {
   readonly name: string;
   readonly title: string;
-  /** The first is the one that the others are compared with. */
+  /** The first system is the baseline with which the others are compared. */
   readonly systems: readonly System[];
   /** Limits the rounds for a group whose round takes minutes. */
   readonly roundsMax?: number;

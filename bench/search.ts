@@ -29,7 +29,7 @@ const ordersPerBatch = 500;
 const buyersAtOnce = 50;
 const keyed = { connections: 64, perStep: 1_000, warmUp: 30_000 };
 const agent = new Agent({ keepAlive: true });
-/** Searches and erasures are repeated until either limit. */
+/** Searches and erasures are repeated until one of these limits is reached. */
 const repetitions = { count: 30, processorMs: 12_000 };
 const lp = { name: "Night Drive LP", quantity: 1 };
 const ticket = { name: "Ticket", quantity: 1 };
@@ -81,7 +81,7 @@ async function checkOut(market: Market, n: number): Promise<void> {
   await send(market, `/orders/${order.data.number}/fulfillments`, { tracking: `DHL 00340434${1e11 + n}` });
 }
 
-/** It avoids `fetch`, which takes several times as long as the market and would leave it idle. */
+/** This function avoids `fetch`, which takes several times as long as the market and would leave it idle. */
 function placeKeyedOrder({ url }: Market): Promise<number | undefined> {
   const key = randomUUID();
   const headers = { "content-type": "application/json", "idempotency-key": key };
@@ -130,7 +130,7 @@ function usedMs(market: Market): number {
 
 type Step = (market: Market, step: number) => Promise<unknown>;
 
-/** Prints the time of one of `count` operations, of which each step does `perStep`. It stops early after `maxMs`. */
+/** Runs `count` operations, `perStep` in each step, and prints the time per operation. It stops early after `maxMs`. */
 async function compare(
   name: string,
   count: number,

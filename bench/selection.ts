@@ -1,4 +1,4 @@
-/** Which systems have to do which work for the names that a run was given. */
+/** Selects the systems and workloads to run from the names given to `--only`. */
 import type { HeadlineRow } from "./headline-table.ts";
 import { sidesOf } from "./headline-table.ts";
 import type { Group } from "./scenarios.ts";
@@ -9,7 +9,7 @@ export function knownNames(groups: readonly Group[], rows: readonly HeadlineRow[
   return [...rows, ...groups, ...groups.flatMap(({ works }) => works)].map(({ name }) => name);
 }
 
-/** Whole groups, single works, and for rows of the headline only the systems that they compare. Warm-ups stay. */
+/** A name selects a group, a workload, or the systems that a headline row compares. Warm-ups are always included. */
 export function selected(
   groups: readonly Group[],
   rows: readonly HeadlineRow[],

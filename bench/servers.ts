@@ -10,16 +10,16 @@ import { batches, itemCount, shopOrigin, unitsOfEach } from "./workload.ts";
 
 export interface Server {
   readonly url: string;
-  /** The processes by their task. */
+  /** The server's processes, grouped by role. */
   parts(): Promise<ReadonlyMap<string, readonly number[]>>;
   /** Set only if the server is Bazaar. */
   readonly market?: Market;
   readonly startSeconds?: number;
-  /** How many items it has, if that is not `itemCount`. */
+  /** The number of items, if it differs from `itemCount`. */
   readonly items?: number;
   /** The secret of the key that confirms holds and signs the tokens of buyers. */
   readonly secret?: string;
-  /** Its certificate, if it speaks TLS. */
+  /** The server's certificate, if it uses TLS. */
   readonly ca?: string;
   close(): Promise<void>;
 }
@@ -28,16 +28,16 @@ export interface System {
   readonly name: string;
   /** Called once, before the first start. */
   readonly prepare?: () => Promise<void>;
-  /** Start it anew for each round. */
+  /** Starts the system. It is called again for each round. */
   readonly start: () => Promise<Server>;
-  /** Called once in the end. */
+  /** Called once, after the last round. */
   readonly dispose?: () => Promise<void>;
 }
 
 /** The first message of a forked server. */
 export interface Started {
   readonly url: string;
-  /** Its further processes. */
+  /** The ids of the server's other processes. */
   readonly pids: Readonly<Record<string, number>>;
 }
 
@@ -85,7 +85,7 @@ function serverOf(market: Market, startSeconds: number, close: () => Promise<voi
   return { url: market.url, market, startSeconds, parts: () => marketParts(market), close };
 }
 
-/** The content of a market file with so many items. */
+/** The content of a market file with this many items. */
 function definition(items: number): object {
   const all = Array.from({ length: items }, (_, i) => {
     return { name: `item ${i + 1}`, priceMinor: 100 + (i % 1_000), quantity: unitsOfEach };
@@ -105,7 +105,7 @@ export function bazaar(name: string, options: MarketOptions = {}, items = itemCo
   };
 }
 
-/** A new market for each round, closed to strangers and open to the shop's pages, with the default limits for buyers. */
+/** Starts a new market for each round. It requires keys, allows the shop's origin, and has the default limits for buyers. */
 export function closedBazaar(name: string, items: number): System {
   const token = randomUUID();
   const words = ["--access", "shop", "--allow-origin", shopOrigin];
@@ -131,7 +131,7 @@ export function closedBazaar(name: string, items: number): System {
   };
 }
 
-/** A new market for each round, with its log on engine servers of its own. */
+/** A new market for each round, with its log on newly started etcd or PostgreSQL servers. */
 export function bazaarOn(name: string, startEngine: () => Promise<EngineServers>, items = itemCount): System {
   return {
     name,

@@ -7,7 +7,7 @@ import { buyerToken } from "../lab/harness/buyer-token.ts";
 import { customerCount, shopItemCount, shopOrigin } from "./workload.ts";
 import { scripted, type Work } from "./works.ts";
 
-/** Lua. Every load has another seed, so that it repeats no key of the one before. */
+/** The Lua that begins each script. Every run has its own seed, so that it repeats no idempotency key of the previous run. */
 const preamble = (): string => `
 local random = math.random
 math.randomseed(${randomInt(2 ** 47)})
@@ -20,7 +20,7 @@ local function post(path, headers, body)
     random(0, 0xffffff), random(0, 0xffffff), #body, body)
 end`;
 
-/** One unit of any item, for any customer. */
+/** Each request orders one unit of a random item for a random customer. */
 export function shopOrders(connections: number): Work["measure"] {
   return (server, seconds) => {
     const script = `${preamble()}
@@ -67,7 +67,7 @@ end`;
   };
 }
 
-/** Any item, at random. In turn, a cache that is a little too small would never have the next one. */
+/** Reads random items. With sequential reads, a cache that is slightly too small would miss every time. */
 export function shopReads(connections: number): Work["measure"] {
   const script = `
 local random, requests = math.random, {}

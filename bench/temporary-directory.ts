@@ -26,19 +26,22 @@ export class TemporaryDirectory {
 
   constructor(name: string) {
     this.path = mkdtempSync(join(tmpdir(), `bazaar-bench-${name}-`));
-    // Detached: Ctrl-C must not end it.
+    // The shell is detached so that Ctrl-C does not kill it.
     this.#guard = spawn("sh", ["-c", guardScript, this.path], {
       stdio: ["pipe", "ignore", "ignore"],
       detached: true,
     });
   }
 
-  /** SIGINT must stop the server in order. If it exits by itself, this process must end, too. */
+  /**
+   * Registers a server, which must shut down gracefully on SIGINT. If the server exits by itself, this process must
+   * exit too.
+   */
   addServer(pid: number): void {
     this.#guard.stdin?.write(`${pid}\n`);
   }
 
-  /** Its server must have exited. */
+  /** Removes the directory. The server that ran in it must have exited. */
   remove(): void {
     this.#guard.kill("SIGKILL");
     rmSync(this.path, { recursive: true, force: true });

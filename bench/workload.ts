@@ -3,24 +3,27 @@
 export interface Request {
   readonly method: "GET" | "POST";
   readonly path: string;
-  /** JSON. */
+  /** The request body, as JSON. */
   readonly body?: string;
 }
 
-/** Items of a market or a peer, with ids from 1. Enough that orders of 64 clients rarely meet at one item. */
+/** The number of items, with ids from 1. There are enough that 64 clients rarely contend for one item. */
 export const itemCount = 1_000;
 
-/** The items and the customers of a shop, in the headline. */
+/** The numbers of items and customers in the headline benchmarks. */
 export const shopItemCount = 10_000;
 export const customerCount = 100_000;
 
-/** Where the pages of the buyers come from. */
+/** The origin of the pages that buyers load. */
 export const shopOrigin = "https://shop.example";
 
 /** Enough units of each item that none runs out. PostgreSQL's `integer` must hold it. */
 export const unitsOfEach = 1_000_000_000;
 
-/** `length` different numbers below `count`, neighbours far apart. `count` must not be divisible by 7,919. */
+/**
+ * Returns `length` distinct numbers below `count`, of which consecutive ones are far apart. `count` must not be
+ * divisible by 7,919.
+ */
 const scattered = (count: number, length = count): number[] =>
   Array.from({ length }, (_, i) => (i * 7_919) % count);
 

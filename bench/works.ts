@@ -1,4 +1,4 @@
-/** Kinds of work that a server is given, each for some seconds. */
+/** The workloads of the benchmarks. Each runs against a server for a few seconds. */
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually, poll } from "../lab/harness/wait.ts";
@@ -12,9 +12,9 @@ export interface Work {
   readonly title: string;
   /** The names of the systems to run. The default is all systems of the group. */
   readonly systems?: readonly string[];
-  /** How much longer than others it takes. */
+  /** The workload's duration, as a multiple of the default duration. */
   readonly times?: number;
-  /** The work only compiles the server's code, and its figures are dropped. */
+  /** The workload only warms up the server's JIT compiler, and its results are discarded. */
   readonly isWarmUp?: true;
   /** The result is a time, not a rate. */
   readonly isDuration?: true;
@@ -50,7 +50,7 @@ export function scripted(script: string, connections: number, operationsPerReque
   };
 }
 
-/** `measure`, while a round trip between a front-end and any other process takes so long. */
+/** Runs `measure` with a round-trip time of `roundTripMs` between a front-end and every other process. */
 export function overNetwork(roundTripMs: number, measureWork: Work["measure"]): Work["measure"] {
   return async (server, seconds) => {
     const { market } = server;
@@ -78,7 +78,7 @@ end`;
   return scripted(script, 64, 1)(server, seconds);
 };
 
-/** The time until every replica's database has all orders of the work before. */
+/** Measures the time until every replica's database has all orders of the previous workload. */
 export const storedEverywhere = async ({ url }: Pick<Server, "url">): Promise<Measured> => {
   const began = performance.now();
   await eventually("all databases to be complete", async () => {
@@ -107,7 +107,7 @@ export const ownWarmUp: Work["measure"] = async (server, seconds) => {
   return await rest(server, seconds);
 };
 
-/** No request at all. */
+/** Measures an idle server: it sends no requests. */
 export const rest: Work["measure"] = async (_, seconds) => {
   await sleep(seconds * 1_000);
   return { operations: 1, seconds, errors: 0 };

@@ -11,7 +11,7 @@ test("each folder has the name of a listed feature, by which the simulator finds
   );
 });
 
-test("a folder need not have a part, but a part without its export is an error", async () => {
+test("a feature may omit a lab file, but a file without the expected export is an error", async () => {
   assert.deepEqual(await loadParts("absent.ts"), []);
   await assert.rejects(
     loadParts("random-holds.test-support.ts"),

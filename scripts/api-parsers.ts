@@ -26,11 +26,11 @@ interface Differences {
   readonly defaults?: Readonly<Record<string, 0 | false | readonly []>>;
   /** Expressions that read the reply, which is called `from`. */
   readonly computed?: Readonly<Record<string, string>>;
-  /** Its integers may exceed the safe ones. */
+  /** Whether the reply has sums, which may exceed the range of safe integers. */
   readonly hasSums?: boolean;
 }
 
-/** Decimals are not exact, and the others repeat an order's only line. */
+/** The client omits these fields: the decimal amounts are inexact, and the other fields repeat an order's only line. */
 const repeated = ["price", "total", "name", "quantity"];
 const secret = `f.optionalText(from, "secret")`;
 

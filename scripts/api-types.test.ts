@@ -16,7 +16,7 @@ import {
 } from "./api-types.ts";
 import { environment, root } from "./check.ts";
 
-test("the client's types and parsers are those of the routes; `npm run api-types` renews them", async () => {
+test("the client's generated types and parsers match the routes (update them with `npm run api-types`)", async () => {
   assert.equal(readFileSync(clientTypesFile, "utf8"), await clientTypes());
   assert.equal(readFileSync(clientParsersFile, "utf8"), clientParsers());
 });

@@ -50,7 +50,7 @@ run("scripts/bundle.ts", join(built, "bundles/market"));
 const [status] = await once(playground, "exit");
 if (status !== 0) process.exit(1);
 
-// A process that starts between the two moves finds no files, so an equal directory stays.
+// A process that starts between the two moves finds no files, so an unchanged directory is not replaced.
 if (existsSync(directory) && !isDeepStrictEqual(filesIn(built), filesIn(directory)))
   renameSync(directory, replaced);
 if (!existsSync(directory)) renameSync(built, directory);

@@ -19,7 +19,7 @@ const frontendThreads = [
   "src/api/spreadsheets/xlsx/workbook-thread.ts",
 ];
 
-/** Each with the modules of its threads. */
+/** The programs to bundle, each with the entry modules of its threads. */
 const programs: Readonly<Record<string, readonly string[]>> = {
   "src/cli/main.ts": ["src/cli/startup/market-comparison-thread.ts", ...orderThreads],
   "src/cli/programs/order.ts": orderThreads,
@@ -66,7 +66,7 @@ const lazyExports: Plugin = {
 
 const nameOf = (program: string): string => basename(program, ".ts");
 
-/** Returns the paths of the sources. */
+/** Bundles one program, and returns the paths of its source files. */
 async function bundle(program: string, directory: string): Promise<readonly string[]> {
   const { metafile } = await build({
     absWorkingDir: root,
@@ -105,12 +105,12 @@ function loadLater(parts: readonly string[]): string {
 
 const beganMs = Date.now();
 
-/** What bin/bundles.mjs compares. */
+/** Describes a source file, so that bin/bundles.mjs can detect a change. */
 function describe(path: string): object {
   const file = join(root, path);
   const sha256 = hash("sha256", readFileSync(file));
   const { size, ctimeMs } = statSync(file);
-  // If it was saved during the build, the bundle may have its old text. No file has the size -1.
+  // If the file was saved during the build, the bundle may have its old text. No file has the size -1.
   return { path, size: ctimeMs > beganMs ? -1 : size, ctimeMs, sha256 };
 }
 

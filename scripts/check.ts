@@ -11,7 +11,7 @@ interface Check {
   readonly name: string;
   readonly command: string;
   readonly arguments: readonly string[];
-  /** It is costly, so `npm test` leaves it out. */
+  /** Whether the check is so slow that `npm test` leaves it out. */
   readonly isLong?: true;
 }
 
@@ -22,7 +22,7 @@ function typeCheck(name: string, project: string): Check {
   return { name, command: "tsc", arguments: ["-p", project, ...flags] };
 }
 
-/** The slowest first, so that they overlap with the others. */
+/** The slowest checks come first, so that they overlap with the others. */
 const checks: readonly Check[] = [
   typeCheck("types", "."),
   { name: "dead code", command: "knip", arguments: ["--no-progress", "--no-config-hints"], isLong: true },

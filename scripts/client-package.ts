@@ -27,7 +27,8 @@ async function bundleAsCommonjs(path: string, options: BuildOptions = {}): Promi
 
 for (const path of globSync("src/**/*.d.ts", { cwd: built })) {
   const file = join(built, path);
-  // With this marker, TypeScript would not accept a client of one package where that of the other is expected.
+  // This marker is removed. With it, TypeScript would not accept a client of one package where that of the other is
+  // expected.
   writeFileSync(file, readFileSync(file, "utf8").replace(/^ *#private;\r?\n/gm, ""));
   cpSync(file, join(commonjs, path));
 }

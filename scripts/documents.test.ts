@@ -56,7 +56,7 @@ test("every path of the repository that a document names exists", () => {
   assert.deepEqual(missing, []);
 });
 
-test("no command fetches a package by Bazaar's names, which are not its own in npm's registry", () => {
+test("no documented command fetches a package named like Bazaar from npm, where others own those names", () => {
   const fetching =
     /\b(?:npx|npm (?:exec|x|install|i|add))(?: (?!--no-install)[\w@=-]+)* bazaar(?:-client)?(?![\w/-])/;
   const examples = globSync("{examples,deploy}/**/*.{md,ts,mjs,service,yaml}", { cwd: root });

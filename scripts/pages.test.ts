@@ -20,7 +20,7 @@ test("each page allows only its own script and style, and a recording sends no r
   }
 });
 
-test("the texts of a recording stay text in its page", async () => {
+test("user text in a recording is escaped in its page", async () => {
   const recording = { market: "</script></head><!-- $& $'" } as Recording;
   const [, json = ""] = /id="recording">([^<]*)<\/script>/.exec(await recordingPage(recording)) ?? [];
   assert.deepEqual(JSON.parse(json), recording);

@@ -11,7 +11,10 @@ import threads, { type Worker, type WorkerOptions } from "node:worker_threads";
 import type { ThreadData } from "../src/lib/threads/start-thread.ts";
 import type { ThreadReport } from "../src/storage/sqlite/file/thread-messages.ts";
 
-/** Each evaluation of the entry module stays in memory, and some hundreds exceed the heap limit of a thread. */
+/**
+ * A thread is reused at most this often: each evaluation of the entry module stays in memory, and a few hundred exceed
+ * the heap limit.
+ */
 const usesMax = 100;
 const uses = new WeakMap<object, number>();
 

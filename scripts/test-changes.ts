@@ -28,7 +28,7 @@ function namedBy(module: string, source: string, files: readonly string[]): read
   return Array.from(strings).flatMap(([, text = ""]) => {
     const paths = [join(dirname(module), text), text];
     if (!text.includes("*")) return paths;
-    // Such as `${count}/${total}`.
+    // Skip templates that cannot be paths, such as `${count}/${total}`.
     if (!/^\.|\w/.test(text)) return [];
     const either = paths
       .join("|")

@@ -55,7 +55,7 @@ test("tests are counted one by one, suites are not", async () => {
   assert.deepEqual({ passed, failed, skipped }, { passed: 3, failed: 0, skipped: [] });
 });
 
-test("a failure is reported once, under the names around it, with the file's output", async () => {
+test("a failure is reported once, with the names of its suites and the file's output", async () => {
   const { passed, failed, report } = await tallyOf(`
     suite("outer", () => { test("inner", () => { console.log("a clue"); assert.equal(1, 2); }); });
   `);

@@ -140,7 +140,7 @@ export async function runProgram(command: string, limitMs: number): Promise<File
   const { promise, resolve } = Promise.withResolvers<FileTally>();
   execFile(process.execPath, command.split(" "), limit, (error, stdout, stderr) => {
     const lines = `${stdout}${stderr}`.trimEnd().split("\n").slice(-outputLinesMax);
-    // Its report has the results that a person compares with earlier ones.
+    // The output is always reported, because it has results that a person compares with earlier ones.
     const report = [`${error === null ? "✔" : "✖"} ${command}\n${indented(lines.join("\n"))}`];
     const failed = error === null ? 0 : 1;
     const seconds = { [command]: (performance.now() - beganMs) / 1_000 };

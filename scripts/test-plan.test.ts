@@ -6,7 +6,7 @@ import { root } from "./check.ts";
 import { groups, quickStages } from "./test-plan.ts";
 
 // CI runs at the standard depth, so it would not notice that such a file fails under `npm test`.
-test("no file of a quick group has only tests that the quick depth leaves out", () => {
+test("every file in a quick group has at least one test that runs at the quick depth", () => {
   const quick = quickStages.flatMap((stage) => stage.groups);
   const empty = globSync("{src,lab,scripts,bench,test}/**/*.test.ts", { cwd: root }).filter((file) => {
     const text = readFileSync(join(root, file), "utf8");

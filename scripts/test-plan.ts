@@ -54,8 +54,8 @@ export const groups: readonly Group[] = [
     limitMs: 600_000,
   },
   group("cluster", /^(src\/replication\/raft|test\/cluster)\//, 600_000),
-  // readers.test.ts erases a customer too, and unit tests show that lists give way to orders.
-  // office.test.ts uses the screens of the record label's story.
+  // Cheaper tests cover the same ground as this group: readers.test.ts erases a customer too, and unit tests show that
+  // lists give way to orders. office.test.ts uses the screens of the record label's story.
   group("variants", /^test\/processes\/(forget-customer|orders-first|record-label)\./, 600_000),
   group("unit", /^(src|lab|scripts|bench|test\/frozen)\//, 300_000),
   group("histories", /^test\/sim\/histories\./, 1_200_000),

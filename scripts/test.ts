@@ -46,7 +46,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 });
 
-/** The limit of a test file or a program in the long form. */
+/** The time limit of a test file or a program under `--full`. */
 const fullLimitMs = 4 * 60 * 60_000;
 
 /** Files that take at least this long are listed. */

@@ -1,4 +1,4 @@
-/** The peers keep the promises that make them comparable. Those that are not installed are skipped. */
+/** Tests that the peers give the guarantees that make them comparable to Bazaar. Peers that are not installed are skipped. */
 import assert from "node:assert/strict";
 import { chmodSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -17,7 +17,7 @@ const peers = [
 const order = (id: number, quantity = 1): object => ({ lines: [{ id, quantity }], type: "buy" });
 
 for (const { name, isInstalled } of peers) {
-  test(`${name} sells what it has and no more, alone and in batches`, { skip: !isInstalled }, async () => {
+  test(`${name} never oversells, with single orders or batches`, { skip: !isInstalled }, async () => {
     const server = await startForked(`./peers/${name}.ts`, ["--units", "20"]);
     const post = (path: string, body: object): Promise<Response> =>
       fetch(server.url + path, { method: "POST", body: JSON.stringify(body) });

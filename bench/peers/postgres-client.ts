@@ -24,7 +24,7 @@ function message(type: string, ...parts: readonly (string | Buffer)[]): Buffer {
 
 const sync = message("S");
 
-/** Bind and Execute, written by hand into one buffer, because every order needs them. */
+/** Encodes the Bind and Execute messages directly into one buffer, because every order needs them. */
 function execution({ statement, values }: Execution): Buffer {
   const texts = values.map((value) => (value === null ? null : String(value)));
   const valuesLength = texts.reduce((sum, text) => sum + 4 + Buffer.byteLength(text ?? ""), 0);
@@ -76,7 +76,7 @@ export class PostgresConnection {
     // Without a listener, a connection that the server resets would end the process. "close" follows.
     socket.on("error", () => undefined);
     socket.on("close", () => this.#done.reject(new Error("PostgreSQL closed the connection")));
-    // Without a transaction nobody waits for it.
+    // While no transaction runs, nobody awaits this promise, so its rejection must be handled here.
     this.#done.promise.catch(() => undefined);
   }
 
@@ -87,7 +87,7 @@ export class PostgresConnection {
     const socket = connect(port, "127.0.0.1");
     await once(socket, "connect");
     const connection = new PostgresConnection(socket);
-    // Version 3.0, then names and values.
+    // The startup message has the protocol version (3.0), then parameter names and values.
     const startup = Buffer.concat([int32(196_608), Buffer.from("user\0postgres\0database\0postgres\0\0")]);
     await connection.#send(Buffer.concat([int32(startup.length + 4), startup]));
     const prepare = Object.entries(statements).map(([name, text]) =>
@@ -97,7 +97,7 @@ export class PostgresConnection {
     return connection;
   }
 
-  /** Run these in one transaction. Resolves to the rows of each. */
+  /** Runs the statements in one transaction. Resolves to the rows of each statement. */
   async run(executions: readonly Execution[]): Promise<readonly Row[][]> {
     return await this.#send(Buffer.concat([...executions.map(execution), sync]));
   }
@@ -129,7 +129,7 @@ export class PostgresConnection {
   }
 
   #handle(type: string, payload: Buffer): void {
-    // Other messages confirm what the results show anyway.
+    // Other message types are ignored: they only confirm what the results show.
     switch (type) {
       case "R":
         if (payload.readInt32BE(0) !== 0) this.#error = new Error("PostgreSQL asks for a password");

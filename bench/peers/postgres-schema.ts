@@ -1,6 +1,6 @@
 /**
  * The tables and statements of the PostgreSQL peer. Every request is one statement, so no lock waits for a round trip.
- * A refusal that a key has to remember is a row without a name, so one look-up finds either answer.
+ * A refusal is stored under its idempotency key as a row without a name, so one look-up finds an order or a refusal.
  */
 
 /** An update of a hot row needs free space on its page; otherwise it also has to update the index. */
@@ -22,7 +22,7 @@ const iso = (column: string): string =>
 const order = `number, item, quantity, name, price_minor, ${iso("at")}, customer, hold`;
 const hold = `id, item, quantity, name, price_minor, ${iso("expires_at")}, customer`;
 
-/** Takes $2 units of item $1, unless the key has an earlier answer. */
+/** Takes $2 units of item $1, unless an answer is already stored under the idempotency key. */
 const take = `
   UPDATE items SET quantity = quantity - $2::integer
   WHERE id = $1::integer AND quantity >= $2::integer AND NOT EXISTS (SELECT FROM earlier)
@@ -30,7 +30,7 @@ const take = `
 
 const unlessEarlier = "FROM (SELECT) one LEFT JOIN item ON true WHERE NOT EXISTS (SELECT FROM earlier)";
 
-/** The last column says whether the row is the earlier answer. */
+/** The last column says whether the row is a replay of a stored answer. */
 const either = "SELECT *, false FROM made UNION ALL SELECT *, true FROM earlier";
 
 export const statements = {

@@ -56,7 +56,7 @@ export async function startPostgresServers(hasStandby: boolean): Promise<Postgre
     "--encoding=UTF8",
   );
   if (hasStandby) {
-    // A copy of a server that has never run can follow it.
+    // A plain copy of a data directory that has never been used can serve as the standby.
     execute("cp", "-R", "postgres", "standby");
     writeFileSync(join(directory.path, "standby", "standby.signal"), "");
   }

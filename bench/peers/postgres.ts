@@ -63,7 +63,7 @@ const uniqueViolation = "C23505";
 
 /**
  * Of two simultaneous requests with one key, neither sees the other. The second then breaks the unique index, or finds
- * its hold ended. It has had no effect, and sees the first when it runs again.
+ * its hold ended. That request has had no effect, and sees the first one's result when it is retried.
  */
 async function once(
   keyed: Execution,

@@ -27,7 +27,7 @@ export function startServer(
   words: readonly string[],
   options: SpawnOptions,
 ): DatabaseServer {
-  // Detached: Ctrl-C must reach only the benchmark, which then stops the server in order.
+  // The server is detached because Ctrl-C must reach only the benchmark, which then stops the server gracefully.
   const child: ChildProcess = spawn(command, words, {
     ...options,
     cwd: directory.path,

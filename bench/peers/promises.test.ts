@@ -1,4 +1,4 @@
-/** The peers of the headline keep Bazaar's promises about keys, customers, holds and copies. */
+/** Tests that the headline's peers give Bazaar's guarantees about idempotency keys, customers, holds and replication. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { after, before, describe, test } from "node:test";
@@ -63,7 +63,7 @@ const order = (id: number, customer = "ann", quantity = 1): object => ({
 });
 
 function testKeyedOrders({ server, post, get, taken }: ReturnType<typeof peer>): void {
-  test("a key orders once and repeats its first answer, also a refusal", async () => {
+  test("a repeated idempotency key places no second order, and replays the first answer, even a refusal", async () => {
     assert.equal((await repeated(() => post("/orders", "a", order(2)))).status, 200);
     assert.equal((await repeated(() => post("/orders", "b", order(2, "ann", unitsOfEach)))).status, 409);
     for (const other of [order(3), order(2, "bob"), order(2, "ann", 2)]) {
@@ -80,7 +80,7 @@ function testKeyedOrders({ server, post, get, taken }: ReturnType<typeof peer>):
     assert.deepEqual(await get("/orders?customer=cy"), [dataOf(newer), dataOf(older)]);
   });
 
-  test("every request of two loads is a new order", { skip: !hasWrk() }, async () => {
+  test("two runs of the load generator never repeat an idempotency key", { skip: !hasWrk() }, async () => {
     const newest = async (): Promise<number> =>
       Number(dataOf(await post("/orders", randomUUID(), order(5))).number);
     const first = await newest();
@@ -105,7 +105,7 @@ describe("PostgreSQL with a standby", { skip: !hasPostgres }, () => {
   });
   const tokenOf = (customer: string): Promise<string> => signBuyerToken({ secret, customer });
 
-  test("a buyer holds once for each key, and only the shop confirms, once", async () => {
+  test("a buyer gets one hold per idempotency key, and only the shop can confirm it, once", async () => {
     const [ann, bob] = [await tokenOf("ann"), await tokenOf("bob")];
     const held = dataOf(await repeated(() => post("/holds", "g", hold(6), ann)));
     assert.equal(held.customer, "ann");
@@ -119,7 +119,7 @@ describe("PostgreSQL with a standby", { skip: !hasPostgres }, () => {
     assert.equal(await taken(6), 2);
   });
 
-  test("a token that is missing, expired or signed with another secret holds nothing", async () => {
+  test("a hold is refused if the token is missing, expired or signed with another secret", async () => {
     const tokens = [
       "",
       buyerToken(secret, "ann", Date.now()),
@@ -147,12 +147,12 @@ describe("PostgreSQL with a standby", { skip: !hasPostgres }, () => {
     assert.equal((await answer).status, 200);
   });
 
-  test("the load of holds counts confirmations", { skip: !hasWrk() }, async () => {
+  test("the hold workload counts each confirmation as one operation", { skip: !hasWrk() }, async () => {
     const { operations, errors } = await hotItemHolds(2)({ ...server(), secret }, 1);
     assert.equal(errors, 0);
     assert(operations > 0 && operations <= (await taken(1)));
   });
 
-  // Last, because their load takes units of every item.
+  // These tests run last, because their load takes units of every item.
   testKeyedOrders(postgres);
 });

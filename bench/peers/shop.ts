@@ -9,7 +9,7 @@ import type { Started } from "../servers.ts";
 import { shopOrigin } from "../workload.ts";
 import { options } from "./options.ts";
 
-/** One unit or more of one item. The peers need no more to run the benchmark. */
+/** An order line: a quantity of one item. The benchmark needs no other fields. */
 export interface Line {
   readonly id: number;
   readonly quantity: number;
@@ -21,7 +21,10 @@ export interface KeyedRequest extends Line {
   readonly customer: string | null;
 }
 
-/** The first answer under a key: JSON, or `undefined` for a refusal. `reused`: the key belongs to another request. */
+/**
+ * The answer stored under an idempotency key: JSON, or `undefined` for a refusal. `reused` means that the key belongs
+ * to another request.
+ */
 export type Outcome =
   | { readonly kind: "new" | "replayed"; readonly json: string | undefined }
   | { readonly kind: "reused" };
@@ -34,13 +37,16 @@ export interface KeyedOrders {
 }
 
 export interface Holds {
-  /** Each customer has keys of their own. The units return to the stock after `seconds`. */
+  /** Places a hold. Idempotency keys are scoped by customer. The units return to the stock after `seconds`. */
   hold(request: KeyedRequest, seconds: number): Promise<Outcome>;
-  /** Makes an active hold an order. */
+  /** Turns an active hold into an order. */
   confirm(id: string, key: string): Promise<Outcome>;
 }
 
-/** Answers are JSON texts. `undefined`: too few units, or no such item or order. */
+/**
+ * The operations of a peer. Each returns JSON text, or `undefined` if stock is insufficient or the item or order does
+ * not exist.
+ */
 export interface Shop {
   /** Resolves when the order is on disk. */
   order(line: Line): Promise<string | undefined>;
@@ -60,7 +66,7 @@ export interface Stock {
   readonly quantity: number;
 }
 
-/** What a peer sells. */
+/** The initial stock of a peer. */
 export function stocks(): readonly Stock[] {
   const quantity = Number(options.units);
   return Array.from({ length: Number(options.items) }, (_, i) => {
@@ -68,7 +74,7 @@ export function stocks(): readonly Stock[] {
   });
 }
 
-/** What a peer answers about an order. */
+/** Formats an order as the JSON of a peer's reply. */
 export function orderJson(
   number: number,
   line: Line,
@@ -159,7 +165,7 @@ async function handleOrder(shop: Shop, request: IncomingMessage, response: Serve
 
 const holdSecondsMax = 900;
 
-/** A buyer holds with a token, and only the shop's key confirms. */
+/** Placing a hold requires a buyer's token, and confirming it requires the shop's key. */
 async function handleHold(
   { holds }: Shop,
   request: IncomingMessage,
@@ -212,7 +218,7 @@ async function handle(shop: Shop, request: IncomingMessage, response: ServerResp
   );
 }
 
-/** `pids`: further processes of the peer. */
+/** Serves the shop over HTTP. `pids` lists the peer's other processes. */
 export function serve(shop: Shop, pids: Started["pids"] = {}): void {
   // The parent has ended during the start. TemporaryDirectory stops the database server.
   if (!process.connected) process.exit();
@@ -228,7 +234,7 @@ export function serve(shop: Shop, pids: Started["pids"] = {}): void {
     const started: Started = { url: `http://127.0.0.1:${address.port}`, pids };
     process.send?.(started);
   });
-  // Ctrl-C reaches the whole process group. The parent's end then ends this process, in order.
+  // Ctrl-C reaches the whole process group. This process ignores it, and shuts down gracefully when the parent exits.
   process.on("SIGINT", () => undefined);
   process.once("disconnect", () => {
     server.close();

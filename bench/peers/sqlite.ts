@@ -1,7 +1,7 @@
 /**
  * SQLite in the process of the HTTP server. All orders that arrive in one turn of the event loop share a transaction,
- * and so one `fsync`: the fastest way to keep one copy. A refusal that a key has to remember is a row of `orders`
- * without a name, so one look-up finds either answer.
+ * and so one `fsync`: the fastest way to keep one copy. A refusal is stored under its idempotency key as a row of
+ * `orders` without a name, so one look-up finds an order or a refusal.
  */
 import { join } from "node:path";
 import Database from "better-sqlite3";

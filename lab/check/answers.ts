@@ -1,4 +1,7 @@
-/** The rules that a single answer must keep, whatever happened before: its own limits, and the reason of a refusal. */
+/**
+ * Checks each answer on its own, whatever happened before: it must respect the limits, and a refusal must have a valid
+ * reason.
+ */
 import {
   insufficientStock,
   isWrite,

@@ -13,7 +13,7 @@ interface State {
   readonly numbers: readonly number[];
 }
 
-/** Whether some order explains a history of one item. Each key must be used only once. */
+/** Whether some ordering of the operations explains a history of one item. Each key must be used only once. */
 export function isLinearizableByBruteForce(header: HistoryHeader, operations: readonly Operation[]): boolean {
   const [initial] = header.initial ?? [];
   const told = operations.filter(({ status, op }) => status !== null && (status < 500 || op !== "order"));

@@ -7,7 +7,7 @@ export class Cursor<T> {
     this.#list = list;
   }
 
-  /** The following elements, up to the first one for which `holds` is false. */
+  /** Consumes and returns the next elements for which `holds` is true. */
   takeWhile(holds: (element: T) => boolean): readonly T[] {
     const from = this.#next;
     while (this.#next < this.#list.length && holds(this.#list[this.#next] as T)) this.#next++;

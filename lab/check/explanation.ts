@@ -8,7 +8,7 @@ import type { Contradiction } from "./linearizable.ts";
 import type { DeadEnd } from "./search.ts";
 import { describeOperation, timeline } from "./timeline.ts";
 
-/** Pending operations that are listed. */
+/** The maximum number of pending operations that are listed. */
 const openMax = 6;
 
 export function explain(history: Recording, { violation, deadEnd }: Contradiction): string {

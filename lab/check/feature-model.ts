@@ -5,8 +5,9 @@ import type { SequentialObject } from "./sequential-object.ts";
 
 export interface Inferences {
   /**
-   * Writes that the market may have made without a request. `start`: the earliest moment. `end`, and the position of
-   * `operation`: when an answer says that it had happened; infinite or absent if none does.
+   * Writes that the market may have made without a request, such as expiries. `start` is the earliest possible time.
+   * `end` and the position of `operation` come from an answer that shows the write, and are infinite or absent without
+   * such an answer.
    */
   readonly unrequested: readonly Write[];
   /** Answers that contradict each other, whatever the order of events. */

@@ -57,20 +57,20 @@ const bad = kept("bad");
 const good = kept("good");
 
 for (const { name, about, rejectedBy: expected, history } of bad) {
-  test(`rejected: ${name}`, () => {
+  test(`the checkers reject the history ${name}`, () => {
     assert(about !== "" && expected.length > 0, "the header says why");
     assert.deepEqual(rejectedBy(history), [...expected].sort());
   });
 }
 
 for (const { name, about, history } of good) {
-  test(`accepted: ${name}`, () => {
+  test(`the checkers accept the history ${name}`, () => {
     assert(about !== "", "the header says what looks wrong");
     assert.deepEqual(rejectedBy(history), []);
   });
 }
 
-test("there are fifty bad histories and fifty good ones at least, and every rule has its history", () => {
+test("there are at least fifty illegal and fifty legal histories, and every rule is violated by one", () => {
   assert(bad.length >= 50 && good.length >= 50, `${bad.length} and ${good.length}`);
   const named = new Set(bad.flatMap((one) => one.rejectedBy));
   assert.deepEqual([...named].sort(), Object.keys(rules).sort());
@@ -81,7 +81,7 @@ const verify = ({ header, operations }: Recording) =>
     smallest: true,
   });
 
-test("the smallest history for each rule breaks that rule, and begins in a state that was recorded", () => {
+test("each minimized history still violates its rule, and begins in a recorded state", () => {
   for (const { name, history, rejectedBy: broken } of bad) {
     for (const rule of broken as readonly Rule[]) {
       const small = minimizeViolation(history, { rule, message: "", operations: [] });
@@ -95,7 +95,7 @@ test("the smallest history for each rule breaks that rule, and begins in a state
   }
 });
 
-test("the text of each smallest history has the facts from which its violation follows", async () => {
+test("the proof text of each minimized history states the facts from which its violation follows", async () => {
   for (const { name, history } of bad) {
     const result = await verify(history);
     assert(result.kind === "illegal" && result.smallest !== undefined, name);

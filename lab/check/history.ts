@@ -11,7 +11,7 @@
  *             "cancel" cancels an order; "return" brings units of an order back; "change" reprices an item, or adjusts its stock, or adds it to the market; "hold"
  *             reserves units for a buyer; "extend-hold", "confirm-hold" (which orders them) and "release-hold" change a hold;
  *             "query-hold" asks for one; "change-linked" and "read-linked" are described by "linked" alone
- *   start     nanoseconds (whole) of one monotonic clock, taken before the request was first sent
+ *   start     integer nanoseconds of one monotonic clock, taken before the request was first sent
  *   end       the same clock, taken after the answer was received; null if none was (also: the outcome is unknown)
  *   status    the HTTP status of the final answer, null if there was none. An order, cancellation or change (also of a hold)
  *             with null or 5xx may or may not have happened, at any time after its start
@@ -29,7 +29,7 @@
  *             nothing, and comes into being with its first units and its price
  *   priceMinor   of a change: the new price
  *   key       the Idempotency-Key of an order, cancellation or change. Lines with the same key are the same request, asked
- *             again; who records a retry records the first request too, be it without an answer
+ *             again; a history with a retry must also have the first request, even if that got no answer
  *   number    the order's number: of an order with status 200, of every query and every cancellation (the one asked for)
  *   cancelled whether a query showed the order as cancelled; absent: it did not say
  *   value     of a read or a change: {"quantity","volume","priceMinor"}, of a change as the item is then; of an order, hold or
@@ -49,11 +49,12 @@
  *     {"complete":true,"initial":[{"item":"FishCo","quantity":100,"volume":0,"priceMinor":1799}]}
  *
  * *Complete* claims that nothing else changed the listed items since they were as `initial` says: no other client, no
- * restock by itself. Then values are checked exactly. Without it, only what holds in any case is. Other fields of a
- * header are for people.
+ * restock by itself. Then values are checked exactly. An *open* history makes no such claim, and only what holds
+ * regardless of other clients is checked. Other fields of a header are for people.
  *
- * `"rules":{"maxQuantity":1000,"maxPerOrder":8,"cancellationsNeedRoom":true}` in the header says what the market refuses, as
- * `MarketRules` has it. What is left out there is not judged. `"restock"` among them allows for restocks (restocks.ts).
+ * `"rules":{"maxQuantity":1000,"maxPerOrder":8,"cancellationsNeedRoom":true}` in the header says what the market
+ * refuses, with the fields of `MarketRules`. An omitted rule is not checked. `"restock"` among them allows for restocks
+ * (restocks.ts).
  *
  * A header with `"positions":false` says that the service has none (lab/course). Then no operation needs one, and only the
  * search for a linearization runs.
@@ -75,7 +76,7 @@ export type OperationKind =
   | "query-hold"
   | "change-linked"
   | "read-linked"
-  /** No history contains it: the checkers add the moment at which a hold expires. */
+  /** This operation is never recorded: the checkers add it for the moment at which a hold expires. */
   | "expire-hold";
 
 export type HoldState = "active" | "confirmed" | "released" | "expired";
@@ -116,7 +117,7 @@ export interface OrderedLine {
   readonly limitMinor?: number;
 }
 
-/** What an answer tells of an item. */
+/** The values of an item that an answer reports. */
 export interface ItemValue {
   readonly quantity?: number | undefined;
   readonly volume?: number | undefined;
@@ -141,8 +142,8 @@ export interface MarketRules {
   /** The most units of an item that one order may trade, over all its lines. */
   readonly maxPerOrder?: number;
   /**
-   * Whether a cancellation may be refused because it would bring the stock above `maxQuantity`. If not, one that was is a
-   * violation. One that was carried out is right in any case.
+   * Whether a cancellation may be refused because it would bring the stock above `maxQuantity`. If false, such a
+   * refusal is a violation. An accepted cancellation is valid either way.
    */
   readonly cancellationsNeedRoom?: boolean;
 }
@@ -192,18 +193,18 @@ export const isWrite = ({ op }: Operation): boolean => writes.has(op);
 export const placesOrder = ({ op }: Pick<Operation, "op">): boolean =>
   op === "order" || op === "confirm-hold";
 
-/** Infinity if no answer was received. */
+/** The operation's end time, or infinity if no answer was received. */
 export const endOf = ({ end }: Operation): number => end ?? Number.POSITIVE_INFINITY;
 
-/** −1 if no position is known. */
+/** The operation's log position, or −1 if it is unknown. */
 export const positionOf = (operation: Operation | undefined): number => operation?.position ?? -1;
 
-/** Whether two facts differ; an absent one differs from none. */
+/** Whether both values are present and differ. */
 export function differ<T>(a: T | null | undefined, b: T | null | undefined): boolean {
   return a !== undefined && a !== null && b !== undefined && b !== null && a !== b;
 }
 
-/** What an operation says about one item: the units of all its lines together, and the price or limit that it told. */
+/** What an operation says about one item: the units of all its lines together, and the price or limit that it reported. */
 export interface Share {
   readonly item: string;
   readonly quantity: number | undefined;
@@ -228,7 +229,7 @@ export function sharesOf({ item, quantity, lines, value, reason }: Operation): r
   return [...shares.values()];
 }
 
-/** Units that a write adds to those that can be bought of one of its items; negative if it removes them. */
+/** The change in an item's available units that a write causes. It is negative if the write removes units. */
 export function unitsOf({ op, side, delta = 0 }: Operation, { quantity = 0 }: Share): number {
   switch (op) {
     case "change":
@@ -239,7 +240,7 @@ export function unitsOf({ op, side, delta = 0 }: Operation, { quantity = 0 }: Sh
     case "release-hold":
     case "expire-hold":
       return quantity;
-    // Its units left the stock when they were held.
+    // The hold's units left the stock when the hold was placed.
     case "confirm-hold":
     case "extend-hold":
       return 0;
@@ -248,14 +249,17 @@ export function unitsOf({ op, side, delta = 0 }: Operation, { quantity = 0 }: Sh
   }
 }
 
-/** Units that a write adds to those that exist of one of its items, held ones included. */
+/** The change in an item's total units, available and held, that a write causes. */
 export function existingUnitsOf(operation: Operation, share: Share): number {
   const { op } = operation;
   if (op === "confirm-hold") return -(share.quantity ?? 0);
   return op === "hold" || op === "release-hold" || op === "expire-hold" ? 0 : unitsOf(operation, share);
 }
 
-/** The operation, or for a list one for each row: what holds of a read holds of a row, at the list's position. */
+/**
+ * Splits a list into one operation per row, to be checked like a read at the list's position. Other operations are not
+ * split.
+ */
 export function withRowsApart({ rows, ...list }: Operation): readonly Operation[] {
   return (rows ?? []).map(({ item, ...value }) => ({ ...list, item, value }));
 }

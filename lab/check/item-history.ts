@@ -19,7 +19,7 @@ import { orderPosition, type Requests } from "./requests.ts";
 export interface Effect {
   readonly operation: Operation;
   readonly share: Share;
-  /** Where it took effect. If its outcome is unknown, that can only be at a higher position. */
+  /** The log position of the effect. If the outcome is unknown, this is an exclusive lower bound. */
   readonly position: number;
 }
 
@@ -34,7 +34,7 @@ export interface ItemHistory {
   readonly shown: Operation[];
 }
 
-/** Reasons that tell something about the stock or the price of an item. */
+/** The refusal reasons that reveal something about an item's stock or price. */
 const reasonsOfItem: readonly unknown[] = [insufficientStock, quantityExceeded, priceChanged];
 
 /** Orders change the volume; cancellations and changes of items do not. An order may be known only from a query. */

@@ -10,24 +10,24 @@ import { unreachable } from "../../src/lib/assert.ts";
 import { differ, type ItemValue } from "./history.ts";
 
 export interface ItemState {
-  /** NaN if others may change it. */
+  /** The available units, or NaN if unrecorded clients may change them. */
   readonly quantity: number;
   /** Units in holds. */
   readonly held: number;
-  /** If others may order, a lower bound. */
+  /** The units traded so far. If unrecorded clients may order, this is a lower bound. */
   readonly volume: number;
   /** `undefined` until a price is known. */
   readonly price: number | undefined;
   /** How many of the placed orders have taken effect, and the number of the last one. */
   readonly placed: number;
   readonly lastNumber: number;
-  /** How many orders with unknown outcome have taken effect, by their shapes. */
+  /** How many orders with unknown outcome have taken effect, for each shape (a group of interchangeable orders). */
   readonly used: readonly number[];
 }
 
 /** A change of the stock that must not bring it, with the units in holds, above `quantityMax`. */
 interface Stocking {
-  /** Negative if they leave the stock. */
+  /** The units added to the stock, negative if units are removed. */
   readonly units: number;
   /** Units that enter holds; negative if they leave them. */
   readonly held?: number | undefined;
@@ -40,7 +40,7 @@ interface Stocking {
 export type Act =
   /** An order. Orders take effect in the order of their numbers. */
   | (Stocking & { readonly kind: "placed"; readonly number: number; readonly traded: number })
-  /** A cancellation or change, which is no trade. A cancellation comes `after` the order of that number. */
+  /** A cancellation or change, which does not count as a trade. A cancellation comes `after` the order of that number. */
   | (Stocking & {
       readonly kind: "amended";
       readonly after?: number | undefined;
@@ -50,9 +50,9 @@ export type Act =
   | { readonly kind: "expired"; readonly units: number }
   /** `tradesOnly`: only orders change this item, so that every change of its quantity also shows in its volume. */
   | { readonly kind: "shown"; readonly value: ItemValue; readonly tradesOnly: boolean }
-  /** What is shown of an item that others may change. */
+  /** An observation of an item that unrecorded clients may change. */
   | { readonly kind: "reached"; readonly volume: number }
-  /** Refused because fewer units were in stock, or would have fitted below `quantityMax`. */
+  /** A refusal because the stock was too low, or would have exceeded `quantityMax`. */
   | {
       readonly kind: "refused";
       readonly asked: number;
@@ -133,7 +133,8 @@ export function isTooLate(state: ItemState, act: Act): boolean {
     case "shown": {
       const { quantity = state.quantity, volume } = act.value;
       if (volume === undefined) return false;
-      // A trade changes both by its units, so the trades up to here must explain the change of the quantity.
+      // A trade changes both volume and quantity by its units, so the trades up to here must explain the change of the
+      // quantity.
       const spare = volume - state.volume - (act.tradesOnly ? Math.abs(quantity - state.quantity) : 0);
       return spare < 0 || (act.tradesOnly && act.value.quantity !== undefined && spare % 2 !== 0);
     }

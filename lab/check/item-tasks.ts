@@ -28,9 +28,9 @@ const impossible: Act = { kind: "impossible" };
 /** Collects the tasks of one item. */
 class Item {
   readonly name: string;
-  /** Known if the history contains every change of the item; then values are checked exactly. */
+  /** The initial state. It is known if the history contains every change of the item, and then values are checked exactly. */
   readonly initial: InitialItem | undefined;
-  /** Whether only orders change it. */
+  /** Whether only orders change the item. */
   readonly #tradesOnly: boolean;
   readonly #tasks: Omit<Task, "index">[] = [];
   /** Orders with unknown outcome, by the units that they add to the stock. */
@@ -93,7 +93,7 @@ class Item {
   }
 }
 
-/** `expiries`: of holds, which take effect without a request. */
+/** `expiries` are the expiries of holds, which take effect without a request. */
 export function tasksByItem(
   { header, operations }: Recording,
   { writes, orders }: Requests,
@@ -106,7 +106,7 @@ export function tasksByItem(
     if (operation.op === "order" || operation.op === "extend-hold") continue;
     for (const { item } of sharesOf(operation)) {
       if (outcome === "done") amended.add(item);
-      // Whether it took effect shows in no volume.
+      // The item's volume does not reveal whether this write took effect.
       else if (outcome === "unknown") beginnings.delete(item);
     }
   }
@@ -150,7 +150,7 @@ export function tasksByItem(
     for (const share of sharesOf(order)) {
       const item = itemOf(share.item);
       if (isPlaced(order)) item.add(operation, { kind: "query", number, isFound: status === 200 });
-      // With a lower number it may be older than the recording.
+      // An order with a lower number may be older than the recording.
       else if (
         order === operation &&
         number > lowest &&
@@ -188,7 +188,8 @@ function doneAct(
   if (op === "change")
     return isExact ? { kind: "amended", units, quantityMax, newPrice, value } : item.shown(value);
   if (!isExact) return isKnown ? { kind: "query", number, isFound: true } : undefined;
-  // It returns its units regardless of the maximum, and reports the price of the order, not the current one.
+  // A cancellation returns its units regardless of the maximum, and reports the price of the order, not the current
+  // one.
   const shown = { quantity: value.quantity, volume: value.volume };
   return { kind: "amended", after: isKnown ? number : undefined, units, value: shown };
 }

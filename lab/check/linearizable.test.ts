@@ -13,7 +13,7 @@ const complete: HistoryHeader = {
   initial: ["A", "B"].map((item) => ({ item, quantity: 10, volume: 0, priceMinor: 5 })),
 };
 
-/** A buy of one, acknowledged, on an item of one letter. */
+/** Builds an acknowledged purchase of one unit. Item names are single letters. */
 function buy(item: string, start: number, end: number, number: number): Operation {
   const key = `key-${number}`;
   return {
@@ -38,7 +38,7 @@ function read(item: string, start: number, end: number, quantity: number, volume
 const judge = (operations: readonly Operation[], header = complete) =>
   checkLinearizable({ header, operations });
 
-test("positions are never looked at: all may be the same", () => {
+test("the search ignores log positions, even if they are all equal", () => {
   const verdict = judge([buy("A", 0, 1, 0), read("A", 2, 3, 9, 1), buy("A", 4, 5, 1), read("A", 6, 7, 8, 2)]);
   assert.equal(verdict.kind, "ok");
   assert.deepEqual(
@@ -47,7 +47,7 @@ test("positions are never looked at: all may be the same", () => {
   );
 });
 
-test("each item is judged for itself, and one fault does not hide another", () => {
+test("each item is checked separately, so one violation does not hide another", () => {
   const verdict = judge([
     buy("A", 0, 1, 0),
     read("A", 2, 3, 10, 0),
@@ -63,12 +63,12 @@ test("each item is judged for itself, and one fault does not hide another", () =
   );
 });
 
-test("order numbers are one counter for all items", () => {
+test("order numbers are checked as one counter shared by all items", () => {
   const verdict = judge([buy("A", 0, 1, 4), buy("B", 2, 3, 3)]);
   assert.match(verdict.contradictions[0]?.violation.message ?? "", /began after order 4 .* got the number 3/);
 });
 
-test("that two rows of a list are of one instant is not judged, and neither is what only two items exclude", () => {
+test("the search does not check atomicity across a list's rows, or contradictions that involve two items", () => {
   const rows = [
     { item: "A", quantity: 9, volume: 1 },
     { item: "B", quantity: 10, volume: 0 },
@@ -77,7 +77,7 @@ test("that two rows of a list are of one instant is not judged, and neither is w
   assert.equal(judge([buy("B", 0, 100, 0), buy("A", 0, 100, 1), mixed]).kind, "ok");
 });
 
-test("a search that comes to its bound is undecided, and never ok", () => {
+test("a search that reaches its limit is reported as undecided, never as ok", () => {
   const { header, operations } = generate(seededRandom(3), { operations: 300, unknown: 0.3, unrecorded: 0 });
   const history = { header, operations };
   assert.equal(checkLinearizable(history).kind, "ok");
@@ -89,7 +89,7 @@ test("a search that comes to its bound is undecided, and never ok", () => {
   }
 });
 
-test("a fault in one item counts though another is undecided", () => {
+test("a violation in one item is reported even if another item is undecided", () => {
   const { header, operations } = generate(seededRandom(3), { operations: 300, unknown: 0.3, unrecorded: 0 });
   const twice = [buy("Z", 0, 1, 90_000), { ...buy("Z", 2, 3, 90_001), key: "key-90000" }];
   const verdict = checkLinearizable(
@@ -99,7 +99,7 @@ test("a fault in one item counts though another is undecided", () => {
   assert.equal(verdict.kind, "illegal");
 });
 
-longTest("the work grows with the length of a history, not with its power", () => {
+longTest("the cost of the search grows linearly with the length of a history", () => {
   const items = Array.from({ length: 10 }, (_, i) => `Item${i}`);
   for (const [operations, unknown] of [
     [2_000, 0.01],
@@ -114,7 +114,7 @@ longTest("the work grows with the length of a history, not with its power", () =
   }
 });
 
-test("a dead end tells the longest valid order, its states, and what cannot follow", () => {
+test("a failed search reports the longest valid sequence, its states, and the operation that cannot follow", () => {
   const operations = [
     buy("A", 0, 1, 0),
     read("A", 2, 3, 9, 1),
@@ -147,7 +147,7 @@ test("a dead end tells the longest valid order, its states, and what cannot foll
   assert.match(picture, /^client 2 .*\|-*[A-E]-*\|/m);
 });
 
-test("an order of unknown outcome stands in the order that comes furthest only where something needs it", () => {
+test("an order with unknown outcome appears in the longest valid sequence only where another operation needs it", () => {
   const lost: Operation = { ...buy("A", 0, 1, 0), end: null, status: null };
   const { number: _, ...unknown } = lost;
   const operations = [unknown, read("A", 2, 3, 10, 0), read("A", 4, 5, 9, 1), read("A", 6, 7, 8, 2)];

@@ -52,12 +52,12 @@ export interface ItemVerdict {
 /** Why a history is not linearizable. */
 export interface Contradiction {
   readonly violation: Violation;
-  /** How far the search came, if there is no order of one item's operations. */
+  /** How far the search got, if one item's operations have no valid ordering. */
   readonly deadEnd?: DeadEnd;
 }
 
 export interface LinearizableVerdict {
-  /** Undecided if some item is, and no contradiction was found. */
+  /** The verdict is `undecided` if some item is undecided and no contradiction was found. */
   readonly kind: "ok" | "illegal" | "undecided";
   readonly items: readonly ItemVerdict[];
   readonly contradictions: readonly Contradiction[];
@@ -118,7 +118,8 @@ interface Bound {
 
 /**
  * Contradictions about a value that only rises: one operation saw a value, and another one that began strictly later
- * requires a lower one. `atLeast`: by the ends of operations; `atMost`: by their starts.
+ * requires a lower one. The bounds in `atLeast` hold at the ends of their operations, and those in `atMost` at the
+ * starts.
  */
 function fallen(atLeast: Bound[], atMost: Bound[]): { readonly seen: Bound; readonly later: Bound }[] {
   const found = [];
@@ -160,7 +161,7 @@ function fallenNumbers({ operations }: Recording, { orders }: Requests): Found[]
   });
 }
 
-/** An order is not cancelled until one cancellation takes effect, and is from then on. */
+/** Checks that an order is active until a cancellation takes effect, and stays cancelled afterwards. */
 function revivedOrders({ operations }: Recording, { writes }: Requests): Found[] {
   const atLeast: Bound[] = [];
   const atMost: Bound[] = [];

@@ -16,7 +16,7 @@ const list = <Schema extends v.GenericSchema>(schema: Schema) => v.pipe(v.array(
 
 /** Unit counts by location, without zeros. */
 const counts = v.record(text, integer);
-/** The used units, by item. */
+/** The units that an item takes from other items, keyed by the other item. */
 const uses = v.record(text, units);
 const limits = { maxPerOrder: integer, maxPerCustomer: integer };
 const location = { location: text, sells: v.boolean() };
@@ -46,7 +46,7 @@ const request = v.variant("kind", [
   kind("confirm", { hold: text, version: optional(integer), totalMinor: optional(integer) }),
   kind("release", { hold: text }),
   kind("release-many", holdFilter),
-  /** Its lines, and that of a return, are what the customer still has of the order. */
+  /** The lines of a cancellation or a return are the units of the order that the customer still has. */
   kind("cancel", { customer: text, lines: list(line) }),
   kind("return", { customer: text, line, quantity: units, restock: v.boolean(), location: optional(text) }),
   kind("restock", { item: text, location: text, delta: v.pipe(v.number(), v.safeInteger()) }),
@@ -103,7 +103,7 @@ export type LinkedCall = v.InferOutput<typeof call>;
 const start = v.object({
   /** The locations in the order of their creation, `default` first. */
   locations: list(v.object(location)),
-  /** One without `free` has no stock of its own. */
+  /** An item without `free` has no stock of its own. */
   items: list(v.object({ ...itemFacts, free: optional(counts) })),
   limits: v.record(text, v.object(limits)),
 });

@@ -11,7 +11,7 @@ const header = `{"complete":true,"initial":[{"item":"FishCo","quantity":100,"vol
 
 const verify = (...lines: string[]) => verifyHistory(Readable.from([lines.join("\n")]));
 
-test("a good history is accepted with its counts", async () => {
+test("a legal history is accepted, and its operations are counted", async () => {
   const result = await verify(header, order, read);
   assert(result.kind === "ok");
   assert.equal(result.operations, 2);
@@ -39,7 +39,7 @@ test("a history without an answered order is inconclusive, unless it has a viola
   );
 });
 
-test("a history that went through an editor is the same", async () => {
+test("a history gets the same verdict after an editor has changed its white space and added a byte order mark", async () => {
   assert.deepEqual(
     await verify(`\ufeff${header}\r`, `${order}\r`, "  \r", `${read}\r`, "\r"),
     await verify(header, order, read),
@@ -57,7 +57,7 @@ test("a violation is reported with its rule and a diagram of the operations by c
   assert.match(text, /^A \* order FishCo buy 2 → status 200, position 5, number 0/m);
 });
 
-test("a picture tells whose cancellation and what change it was, and what a query showed", async () => {
+test("a diagram's legend describes cancellations, item changes and query results", async () => {
   const asked = `"item":"FishCo","side":"buy","quantity":2,"status":200,"number":0`;
   const cancel = `{"client":1,"op":"cancel","start":20,"end":30,${asked},"position":6}`;
   const change = `{"client":3,"op":"change","start":20,"end":30,"item":"FishCo","delta":-3,"priceMinor":900,"status":200,"position":7}`;
@@ -71,7 +71,7 @@ test("a picture tells whose cancellation and what change it was, and what a quer
   assert.match(text, /^. \* query FishCo buy 2 #0 → status 200, position 5, not cancelled/m);
 });
 
-test("bad lines are told by number and reason, and nothing is judged", async () => {
+test("invalid lines are reported with their line number and reason, and no verdict is given", async () => {
   const result = await verify(
     header,
     order,
@@ -92,7 +92,7 @@ test("bad lines are told by number and reason, and nothing is judged", async () 
   assert.equal(verdictExitCode(result), 1);
 });
 
-test("rows of a list are read, and judged by the list's position", async () => {
+test("the rows of a list are parsed, and checked at the list's position", async () => {
   const list = `{"client":2,"op":"list","start":20,"end":30,"status":200,"position":5,"rows":[{"item":"FishCo","quantity":98,"volume":2,"priceMinor":1799}]}`;
   const result = await verify(header, order, list);
   assert(result.kind === "ok");
@@ -139,7 +139,7 @@ test("a wrong field about linked items is named by its path", async () => {
   );
 });
 
-test("null stands for an absent field", async () => {
+test("a null field in a history is treated as absent", async () => {
   const nulls = `{"client":1,"op":"order","start":0,"end":null,"item":"FishCo","side":"buy","quantity":1,"key":null,"status":null,"position":null,"number":null,"value":null,"reason":null}`;
   const result = await verify(order, nulls, read);
   assert(result.kind === "ok");
@@ -150,7 +150,7 @@ test("a file that cannot be read is an error", async () => {
   await assert.rejects(verifyHistory("/nonexistent/history.jsonl"), { code: "ENOENT" });
 });
 
-test("a history that says that it has no positions is read without them, and judged by the search alone", async () => {
+test("a history whose header declares no positions is checked only by the linearizability search", async () => {
   const header = {
     complete: true,
     positions: false,
@@ -166,7 +166,7 @@ test("a history that says that it has no positions is read without them, and jud
   assert.equal(await judged({ ...header, positions: true }, order, read(6)), "unreadable");
 });
 
-test("a history that only the search rejects is illegal, with the order that came furthest", async () => {
+test("a history that only the search rejects is reported as illegal, with its longest valid sequence", async () => {
   const gone = read.replace(`"status":200,"position":5`, `"status":404`).replace(/,"value".*/, "}");
   const result = await verify(header, order, gone);
   assert(result.kind === "illegal");
@@ -179,7 +179,7 @@ test("a history that only the search rejects is illegal, with the order that cam
   assert.match(formatVerdict(result), /order FishCo buy 2 .* +quantity 98, volume 2, 1 order\n/);
 });
 
-test("the smallest history of the first violation is a history itself, and is rejected as well", async () => {
+test("the minimized history of the first violation can be verified again, and is rejected too", async () => {
   const others = [11, 12, 13].map((start) => read.replace(`"start":20`, `"start":${start}`));
   const source = Readable.from([[header, order, ...others, stale].join("\n")]);
   const result = await verifyHistory(source, { smallest: true });
@@ -190,7 +190,7 @@ test("the smallest history of the first violation is a history itself, and is re
   assert.equal(again.kind, "illegal");
 });
 
-test("a person is shown the smallest history first, and no other picture", async () => {
+test("the text report begins with the minimized history, and has no other diagram", async () => {
   const twice = [stale, stale.replace(`"client":2`, `"client":3`)];
   const result = await verifyHistory(Readable.from([[order, ...twice].join("\n")]), { smallest: true });
   const [, head, violation = "", others = ""] = formatVerdict(result).split("\n\n");
@@ -201,7 +201,10 @@ test("a person is shown the smallest history first, and no other picture", async
   assert.match(formatVerdict(result), /^Others:\n {2}real-time-read: /m);
 });
 
-/** The legend of the proof for one client of a service without positions. A negative step buys, and another one reads. */
+/**
+ * Returns the proof's legend for one client of a service without positions. A negative step is a purchase, and any
+ * other step a read.
+ */
 async function proofOf(steps: readonly number[], rules?: object): Promise<readonly string[]> {
   const operations = steps.map((step, at) => ({
     ...{ client: 1, item: "FishCo", status: 200, start: 2 * at, end: 2 * at + 1 },
@@ -215,7 +218,7 @@ async function proofOf(steps: readonly number[], rules?: object): Promise<readon
   return Array.from(text.matchAll(/^. \* .*(buy \d+|quantity \d+|restock)/gm), ([, told = ""]) => told);
 }
 
-test("the proof of a wrong read has the orders since the last correct one", async () => {
+test("the proof of a wrong read includes the orders since the last correct read", async () => {
   const missed = ["quantity 99", "buy 2", "quantity 99"];
   assert.deepEqual(await proofOf([100, -1, 99, -2, 99, -3, 99]), missed);
   // Another cache had shown the order already.
@@ -241,14 +244,14 @@ test("the proof of an oversale has the orders that took the stock, and a restock
   ]);
 });
 
-test("the smallest history of an open one keeps the limit that was exceeded", async () => {
+test("minimizing an incomplete history keeps the limit that was exceeded", async () => {
   const source = Readable.from([`{"complete":false,"rules":{"maxPerOrder":1}}\n${order}\n${read}`]);
   const text = formatVerdict(await verifyHistory(source, { smallest: true }));
   assert.match(text, /in 1 operations:\n {2}The market's rules: maxPerOrder 1\n\nquantity-limit/);
 });
 
 longTest(
-  "a search that was asked for and gave up is no success; one that was not asked for is told",
+  "an undecided search fails the check if it was requested, and is only mentioned otherwise",
   async () => {
     const result = await verifyHistory(Readable.from([order]), { linearizable: true });
     assert(result.kind === "ok" && result.linearizable !== undefined);

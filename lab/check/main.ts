@@ -28,7 +28,7 @@ export interface BadLine {
 /** The result of the search for each item. */
 export interface SearchReport {
   readonly kind: LinearizableVerdict["kind"];
-  /** Whether it was requested, and not only run because the history is small. */
+  /** Whether the user requested the search. Small histories are searched without a request. */
   readonly asked: boolean;
   readonly items: readonly ItemVerdict[];
 }
@@ -56,11 +56,11 @@ export interface VerifyOptions {
   readonly smallest?: boolean;
 }
 
-/** Invalid lines listed; further ones are only counted. */
+/** The maximum number of invalid lines that are listed. Further ones are only counted. */
 const badLinesMax = 20;
 /** Histories up to this size are always searched. */
 const searchedUnaskedMax = 20_000;
-/** Contradictions of the search that are described in full. */
+/** The maximum number of contradictions of the search that are described in full. */
 const contradictionsMax = 10;
 
 /** Read and check a history. Rejects only if the source cannot be read. */
@@ -127,12 +127,15 @@ function judge(history: Recording, options: VerifyOptions): VerifyResult {
   return { ...counts, kind: "illegal", violations, violationsTotal, pictures, ...told, ...small };
 }
 
-/** Placed, or refused because of the market's state. Other refusals, such as for a wrong token, show nothing of it. */
+/**
+ * Whether an order was placed, or refused because of the market's state. Other refusals, such as for a wrong token,
+ * reveal no state.
+ */
 function isAnsweredOrder(operation: Operation): boolean {
   return placesOrder(operation) && (operation.status === 200 || operation.status === 409);
 }
 
-/** Faster than Node's own line reader, which would take longer than parsing. */
+/** Splits the input into lines. Node's own line reader would take longer than the parsing. */
 async function eachLine(input: Readable, take: (line: string) => void): Promise<void> {
   let rest = "";
   for await (const chunk of input.setEncoding("utf8")) {
@@ -206,7 +209,8 @@ function drawn({ rule, message }: Violation, picture = ""): string {
 }
 
 /**
- * The first violation with its reduced history; the others without diagrams, because they often have the same cause.
+ * Formats the first violation with its minimized history. The others get no diagrams, because they often have the same
+ * cause.
  */
 function smallestFirst(smallest: Recording, violations: readonly Violation[]): string[] {
   const [first, ...others] = violations;

@@ -9,7 +9,7 @@ import { generate } from "./random-history.test-support.ts";
 
 const seeds = process.env.BAZAAR_TEST_DEPTH === "full" ? 60 : 12;
 
-/** Violations of a recording, without gaps in the numbers, which removing orders causes. */
+/** Returns a recording's violations, except gaps in the order numbers, which removing orders causes. */
 function faults(recording: Recording): string[] {
   const positions = checkByPosition(recording);
   const rules = positions.kind === "ok" ? [] : positions.violations.map(({ rule }) => rule);
@@ -22,13 +22,13 @@ function faults(recording: Recording): string[] {
 
 for (const unrecorded of [0, 0.3]) {
   const what = unrecorded === 0 ? "complete" : "open";
-  test(`whatever is left out of a legal ${what} history, it stays legal`, () => {
+  test(`minimizing a legal ${what} history never makes it illegal`, () => {
     let tried = 0;
     let shrunk = 0;
     for (let seed = 0; seed < seeds; seed++) {
       const random = seededRandom(seed);
       const recording = generate(random, { operations: 60, unknown: 0.1, unrecorded });
-      // Whichever parts a fault might need, here at random: each way of leaving out comes up.
+      // The predicate accepts candidates at random, so that every way of removing operations is exercised.
       const result = minimize(recording, (candidate) => {
         tried++;
         assert.deepEqual(faults(candidate), [], `seed ${seed}`);
@@ -41,7 +41,7 @@ for (const unrecorded of [0, 0.3]) {
   });
 }
 
-test("one lie among hundreds of operations is told in a few", () => {
+test("a history with one wrong answer among hundreds of operations is minimized to a few operations", () => {
   let told = 0;
   for (let seed = 0; seed < 60; seed++) {
     const random = seededRandom(seed);
@@ -51,7 +51,7 @@ test("one lie among hundreds of operations is told in a few", () => {
     const lie = { ...read, value: { ...read.value, volume: Number(read.value?.volume) + 1 } };
     const lied = operations.map((operation) => (operation === read ? lie : operation));
     const history = { header, operations: lied };
-    // A change of its item whose outcome is unknown could explain it.
+    // A change of the item with an unknown outcome could explain the wrong answer.
     if (checkLinearizable(history).kind !== "illegal") continue;
     told++;
     const small = minimizeViolation(history, { rule: "linearizable", message: "", operations: [] });

@@ -36,14 +36,14 @@ interface Unit {
   readonly lines: readonly Operation[];
   readonly kind: "done" | "unknown" | "observation";
   readonly start: number;
-  /** Infinity for an unknown outcome. */
+  /** The end time, or infinity if the outcome is unknown. */
   readonly end: number;
 }
 
-/** Maximum number of candidates; then the smallest one so far is the result. */
+/** The maximum number of candidates to try. After that, the smallest one so far is the result. */
 const trialsMax = 4_000;
 
-/** Search limit for an item of a candidate: a history that needs more is not small. */
+/** The search limit for each item of a candidate history. A candidate that exceeds it is too large to be useful. */
 const configurationsMax = 20_000;
 
 /** How many writes are put back in search of a read that confirms the initial state. */
@@ -71,7 +71,7 @@ export function minimize(recording: Recording, faulty: Faulty, trials: number = 
   const { initial: _, linked, ...claims } = recording.header;
   const header = { ...claims, complete: false };
   let best = recording;
-  // The state of linked items is claimed to be complete in any history.
+  // Every history claims to contain all changes of its linked items.
   if ((!claims.complete && linked === undefined) || judge({ header, operations: recording.operations })) {
     const units = unitsOf(recording.operations);
     best = {
@@ -135,7 +135,7 @@ function withHoldsWhole(units: readonly Unit[]): Unit[] {
 function unitOf(lines: readonly Operation[]): Unit {
   const [write] = readRequests({ header: { complete: false }, operations: lines }).writes;
   const [{ start, end }] = lines as readonly [Operation];
-  // A refusal changes nothing, and an extension no item.
+  // A refusal changes nothing, and extending a hold changes no item.
   const outcome = write?.operation.op === "extend-hold" ? undefined : write?.outcome;
   const kind = outcome === "done" || outcome === "unknown" ? outcome : "observation";
   return { lines, kind, start: write?.start ?? start, end: write?.end ?? end ?? Number.POSITIVE_INFINITY };
@@ -167,7 +167,8 @@ function withFewerOperations(recording: Recording, judge: Judge): Recording {
   const units = unitsOf(recording.operations);
   const observations = units.filter(({ kind }) => kind === "observation");
   const writes = units.filter(({ kind }) => kind !== "observation");
-  // The latest go first, so that the first wrong answer remains. Later ones may only be its consequences.
+  // The latest observations are removed first, so that the first wrong answer remains. Later ones may only be its
+  // consequences.
   const seen = reduced(observations.toReversed(), (kept) => {
     return judge({ ...recording, operations: linesOf([...writes, ...kept]) });
   });
@@ -248,7 +249,7 @@ function leftOut(
     for (const share of sharesOf(write)) {
       const span = spans.get(share.item);
       if (span === undefined || unit.start > span.last) continue;
-      // When a hold expired is unknown.
+      // The time at which a hold expired is unknown.
       const isOfHold = unit.lines.some(({ op }) => op.endsWith("hold"));
       if (unit.kind === "unknown" || isOfHold || unit.end >= span.first) return undefined;
       const before = initial.get(share.item);
@@ -271,7 +272,7 @@ function itemAfter(before: InitialItem, write: Operation, share: Share): Initial
 
 interface Span {
   readonly first: number;
-  /** The last end of an operation that must have ended. */
+  /** The latest end time among the operations that are known to have ended. */
   readonly last: number;
 }
 

@@ -10,7 +10,7 @@ import type { Requests } from "./requests.ts";
 import { type Call, callsOf, isObservation, type SequentialObject } from "./sequential-object.ts";
 import type { Findings } from "./verdict.ts";
 
-/** With more possible states the replay ends, which keeps the checker sound. */
+/** The replay gives up above this many possible states, so it never reports a false violation. */
 const statesMax = 1_024;
 
 interface Checkpoint {
@@ -78,7 +78,7 @@ function withUnrequested(
 ): readonly unknown[] {
   if (states.length === 1 && object.unrequested(states[0], time).length === 0) return states;
   const found = new Map(states.map((state) => [object.keyOf(state), state]));
-  // The loop also visits what it adds.
+  // The loop also visits the states that it adds.
   for (const state of found.values()) {
     if (found.size > statesMax) break;
     for (const next of object.unrequested(state, time)) found.set(object.keyOf(next), next);

@@ -10,7 +10,7 @@ interface Configuration {
   readonly state: unknown;
   /** Calls that may come next: those that began before any of them ended. */
   readonly open: readonly Call[];
-  /** The index of the first call behind them. */
+  /** The index of the first call after the open calls. */
   readonly next: number;
   readonly lastWrite?: Operation | undefined;
 }
@@ -20,7 +20,7 @@ export type ObjectSearch = { readonly operations: number; readonly configuration
   | { readonly kind: "illegal"; readonly message: string; readonly culprits: readonly Operation[] }
 );
 
-/** A configuration has the whole object. It takes as much memory as so many of one item. */
+/** A configuration contains the whole object, so it takes about as much memory as this many single-item configurations. */
 const configurationWeight = 20;
 
 const deadlineOf = (open: readonly Call[]): number => Math.min(...open.map(({ end }) => end));
@@ -62,7 +62,7 @@ export function searchObject(
   return { kind: "illegal", message, culprits, ...counts() };
 }
 
-/** Completes the open calls, and places the observations that fit the state. */
+/** Adds the calls that may now come next, and linearizes the observations that match the state. */
 function settled(object: SequentialObject, calls: readonly Call[], one: Configuration): Configuration {
   const isLeft = (call: Call): boolean => !isObservation(call) || "fault" in object.step(one.state, call);
   const open = one.open.filter(isLeft);

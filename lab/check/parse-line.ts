@@ -82,7 +82,7 @@ const lists = {
   },
 } as const satisfies Record<string, { each: string; needs: readonly string[]; kinds: Kinds }>;
 
-/** The first field of a wrong kind, or `undefined`. */
+/** The first field with a wrong type, or `undefined`. */
 function wrongKind(fields: Fields, kinds: Kinds, where = ""): string | undefined {
   for (const [name, [accepts, description]] of kinds) {
     if (fields[name] !== undefined && !accepts(fields[name]))
@@ -221,7 +221,8 @@ export function parseLine(written: string, positions = true): Line {
     return { kind: "bad", reason: "not JSON" };
   }
   if (!isObject(line)) return { kind: "bad", reason: "not an object" };
-  // `null` stands for an absent field. Rebuilding costs time, so it is done only where one is written.
+  // `null` stands for an absent field. Removing such fields costs time, so it is done only for lines that contain
+  // `null`.
   if (written.includes("null")) {
     const { end, status, value: inner } = line;
     const isShown = isObject(inner) && { value: withoutNulls(inner) };

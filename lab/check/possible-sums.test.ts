@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PossibleSums } from "./possible-sums.ts";
 
-test("a sum is possible if some of the quantities make it", () => {
+test("a sum is possible if a subset of the quantities adds up to it", () => {
   const sums = new PossibleSums();
   for (const quantity of [2, 5, 10]) sums.add(quantity);
   const possible = Array.from({ length: 20 }, (_, sum) => sum).filter((sum) => sums.has(sum));

@@ -4,7 +4,7 @@
  * one.
  */
 
-/** Distinct sums kept. */
+/** The maximum number of distinct sums that are tracked. */
 const sumsMax = 4_096;
 
 export class PossibleSums {

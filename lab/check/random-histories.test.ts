@@ -94,7 +94,7 @@ function guesses(random: Random, complete: boolean): { header: HistoryHeader; op
 }
 
 for (const complete of [true, false]) {
-  test(`the search agrees with trying all orders, ${complete ? "values exact" : "others taking part"}`, () => {
+  test(`the search agrees with brute force on ${complete ? "complete" : "incomplete"} histories`, () => {
     const seen = { explained: 0, impossible: 0 };
     for (let seed = 0; seed < 4_000; seed++) {
       const { header, operations } = guesses(seededRandom(seed), complete);
@@ -123,7 +123,7 @@ const plans: readonly (Plan & { readonly what: string })[] = [
 ];
 
 for (const plan of plans) {
-  test(`every history ${plan.what} that a market can have answered is accepted`, () => {
+  test(`both checkers accept every legal history ${plan.what}`, () => {
     const from = firstSeed();
     for (let seed = from; seed < from + (isFull ? 300 : 20); seed++) {
       const history = generate(seededRandom(seed), plan);
@@ -237,8 +237,8 @@ const values: readonly Rule[] = ["value", "value-changed", "negative-stock"];
 const olderReads: readonly Rule[] = ["real-time-read", "backward-read"];
 
 /**
- * Falsifications. `rules`: the checker by positions names one of these. `bySearch`: the least share that the search
- * notices; a change in the same instants can make some of them true.
+ * Ways to falsify a history. The position-based checker must report one of `rules`. `bySearch` is the minimum share
+ * that the search must detect, since a concurrent change can make a falsified answer valid.
  */
 const falsifications: Record<
   string,
@@ -354,13 +354,13 @@ const falsifications: Record<
 };
 
 for (const [what, { falsify, rules, bySearch = 0 }] of Object.entries(falsifications)) {
-  test(`noticed: ${what}`, () => {
+  test(`a falsified history is rejected: ${what}`, () => {
     const noticed = { search: 0, all: 0 };
     const seeds = isFull ? 150 : 20;
     for (let seed = 0; seed < seeds; seed++) {
       const random = seededRandom(seed);
       const { header, operations: all } = generate(random, { operations: 150, unknown: 0, unrecorded: 0 });
-      // Orders with unknown outcome could explain some falsifications: then they would be none.
+      // Orders with unknown outcome are removed, because they could make a falsified answer valid.
       const known = all.filter(({ status }) => status !== null);
       const operations = falsify(known, random);
       if (operations === undefined) continue;

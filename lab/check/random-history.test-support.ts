@@ -16,14 +16,14 @@ import type { Decision, DrawnLines, Interval, Item, RandomTrading } from "./rand
 
 export interface Plan {
   readonly operations: number;
-  /** The chance that the fate of an order, cancellation or change is not learnt. */
+  /** The probability that the outcome of an order, cancellation or change stays unknown. */
   readonly unknown: number;
   /** The chance that an operation is not recorded: the history is then not complete. */
   readonly unrecorded: number;
-  /** How far around its instant an operation lasts; instants are 100 apart. */
+  /** How far an operation extends around its linearization point. These points are 100 time units apart. */
   readonly spread?: number;
   readonly items?: readonly string[];
-  /** Whether clients hold units. Then instants are a second apart, because holds last for seconds. */
+  /** Whether clients hold units. Then linearization points are a second apart, because holds last for seconds. */
   readonly holds?: boolean;
 }
 
@@ -67,7 +67,7 @@ export function generate(random: Random, plan: Plan): Generated {
     if (operation === undefined) continue;
     const isWrite = operation.key !== undefined;
     if (isWrite && random() < 0.05) {
-      // Never applied at all.
+      // This request is never applied.
       operations.push({ ...asked(operation), key: `never-${i}`, end: null, status: null });
     }
     const isHidden = isWrite && random() < plan.unknown;
@@ -131,7 +131,7 @@ class RandomMarket implements RandomTrading {
     this.#placed.push({ order });
   }
 
-  /** `undefined` where there is no occasion. */
+  /** Draws an operation. Returns `undefined` if the current state offers no opportunity for it. */
   operation(interval: Interval, key: string): Operation | undefined {
     const dice = this.#random();
     if (dice < 0.38) return this.#order(interval, key);

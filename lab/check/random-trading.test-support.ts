@@ -30,6 +30,6 @@ export interface RandomTrading {
   drawLines(): DrawnLines;
   /** Trade the lines, or hold them. */
   trade(side: "buy" | "sell", lines: readonly OrderedLine[]): Decision;
-  /** The fields with which an answer tells the current prices. */
+  /** The fields with which an answer reports the current prices. */
   pricesOf(lines: DrawnLines): Pick<Operation, "value" | "lines">;
 }

@@ -27,7 +27,7 @@ import type { Findings } from "./verdict.ts";
 /** For each write with unknown outcome: its position must be higher than this. */
 export type UnknownFloors = ReadonlyMap<Write, number>;
 
-/** Whether its position is one at which its items changed. */
+/** Whether the operation reports a position at which its items changed. */
 const tellsOfChange = ({ op, status, position }: Operation): boolean =>
   !["list", "extend-hold", "query-hold"].includes(op) && status === 200 && typeof position === "number";
 
@@ -74,7 +74,7 @@ class Sweep {
   readonly #holdEnds = new Map<string | undefined, Operation>();
   /** For each hold: the highest position that was seen before it could expire. */
   readonly #heldUntil = new Map<string | undefined, number>();
-  /** For each item, the expired hold of which an answer told, and a position before its units came back. */
+  /** For each item, the expired hold that an answer reported, and a position before its units came back. */
   readonly #expired = new Map<string, { readonly after: number; readonly told: Operation }>();
   /** For each item, the line that reports its last change up to the latest position. */
   readonly #changed = new Map<string, Operation>();

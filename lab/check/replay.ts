@@ -67,7 +67,7 @@ const isExpiry = ({ operation: { op } }: Effect): boolean => op === "expire-hold
 /** The position at which an answer says that the hold has expired. */
 const knownFrom = ({ operation }: Effect): number => operation.position ?? Number.POSITIVE_INFINITY;
 
-/** Above this, only bounds of the units that came back are checked. */
+/** Above this many returned units, only their bounds are checked. */
 const returnsTriedMax = 1_000;
 
 interface Fault {
@@ -79,7 +79,7 @@ class Replay {
   readonly #rules: MarketRules;
   /** The state according to all known operations. */
   #quantity: number;
-  /** The quantity and the units in holds. */
+  /** The available units plus the held units. */
   #existing: number;
   #volume: number;
   #price: number | undefined;
@@ -193,7 +193,10 @@ class Replay {
     return differ(this.#price, told) && !this.#prices.has(told);
   }
 
-  /** A refusal because of the stock must be necessary, unless it tells the stock, which `valueFault` checks. */
+  /**
+   * A refusal for stock must be justified by the possible stock. If the refusal reports the stock, `valueFault` checks
+   * it instead.
+   */
   refusalFault(operation: Operation): Fault | undefined {
     if (operation.status !== 409) return undefined;
     const { reason, value } = operation;
@@ -214,11 +217,11 @@ class Replay {
     return { rule: "quantity-limit", message };
   }
 
-  /** What a refusal for want of room tells: how many units exist. */
+  /** A refusal for exceeding the maximum stock reveals how many units exist. This checks that number. */
   #existingFault(operation: Operation): string | undefined {
     const room = operation.value?.quantity;
     const { maxQuantity } = this.#rules;
-    // If nothing fits, the stock may even exceed the maximum.
+    // If the refusal reports no room at all, the stock may even exceed the maximum.
     if (maxQuantity === undefined || !room || isRefusedForItsSize(operation, this.#rules)) return undefined;
     const { most, least } = this.#existingBounds();
     const existing = maxQuantity - room;
@@ -246,7 +249,10 @@ class Replay {
     return this.#positionFault(operation) ?? this.#tradesFault(quantity, volume);
   }
 
-  /** Like `#tradesFault`, where holds may have expired: some possible sum of their units must explain the stock. */
+  /**
+   * Extends `#tradesFault` to items whose holds may have expired: some possible sum of the holds' units must explain
+   * the stock.
+   */
   #returnsFault(operation: Operation): string | undefined {
     const { quantity, volume } = operation.value ?? {};
     if (quantity === undefined || volume === undefined) return this.#boundsFault(quantity, volume);
@@ -271,7 +277,7 @@ class Replay {
       return `quantity ${quantity} and volume ${volume ?? "unknown"}, by the orders and holds ${this.#quantity} and ${this.#volume}, and ${before} to ${this.#returns.total} units of expired holds`;
     const isSame = last.returned === this.#returned;
     const fault = isSame ? this.#positionFault(operation) : undefined;
-    // Only a read shows where the units came back.
+    // Only a read shows at which position the units came back.
     if (!isSame) this.#changed = operation.op === "read" ? positionOf(operation) : undefined;
     this.#returned = first.returned;
     this.#bought = Math.min(...solutions.map(({ bought }) => bought));

@@ -18,22 +18,22 @@ export interface Write {
   outcome: "done" | "refused" | "unknown" | "nothing";
 }
 
-/** Violated whatever the order of events. */
+/** A violation that exists in every possible ordering of the events. */
 export interface Contradiction extends Violation {
-  /** Whether only positions show it. */
+  /** Whether the contradiction is visible only in the log positions. */
   readonly ofPositions: boolean;
 }
 
 export interface Requests {
   readonly writes: readonly Write[];
-  /** Orders that were placed, by number; also those that only queries report: their `operation` is the first query. */
+  /** The placed orders, keyed by number. For an order that only queries report, `operation` is the first such query. */
   readonly orders: ReadonlyMap<number, Write>;
   /** For each order number: the cancellation that took effect, or else the first query that reports its position. */
   readonly cancellations: ReadonlyMap<number, Operation>;
   readonly contradictions: readonly Contradiction[];
 }
 
-/** The market remembers 200 and 409 for the key. Below 500, other statuses only concern one attempt. */
+/** The market stores a 200 or 409 under the idempotency key. Below 500, other statuses only concern one attempt. */
 function outcomeOf({ status }: Operation): Write["outcome"] {
   if (status === 200) return "done";
   if (status === 409) return "refused";
@@ -81,7 +81,7 @@ export function readRequests({ operations }: Recording): Requests {
       if (op === "cancel")
         report("cancelled-twice", `order ${number} was cancelled twice`, [other, operation]);
       else report("duplicate-number", `two orders have the number ${number}`, [other, operation]);
-      // The first one counts, so that one fault causes no others.
+      // Only the first of these writes counts, so that one violation does not cause further reports.
       write.outcome = "nothing";
     } else if (op === "cancel") cancellations.set(number, operation);
     else orders.set(number, write);
@@ -136,7 +136,7 @@ function mergeByKey(operations: readonly Operation[], report: Report): Write[] {
   return writes;
 }
 
-/** Compare a line that reports an outcome with the first one of its key that did. */
+/** Compares a line's outcome with the first outcome that was reported under the same idempotency key. */
 function compareOutcomes(write: Write, line: Operation, report: Report): void {
   const { operation } = write;
   const isRefused = line.status === 409;

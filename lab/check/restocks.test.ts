@@ -3,7 +3,7 @@ import { Readable } from "node:stream";
 import { test } from "node:test";
 import { formatVerdict, type VerifyResult, verifyHistory } from "./main.ts";
 
-/** What one client saw of an item with 10 units, one after the other. `restock` is no operation, but takes a position. */
+/** One sequential step of a client on an item with 10 units. A `restock` is not recorded, but uses a log position. */
 type Step = `${"buy" | "sell" | "read" | "refused" | "unknown"} ${number}` | "restock";
 
 const toTen = { when: 0, to: 10 };
@@ -49,7 +49,7 @@ const cases: readonly (readonly [string, VerifyResult["kind"], readonly Step[]])
 ];
 
 for (const [what, kind, steps] of cases) {
-  test(`${what}: ${kind}`, async () => {
+  test(`with a restock rule, the verdict is ${kind} for: ${what}`, async () => {
     for (const positions of [true, false]) {
       const result = await verify(steps, toTen, positions);
       const text = formatVerdict(result);
@@ -59,11 +59,11 @@ for (const [what, kind, steps] of cases) {
   });
 }
 
-test("without the rule, a restock is a violation", async () => {
+test("a restock is a violation if the header has no restock rule", async () => {
   assert.equal((await verify(["buy 10", "restock", "read 10"], undefined)).kind, "illegal");
 });
 
-test("where the orders do not tell the restocks, the verdict names the item as not exact", async () => {
+test("if restocks cannot be inferred from the orders, the verdict lists the item as not checked exactly", async () => {
   const unclear: readonly (readonly [readonly Step[], object])[] = [
     [["buy 7", "unknown 3", "restock", "read 10"], toTen],
     [["buy 10", "restock", "sell 1", "read 11"], toTen],
@@ -73,7 +73,7 @@ test("where the orders do not tell the restocks, the verdict names the item as n
     assert.match(formatVerdict(await verify(steps, rule)), /^ok: .*values exact except .*: tux\n/);
 });
 
-test("a malformed rule is a bad line", async () => {
+test("a malformed restock rule is reported as an invalid line", async () => {
   for (const rule of [null, 7, { when: 0 }, { when: 5, to: 5 }])
     assert.match(formatVerdict(await verify(["buy 1"], rule)), /^line 1: "restock" needs/m);
 });

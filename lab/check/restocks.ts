@@ -1,11 +1,11 @@
 /**
- * Histories of a market that refills items by itself. Their header has its rule: with
+ * Histories of a market that refills items by itself. Their header has the restock rule: with
  * `"rules":{"restock":{"when":0,"to":100}}`, an item that has `when` units or fewer may be filled up to `to` at any
  * time. No client sees a restock, so it is missing even from a complete history.
  *
- * The values of an item that cannot have run so low are checked exactly, as without the rule. Of other items the
- * restocks are inferred where the orders tell them. They then have times but no positions, so only the search can use
- * them. Where the orders do not tell them, the item is checked as in a history that is not complete.
+ * The values of an item that cannot have run so low are checked exactly, as without the rule. For other items, restocks
+ * are inferred from the orders if possible. Inferred restocks have times but no positions, so only the search can use
+ * them. If they cannot be inferred, the item is checked as in a history that is not complete.
  */
 import {
   type HistoryHeader,
@@ -27,7 +27,7 @@ interface RestockingHeader extends HistoryHeader {
   readonly rules?: MarketRules & { readonly restock?: Restock };
 }
 
-/** A history as each checker must see it. Neither has the rule any more. */
+/** The history as prepared for each of the two checkers, without the restock rule. */
 interface CheckedHistories {
   readonly byPosition: Recording;
   readonly searched: Recording;
@@ -64,7 +64,7 @@ export function accountForRestocks(history: Recording): CheckedHistories {
     const least = writes.reduce((units, write) => units + Math.min(0, unitsFor(item, write)), quantity);
     if (least > restock.when) continue;
     restocked.push(item);
-    // Above 0 a restock may come before or after the next order.
+    // With a threshold above 0, a restock may come before or after the next order.
     if (restock.when > 0 || !writes.every(isPurchase)) unexplained.push(item);
     else {
       for (const [start, end = last] of soldOutTimes(beginning, writes, restock.to))
@@ -107,8 +107,8 @@ function unitsFor(item: string, write: Operation): number {
 }
 
 /**
- * Each time that the purchases leave nothing: from the start of the one that took the last unit to the end of the next,
- * if there is one. A purchase of more than was left is followed by no restock, so the search finds it.
+ * Yields each interval in which the item was sold out: from the start of the purchase that took the last unit to the
+ * end of the next purchase, if any. No restock is inferred after an oversale, so the search detects the oversale.
  */
 function* soldOutTimes(
   { item, quantity }: InitialItem,

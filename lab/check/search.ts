@@ -19,7 +19,7 @@ import { type Act, type ItemState, isTooLate, step } from "./item-model.ts";
 
 /** An operation that took effect at one moment in [start, end]. */
 export interface Task {
-  /** Its place in the list of all tasks. */
+  /** The task's index in the list of all tasks. */
   readonly index: number;
   readonly operation: Operation;
   readonly start: number;
@@ -32,7 +32,7 @@ export interface Task {
  * sufficient. So they are used in that order, and only their number matters.
  */
 export interface Shape {
-  /** Units that one of them adds to the stock; negative if it removes them. */
+  /** The units that each of these orders adds to the stock, negative if it removes units. */
   readonly units: number;
   /** The orders, sorted by start time. */
   readonly orders: readonly Operation[];
@@ -48,7 +48,7 @@ export interface ItemTasks {
   readonly shapes: readonly Shape[];
 }
 
-/** A placed operation, with the state after it. */
+/** A linearized operation, with the state after it. */
 interface Step {
   readonly operation: Operation;
   readonly state: ItemState;
@@ -57,7 +57,7 @@ interface Step {
 
 interface Unaided {
   readonly state: ItemState;
-  /** The latest moment of the last step. It need not aid an operation that begins later. */
+  /** The latest time of the last step. An operation that begins later may follow even if it did not need that step. */
   readonly until: number;
 }
 
@@ -65,10 +65,10 @@ interface Configuration {
   readonly state: ItemState;
   /** Tasks that may come next: open ones that began before any open one ended. */
   readonly open: readonly Task[];
-  /** The index of the first task behind them. */
+  /** The index of the first task after the open tasks. */
   readonly next: number;
   readonly last: Step | undefined;
-  /** What was before the last step, if that was an order with unknown outcome or an expiry. */
+  /** The state before the last step, if that step was an order with unknown outcome or an expiry. */
   readonly unaided: Unaided | undefined;
   /** Whether the open tasks have been tried: only orders with unknown outcome and expiries are left. */
   readonly isTried: boolean;
@@ -76,9 +76,9 @@ interface Configuration {
 
 /** The longest valid order that was found. */
 export interface DeadEnd {
-  /** Number of placed operations. */
+  /** The number of linearized operations. */
   readonly placed: number;
-  /** The last of them, in order. */
+  /** The last few linearized operations, in order. */
   readonly last: readonly Step[];
   readonly state: ItemState;
   /** The operation that must be placed next, but cannot. */
@@ -92,9 +92,9 @@ export type SearchResult =
   | { readonly kind: "illegal"; readonly configurations: number; readonly deadEnd: DeadEnd }
   | { readonly kind: "undecided"; readonly configurations: number };
 
-/** Placed operations that an explanation lists. */
+/** The maximum number of linearized operations that an explanation lists. */
 const lastMax = 6;
-/** A configuration has a count for each shape. So many of them take as much memory as the rest of it. */
+/** A configuration has a count for each shape. This many counts take as much memory as the rest of the configuration. */
 const shapesPerConfiguration = 16;
 
 export function search(item: ItemTasks, configurationsMax: number): SearchResult {
@@ -185,7 +185,7 @@ function withUnknown({ tasks, shapes }: ItemTasks, one: Configuration): Configur
 
 const placedIn = ({ next, open }: Configuration): number => next - open.length;
 
-/** Complete the open tasks, and place the observations that fit the state. */
+/** Adds the tasks that may now come next, and linearizes the observations that match the state. */
 function settled(tasks: readonly Task[], configuration: Configuration): Configuration {
   const { state } = configuration;
   let { open, next, last, unaided } = configuration;

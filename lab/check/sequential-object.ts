@@ -9,7 +9,7 @@ export interface Call {
   readonly end: number;
 }
 
-/** States are never modified. */
+/** A sequential model of an object. Its states are immutable. */
 export interface SequentialObject<State = unknown> {
   readonly name: string;
   readonly initial: State;
@@ -19,7 +19,7 @@ export interface SequentialObject<State = unknown> {
   step(state: State, call: Call): { readonly state: State } | { readonly fault: string };
   /** The states after one event that needs no request, and may have happened by this time. */
   unrequested(state: State, time: number): readonly State[];
-  /** Equal for states that allow the same answers. */
+  /** Returns a key that is equal for states that allow the same answers. */
   keyOf(state: State): string;
 }
 
@@ -28,8 +28,8 @@ export const isObservation = ({ operation }: Call): boolean =>
   !isWrite(operation) || operation.status !== 200;
 
 /**
- * The object's calls by their starts, as far as they can be judged. A write with unknown outcome leaves the state unknown,
- * so the calls that begin after it are left out. `unknownFrom` is its start.
+ * Returns the object's checkable calls, sorted by start time. A write with unknown outcome leaves the state unknown, so
+ * the calls that begin after it are left out. `unknownFrom` is that write's start.
  */
 export function callsOf(
   object: SequentialObject,

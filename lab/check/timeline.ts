@@ -11,11 +11,11 @@ import { endOf, type Operation, type OrderedLine, type Recording, withRowsApart 
 
 /** Width of the diagram. */
 const timelineColumns = 72;
-/** Characters of a hold's id that are shown. */
+/** How many characters of a hold's id are shown. */
 const holdCharacters = 8;
-/** Maximum number of neighbours. */
+/** The maximum number of concurrent operations that are drawn beside the contradicting ones. */
 const neighboursMax = 10;
-/** Rows of a list that are shown. */
+/** The maximum number of rows of a list that are shown. */
 const rowsMax = 3;
 
 interface Drawn {
@@ -49,7 +49,7 @@ function neighbours(
   from: number,
   to: number,
 ): readonly Operation[] {
-  // An operation without an item, such as a query that found nothing, is near others without one.
+  // Operations without an item, such as a query that found nothing, count as neighbours of each other.
   const itemsOf = ({ item, lines }: Operation) => lines?.map((line) => line.item) ?? [item];
   const items = new Set(culprits.flatMap(itemsOf));
   const marks = new Set(culprits.map(({ client, start }) => `${client} ${start}`));
@@ -61,7 +61,7 @@ function neighbours(
     .slice(0, neighboursMax);
 }
 
-/** A to Z, then a to z. */
+/** Labels operations from A to Z, then from a to z. */
 const letter = (index: number): string => String.fromCharCode((index < 26 ? 65 : 97) + (index % 26));
 
 /** One row for each client, or several if its operations overlap. */

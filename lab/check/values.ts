@@ -35,8 +35,8 @@ export function checkValues(
 }
 
 /**
- * One value per position; a read at an order's position shows its price; a read's position is not that of another
- * item's order.
+ * Checks three rules: an item has one value per position; a read at an order's position shows its price; a read's
+ * position is not that of another item's order.
  */
 function checkSamePosition(
   { name, effects, unknown, shown }: ItemHistory,

@@ -65,7 +65,7 @@ export type Verdict =
       readonly violationsTotal: number;
     } & Counts);
 
-/** Violations of each rule that are described in full; further ones are only counted. */
+/** The maximum number of violations per rule that are described in full. Further ones are only counted. */
 const violationsPerRuleMax = 10;
 
 /** Collects violations, a limited number for each rule. */
@@ -80,7 +80,7 @@ export class Findings {
     this.#perRule.set(rule, before + 1);
     if (before >= violationsPerRuleMax) return;
     const involved = [...new Set(operations.filter((operation) => operation !== undefined))];
-    // The rows of a list can be many, and what is wrong with one of them is in the message.
+    // A list's rows are omitted: there can be many, and the message already describes the wrong row.
     const described = involved.map(({ rows: _, ...operation }) => operation);
     this.violations.push({ rule, message, operations: described });
   }

@@ -45,7 +45,7 @@ function stockServer(): Server {
   return (seen, body) => fakeSystems.asterix.answer(market, seen, body);
 }
 
-/** Takes forms, confirms with a bare number and status 201, and sends numbers as text. */
+/** Starts a server that takes forms, confirms with a bare number and status 201, and sends numbers as text. */
 function toyServer(errorStatus: number, fault?: "stale cache" | "false refusal" | "overselling"): Server {
   let stock = 30;
   const orders: object[] = [];
@@ -83,7 +83,7 @@ async function check(t: TestContext, mapping: object, server: Server) {
   return { report, verdict: (await verifyHistory(record)).kind };
 }
 
-test("the guide's commands pass a correct server", async (t) => {
+test("the guide's `shop` and `verify` commands accept a correct server", async (t) => {
   const url = await serve(t, stockServer());
   const local: Record<string, string> = { "mine.json": saved(example), "history.jsonl": record };
   let printed = "";
@@ -96,14 +96,14 @@ test("the guide's commands pass a correct server", async (t) => {
   assert.match(printed, /^verified: every order.*\nnot checked: .*`bazaar verify` on the recording\n./m);
 });
 
-test("the command shows the reply of a server with another API, and points to the guide", async (t) => {
+test("`shop` shows the reply of a server with a different API, and points to the guide", async (t) => {
   const url = await serve(t, () => ({ status: 200, body: { stock: 5 } }));
   const { code, stderr } = await bazaar("shop", "--url", url);
   assert.equal(code, 4);
   assert.match(stderr, /answers, but not as expected: GET .* 200 \{"stock":5\}\n.*your-own-server\.md/);
 });
 
-test("without a dialect, malformed replies after the start are shown too", async (t) => {
+test("without a dialect, `shop` also shows malformed replies that arrive during the run", async (t) => {
   const service = await startFakeService({
     fault: ({ method }) => (method === "POST" ? { kind: "body", body: '{"id":\n7}' } : undefined),
   });
@@ -145,7 +145,7 @@ test("an item of the mapping that the server lacks stops the run", async (t) => 
   );
 });
 
-test("a file in UTF-16 is read, and its request has the spellings and types that it asks for", async () => {
+test("a UTF-16 mapping file is read, and requests use the spellings and types that it specifies", async () => {
   const order = {
     request: "POST /{type}?s={name}",
     json: { a: ["{quantity}", "{quantity:text}"], s: "{name}" },

@@ -34,7 +34,7 @@ async function readText(path: string): Promise<string> {
   return saved.text;
 }
 
-/** Throws a `CommandFailure` that lists the problems of a file. */
+/** Returns the chosen dialect. Throws a `CommandFailure` that lists the problems of an invalid mapping file. */
 export async function chooseDialect(choice: string): Promise<DialectChoice> {
   const builtin = dialectNames.find((name) => name === choice);
   if (builtin !== undefined) return builtin;

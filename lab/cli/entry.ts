@@ -1,4 +1,4 @@
-/** All that the command line uses of the lab (src/cli/programs/load-lab.ts). Each function loads only what it needs. */
+/** The lab's only entry point for the command line (src/cli/programs/load-lab.ts). Each function loads only what it needs. */
 import type { SubcommandProgram } from "../../src/cli/arguments/subcommand-spec.ts";
 import { unreachable } from "../../src/lib/assert.ts";
 import { moduleUrl } from "../../src/lib/module-url.ts";

@@ -1,4 +1,4 @@
-/** Carries out the faults of the console's page. They are those of the command line, and the loss of a disk. */
+/** Injects the faults that the console's page requests: the same faults as the command line offers, and the loss of a disk. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type ControlRequest, parseRequest } from "../../src/processes/supervisor/control/control.ts";
@@ -7,7 +7,7 @@ import type { FaultRequest } from "../../src/ui/model/faults.ts";
 import { processesNamed, strengthOf } from "../../src/ui/model/majority.ts";
 import { eventually } from "../harness/wait.ts";
 
-/** Requests that end nothing and change no members: the page must not be able to stop the market. */
+/** The control requests that the page may send. None of them stops the market or changes its membership. */
 const allowed: ReadonlySet<ControlRequest["verb"]> = new Set([
   "kill",
   "start",
@@ -62,7 +62,7 @@ async function healAll(directory: string): Promise<string> {
   return "Everything is healed.";
 }
 
-/** `given`: what the page has sent. Returns what was done. */
+/** Injects the fault that the page has requested in `given`. Returns a description of what was done. */
 export async function causeFault(directory: string, given: unknown): Promise<string> {
   const fault = given as FaultRequest | undefined;
   if (fault?.verb === "heal-all") return await healAll(directory);

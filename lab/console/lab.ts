@@ -6,13 +6,13 @@ import { attack } from "./lesson-attacks.ts";
 import { lessonProgress } from "./lesson-progress.ts";
 import { type ShopperOptions, Shoppers } from "./shoppers.ts";
 
-/** Rounds a second. More would be a benchmark. */
+/** The maximum shopping rate, in rounds per second. The console is not meant for benchmarks. */
 const rateMax = 200;
 
 export interface Lab {
   /** Answers a request of the page. */
   request(path: string, body: unknown): Promise<unknown>;
-  /** Call this with every frame of the market. */
+  /** Call this with every status frame of the market. */
   observe(frame: Frame): void;
 }
 

@@ -1,4 +1,4 @@
-/** What the reader of docs/course does in each lesson, for the button of the console's page. */
+/** Automates the reader's steps in each lesson of docs/course, for the console's lesson button. */
 import { randomUUID } from "node:crypto";
 import { askStatus } from "../../src/processes/supervisor/control/control-client.ts";
 import type { FaultRequest } from "../../src/ui/model/faults.ts";
@@ -32,7 +32,7 @@ class Attacker {
     return await call(`${url}/api/${path}`, { ...sent, ...(token !== undefined && { token }) });
   }
 
-  /** Order one unit in the lesson's name. */
+  /** Orders one unit, marked as belonging to the lesson. */
   async order(key: string = randomUUID(), name?: string): Promise<Answer> {
     const body = { name: name ?? this.#item, quantity: 1, reference: this.#reference };
     return await this.#send("orders", body, key);
@@ -135,14 +135,14 @@ const attacks: readonly ((attacker: Attacker) => Promise<unknown>)[] = [
     await attacker.fault({ verb: "heal" });
     await attacker.order(key);
     await attacker.fault(kill("followers", true));
-    // The first one may still find the old leader, and end in 504.
+    // The first order may still find the old leader, and end in 504.
     await eventually("a 503", async () => (await attacker.order()).status === 503, 40_000);
     await attacker.fault({ verb: "heal-all" });
   },
   (attacker) => attacker.loseDisk(),
 ];
 
-/** `lesson`: from 1. Resolves when a replica leads again. */
+/** Performs the steps of a lesson, numbered from 1. Resolves when there is a leader again. */
 export async function attack(market: AttackedMarket, lesson: number): Promise<void> {
   const attacker = new Attacker(market, lesson);
   await attacker.leaderKnown();

@@ -8,7 +8,7 @@ import { isMissing, progressOf } from "../lessons/progress.ts";
 const settledWithinMs = 20_000;
 const pollMs = 500;
 
-/** `waits`: until nothing is left that the market does by itself, such as an election. */
+/** With `waits`, it first waits for the steps that the market takes by itself, such as an election. */
 export async function lessonProgress(directory: string, waits: boolean): Promise<readonly LessonProgress[]> {
   const references = lessons.map((_, i) => `lesson-${i + 1}`);
   const until = performance.now() + settledWithinMs;

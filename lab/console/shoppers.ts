@@ -30,18 +30,18 @@ export interface ShopperOptions {
   /** The path of the market's items in its API. */
   readonly resource: string;
   readonly publish: (frame: Frame) => void;
-  /** Whether anybody looks at the console: otherwise the shoppers go home. */
+  /** Whether anybody has the console open. If not, the shoppers stop. */
   readonly isWatched: () => boolean;
 }
 
 const roundSeconds = 6;
-/** Rounds that are judged together. */
+/** The number of recent rounds that are checked together. */
 const judgedRounds = 8;
 const clients = 6;
-/** Orders of each round that are sent twice. */
+/** The number of orders of each round that are sent twice. */
 const repeats = 3;
 const slowestShown = 8;
-/** A paused front-end accepts requests and does not answer them. */
+/** Requests need a timeout, because a paused front-end accepts them but does not answer. */
 const answerMs = 15_000;
 const stateEveryMs = 1_000;
 const sightingsMax = 400;
@@ -81,7 +81,7 @@ function slowestOrders(operations: readonly Operation[]): readonly TimedOrder[] 
 export class Shoppers {
   readonly #options: ShopperOptions;
   #rate = 0;
-  /** Ends the rounds; `undefined`: nobody shops. */
+  /** Aborts the rounds. It is `undefined` while no shoppers run. */
   #going: AbortController | undefined;
   /** The current round, and earlier ones that are being verified. */
   readonly #shops = new Set<RunningShop>();
@@ -91,7 +91,7 @@ export class Shoppers {
   #violations: Findings["violations"] = [];
   #sightings: StateSighting[] = [];
   #replicas: readonly string[] = [];
-  /** When errors were last to be expected. */
+  /** The last time at which a fault could have caused client errors. */
   #mayFailAt = 0;
   #placedBefore = 0;
   #seed = 1;
@@ -101,10 +101,10 @@ export class Shoppers {
     setInterval(() => this.#show(), stateEveryMs).unref();
   }
 
-  /** Rounds a second; 0 sends the shoppers home. */
+  /** Sets the rate in rounds per second. A rate of 0 stops the shoppers. */
   set rate(rate: number) {
     this.#rate = rate;
-    // What was wrong before is over.
+    // Clear any earlier error notice.
     this.#notify("");
     if (rate === 0) {
       this.#going?.abort();
@@ -122,7 +122,7 @@ export class Shoppers {
     this.#show();
   }
 
-  /** Learns from the statuses that the console receives anyway. */
+  /** Updates the shoppers' view of the cluster from a status frame that the console has received. */
   observe(frame: Frame): void {
     if (frame.kind === "ended") {
       this.#mayFailAt = frame.at;
@@ -167,7 +167,7 @@ export class Shoppers {
       const begunAt = Date.now();
       const round = this.#round(join(directory, `round-${seed}.jsonl`), seed, begunAt);
       rounds.push(round.catch((error: unknown) => this.#failed(error, begunAt)));
-      // The next round begins while this one is verified: a pause would look like a gap of the market.
+      // The next round begins while this one is verified: a pause would look like an outage of the market.
       await sleep(roundSeconds * 1_000, undefined, { signal: stop }).catch(() => undefined);
     }
     await Promise.all(rounds);
@@ -175,7 +175,7 @@ export class Shoppers {
     process.off("exit", remove);
   }
 
-  /** A round could not begin, for example because there was no leader. The next one may. */
+  /** Handles a round that could not begin, for example because there was no leader. The next round may succeed. */
   #failed(error: unknown, begunAt: number): void {
     if (this.#rate === 0) return;
     if (this.#mayFailAt < begunAt) this.#seen = { ...this.#seen, errors: this.#seen.errors + 1 };
@@ -189,9 +189,9 @@ export class Shoppers {
   async #round(record: string, seed: number, begunAt: number): Promise<void> {
     const { url, token } = this.#options;
     const { items, hasQueues } = await spareItems(this.#options);
-    // They may have been sent home meanwhile.
+    // The shoppers may have been stopped meanwhile.
     if (this.#rate === 0) return;
-    // A recording cannot be verified with items that use others.
+    // Bundles and other items that use another item's stock are left out, because the recording could not be verified.
     const names = items.filter(({ uses }) => uses === undefined).map(({ name }) => name);
     if (hasQueues && names.length === 0)
       throw new Error("they need an item that shares no stock with a sale or a waiting list.");
@@ -230,7 +230,7 @@ export class Shoppers {
     return { sent, wrong };
   }
 
-  /** The order's number; `undefined`: the reply was an error, or there was none. */
+  /** Orders one unit. Returns the order's number, or `undefined` after an error or a missing reply. */
   async #orderOne(name: string, key: string): Promise<number | undefined> {
     const { url, token } = this.#options;
     const headers: Record<string, string> = { "content-type": "application/json", "idempotency-key": key };
@@ -241,7 +241,7 @@ export class Shoppers {
       const reply = await fetch(`${url}/api/orders`, { method: "POST", headers, signal, body });
       return reply.ok ? ((await reply.json()) as { data: { number: number } }).data.number : undefined;
     } catch {
-      // The shop of this round reports what fails.
+      // The round's shoppers already report failures.
       return undefined;
     }
   }

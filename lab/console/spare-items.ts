@@ -1,6 +1,6 @@
 /**
- * The items that shoppers and lessons may order. With the operator's token they would empty a sale past its queue, and units
- * that they sell back would be offered to the customers of a waiting list.
+ * The items that shoppers and lessons may order. With the operator's token they would bypass a sale's queue and buy its
+ * stock, and units that they sell back would be offered to the customers of a waiting list.
  */
 import { BazaarClient } from "../../src/client/client.ts";
 import { ClientFailure } from "../../src/client/failure.ts";
@@ -11,9 +11,9 @@ const answerMs = 5_000;
 const itemsMax = 100;
 
 export interface SpareItems {
-  /** The first `itemsMax`. */
+  /** The first `itemsMax` items that may be ordered. */
   readonly items: readonly Item[];
-  /** Whether buyers wait for others. */
+  /** Whether other items were left out because buyers queue for them. */
   readonly hasQueues: boolean;
 }
 

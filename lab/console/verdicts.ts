@@ -1,4 +1,4 @@
-/** Judges each promise of GUARANTEES.md by what the shoppers have seen. Pure. */
+/** Pure functions that give a verdict on each promise of GUARANTEES.md, from what the shoppers have observed. */
 
 import type { StateComparison } from "../../src/processes/replica/state-comparison.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
@@ -6,7 +6,7 @@ import { type PromiseName, type PromiseVerdict, promiseNames } from "../../src/u
 import { strengthOf } from "../../src/ui/model/majority.ts";
 import type { Rule } from "../check/verdict.ts";
 
-/** What each rule of the checkers belongs to; the others belong to `linearizable`. */
+/** Maps a checker rule to the promise that it verifies. Unlisted rules belong to `linearizable`. */
 const promiseOf: Partial<Record<Rule, PromiseName>> = {
   "lost-order": "durable",
   "hold-lost": "durable",
@@ -26,7 +26,7 @@ const promiseOf: Partial<Record<Rule, PromiseName>> = {
 };
 
 export interface Contradiction {
-  /** The promise that it breaks. */
+  /** The promise that the contradiction breaks. */
   readonly promise: PromiseName;
   readonly message: string;
 }

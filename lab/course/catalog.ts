@@ -26,7 +26,7 @@ const stockFile = "stock.json";
  */
 const pushWithinMs = 500;
 
-/** The rules of a market that this protocol knows. */
+/** The market rules that the published protocol supports. */
 export type CourseRules = Pick<MarketDefinition, "sides" | "items" | "maxQuantity" | "restock">;
 
 export class Catalog {

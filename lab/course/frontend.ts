@@ -30,7 +30,7 @@ export interface FrontEndParts {
 
 export class FrontEnd {
   readonly #parts: FrontEndParts;
-  /** Least recently used first. */
+  /** The cache, ordered from least to most recently used. */
   readonly #cache = new Map<string, Answer>();
   readonly counts = { entries: 0, hits: 0, misses: 0, evictions: 0, bypasses: 0, lapses: 0 };
   leader: number | undefined;
@@ -61,8 +61,8 @@ export class FrontEnd {
   }
 
   /**
-   * The replica with the highest id that answers a ping becomes leader, and all replicas are told before it gets a
-   * request. A paused one learns of it too late. Concurrent callers share one choice.
+   * The replica with the highest id that answers a ping becomes leader, and all replicas are notified before it gets a
+   * request. A paused replica learns of it too late. Concurrent callers share one choice.
    */
   chooseLeader(): Promise<void> {
     this.#choosing ??= this.#choose().finally(() => {

@@ -7,7 +7,7 @@ import type { Address } from "../../src/lib/net/address.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
 import { type HttpReply, type Route, toHttp, wrong } from "./rendering.ts";
 
-/** Rejects with the operating system's error. */
+/** Starts the HTTP server. Rejects with the operating system's error if it cannot listen. */
 export async function openHttp(address: Address, route: Route<HttpReply>): Promise<Server> {
   const server = createServer({}, (request, response) => receive(request, response, route));
   const { promise, resolve, reject } = Promise.withResolvers<void>();

@@ -64,7 +64,7 @@ class LinkEnd implements Link {
       return;
     }
     const asked = this.#asked.get(correlationId);
-    // It came after the timeout.
+    // The reply came after its request had timed out.
     if (asked === undefined) return;
     this.#asked.delete(correlationId);
     clearTimeout(asked.timer);
@@ -123,7 +123,7 @@ export class DialledLink implements Link {
   readonly #hello: Hello;
   readonly #line: LinkEnd;
   #dialer: Dialer;
-  /** The current connection attempt of requests that wait for it. */
+  /** The connection attempt in progress, which waiting requests share. */
   #attempt: PromiseWithResolvers<void> | undefined;
 
   /** `handle` answers requests from the other side. */

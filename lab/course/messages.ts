@@ -12,7 +12,7 @@ export interface CourseItem {
   readonly topic?: string;
   readonly priceMinor: number;
   readonly quantity: number;
-  /** Units traded so far, both ways. */
+  /** Units traded so far, counting purchases and sales. */
   readonly volume: number;
 }
 
@@ -45,21 +45,21 @@ export interface ItemUpdate {
 
 export type Request =
   | { readonly kind: "ping" }
-  /** Front-end → catalog. */
+  /** Sent by the front-end to the catalog. */
   | { readonly kind: "look-up"; readonly name: string }
   | { readonly kind: "list" }
   | { readonly kind: "update"; readonly name: string; readonly update: ItemUpdate }
-  /** Front-end → leader, and the same again leader → catalog. */
+  /** Sent by the front-end to the leader, which forwards it to the catalog. */
   | { readonly kind: "trade"; readonly wish: OrderRequest }
-  /** Front-end → leader. */
+  /** Sent by the front-end to the leader. */
   | { readonly kind: "query"; readonly number: number }
-  /** Front-end → every replica. */
+  /** Sent by the front-end to every replica. */
   | { readonly kind: "leader-is"; readonly id: number }
-  /** Leader → followers: append this. */
+  /** The leader tells a follower to append this order. */
   | { readonly kind: "record"; readonly order: CourseOrder }
-  /** Returning replica → other replicas: which orders come after this number? */
+  /** A restarted replica asks its peers for the orders after this number. */
   | { readonly kind: "missed"; readonly after: number }
-  /** Catalog → front-end: drop the item from the cache. */
+  /** The catalog tells a front-end to drop the item from its cache. */
   | { readonly kind: "invalidate"; readonly name: string };
 
 export type RefusalReason =
@@ -88,11 +88,11 @@ export class NoAnswer extends Error {
 
 /** A connection to another process. Tests use links that lose or hold messages. */
 export interface Link {
-  /** Rejects with `NoAnswer`. */
+  /** Sends a request. Rejects with `NoAnswer` if no reply arrives in time. */
   ask(request: Request, withinMs?: number): Promise<Reply>;
 }
 
-/** Like `link.ask`, but resolves to `undefined` if there is no answer. */
+/** Sends a request, and resolves to `undefined` if there is no answer. */
 export async function tryToAsk(link: Link, request: Request, withinMs?: number): Promise<Reply | undefined> {
   try {
     return await link.ask(request, withinMs);

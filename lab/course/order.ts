@@ -1,8 +1,9 @@
 /**
- * An order replica of the published protocol: the other of the two places that an order changes. The replica that the
- * front-end has chosen as leader takes the stock from the catalog, assigns the next number, appends the order to its
- * own file, sends it to each other replica, waits for their answers, and then answers. Asterix's design assumes that
- * the leader does not die before it has notified all replicas. If it does, nothing repairs the partial result.
+ * An order replica of the published protocol: besides the catalog, the second process whose state an order changes. The
+ * replica that the front-end has chosen as leader takes the stock from the catalog, assigns the next number, appends
+ * the order to its own file, sends it to each other replica, waits for their answers, and then answers. Asterix's
+ * design assumes that the leader does not die before it has notified all replicas. If it does, nothing repairs the
+ * partial result.
  *
  * UNSAFE on purpose: docs/course/published-protocol.md describes the faults.
  */
@@ -21,9 +22,9 @@ import {
 } from "./messages.ts";
 
 const orderFile = "orders.log";
-/** Maximum orders in one reply to a replica that catches up; it asks again. */
+/** The maximum number of orders in one catch-up reply. The replica then asks for more. */
 const missedMax = 10_000;
-/** Shorter than the front-end's timeout for the whole order. */
+/** The timeout for the catalog's answer. It is shorter than the front-end's timeout for the whole order. */
 const tradeWithinMs = 1_500;
 /** The followers share this time, so that silent ones do not make the front-end give up on a healthy leader. */
 const replicateWithinMs = 1_000;
@@ -135,7 +136,7 @@ export class OrderReplica {
       await tryToAsk(peer, { kind: "record", order }, replicateWithinMs / peers.size);
   }
 
-  /** Copy the orders after the last own number. Whether earlier orders match is not checked. */
+  /** Copies from the peers the orders after this replica's last number. It does not check whether earlier orders match. */
   async #catchUp(): Promise<void> {
     for (const peer of this.#parts.peers.values()) {
       let orders: readonly CourseOrder[];

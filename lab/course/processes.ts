@@ -16,7 +16,7 @@ import { DialledLink, listen, waitUntilReachable } from "./link.ts";
 import { OrderReplica } from "./order.ts";
 import { type HttpReply, type Route, toHttp } from "./rendering.ts";
 
-/** Resolves when it listens; rejects with the operating system's error if the port is taken. */
+/** Resolves when the catalog listens; rejects with the operating system's error if the port is taken. */
 export async function startCourseCatalog(
   config: CourseCatalogConfig,
   onTrade?: Catalog["onTrade"],
@@ -42,8 +42,8 @@ export async function startCourseCatalog(
 }
 
 /**
- * Resolves when it listens, has loaded its orders, and has copied later ones from the other replicas. Waits for the
- * catalog without a limit. Rejects with the operating system's error if the port is taken.
+ * Resolves when the replica listens, has loaded its orders, and has copied later ones from the other replicas. Waits
+ * for the catalog without a limit. Rejects with the operating system's error if the port is taken.
  */
 export async function startCourseOrder(
   config: CourseOrderConfig,
@@ -84,8 +84,8 @@ export async function startCourseOrder(
 const replicasWithinMs = 5_000;
 
 /**
- * Resolves when it has chosen a leader and listens. Waits for the catalog without a limit, and for the replicas for a
- * few seconds. Rejects with the operating system's error if the port is taken.
+ * Resolves when the front-end has chosen a leader and listens. Waits for the catalog without a limit, and for the
+ * replicas for a few seconds. Rejects with the operating system's error if the port is taken.
  */
 export async function startCourseFrontend(
   config: CourseFrontendConfig,

@@ -12,7 +12,7 @@ export interface Answer {
   readonly cache?: "hit" | "miss" | "bypass";
 }
 
-/** An answer as it is sent. */
+/** A serialised HTTP reply. */
 export interface HttpReply {
   readonly status: number;
   readonly body: string;

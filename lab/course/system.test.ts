@@ -28,7 +28,7 @@ async function until(what: string, holds: () => Promise<boolean> | boolean): Pro
   }
 }
 
-test("it serves the public API's subset, and claims no position", async (t) => {
+test("the published protocol serves a subset of the public API, and reports no log positions", async (t) => {
   const system = await CourseSystem.start(t, market);
   const first = await system.call("/stocks/FishCo");
   assert.equal(first.headers.get("x-cache"), "miss");
@@ -64,7 +64,7 @@ test("it serves the public API's subset, and claims no position", async (t) => {
   assert.equal((await system.call("/leader")).data.leader, "order-3");
 });
 
-test("the next highest leads when the leader is gone, and a replica that returns asks for what it missed", async (t) => {
+test("the replica with the next highest id replaces a stopped leader, and a restarted replica fetches the orders that it missed", async (t) => {
   const system = await CourseSystem.start(t, market);
   const buy = async (expected: number): Promise<void> => {
     const { data } = await system.call("/orders", { name: "FishCo", quantity: 1 });

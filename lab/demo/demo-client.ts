@@ -1,6 +1,6 @@
 /**
- * The client of a published system. It is the market's only one, so it knows what each stock must be, and throws at any
- * reply that says otherwise.
+ * The client of a published system. It is the market's only client, so it knows what each stock must be, and throws at
+ * any reply that says otherwise.
  */
 import { dialects as servers } from "../../src/api/dialects/all.ts";
 import { ofKind } from "../../src/cli/output/request-traces.ts";
@@ -46,7 +46,7 @@ export class DemoClient {
     this.#items = present(builtinMarkets.get(servers[name].market), "the dialect's market").items;
   }
 
-  /** `item`: a name or an id, as in all methods. */
+  /** In all methods, `item` is an item's name or id. */
   definitionOf(item: string): ItemDefinition {
     return present(
       this.#items.find(({ name }, i) => name === item || `${i + 1}` === item),

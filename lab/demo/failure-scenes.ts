@@ -8,7 +8,10 @@ import type { Market } from "../harness/market.ts";
 import type { OwnOrder } from "./demo-client.ts";
 import { joined, type Scene, type SceneContext } from "./scene.ts";
 
-/** Catalogs are asked in turn, but one that has just been slow is passed over. */
+/**
+ * The maximum number of look-ups to reach a given catalog. The front-end uses catalogs in turn, but skips one that was
+ * just slow.
+ */
 const lookUpsMax = 20;
 
 /** Starts a replica that was killed before the last order. */

@@ -17,7 +17,7 @@ import {
 } from "./trading-scenes.ts";
 import type { Transcript } from "./transcript.ts";
 
-/** The periodic restock comes late, so that most of its ten seconds have passed. */
+/** The scene of the periodic restock is played late, so that most of the ten-second period has already passed. */
 const scenes = [
   missThenHit,
   freshAfterTrade,

@@ -1,4 +1,4 @@
-/** A scenario of the published documents, and what it is played with. */
+/** The types of a demo scene, which plays one scenario from the published systems' documents. */
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import type { Market } from "../harness/market.ts";
 import type { DemoClient } from "./demo-client.ts";
@@ -17,7 +17,7 @@ export interface Scene {
   readonly title: string;
   /** What the scene is about. It claims no result. */
   readonly introduction: string;
-  /** The systems that have this scenario; absent: all. */
+  /** The systems that have this scenario. By default, all have it. */
   readonly only?: readonly DialectName[];
   /** Rejects if an expectation fails. */
   play(context: SceneContext): Promise<void>;

@@ -3,12 +3,15 @@ import type { DialectName } from "../../src/protocol/dialects.ts";
 
 export interface PublishedSystem {
   readonly title: string;
-  /** Four of its items, and one that does not exist, as its client names them. */
+  /** Four of the system's items, and one that does not exist, as its client names them. */
   readonly items: readonly [string, string, string, string];
   readonly unknownItem: string;
-  /** The field in which its client finds a new order's number, if Bazaar's reply has the number under several names. */
+  /**
+   * The field in which the system's client finds a new order's number, if Bazaar's reply has the number under several
+   * names.
+   */
   readonly numberField?: string;
-  /** The call with which its catalog invalidates an item in the front-end's cache. The item follows the path. */
+  /** The call with which the system's catalog invalidates an item in the front-end's cache. The item follows the path. */
   readonly invalidation: { readonly method: "GET" | "DELETE"; readonly path: string };
 }
 

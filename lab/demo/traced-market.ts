@@ -33,7 +33,7 @@ const mainFields = [
   "stock",
   "message",
 ];
-/** The column of times is empty for lines without one. */
+/** Blank padding for the time column of lines without a timestamp. */
 const noTime = " ".repeat(12);
 
 const shownKinds: ReadonlySet<TimelineEvent["event"]["kind"]> = new Set([
@@ -95,7 +95,7 @@ export class TracedMarket {
     await new Promise((resolve, reject) => {
       watchSupervisor(market.data, receive, { level: "requests", onStarted: resolve }).then(resolve, reject);
     });
-    // Messages are handled in order, so a process that has answered this one knows that it is watched.
+    // Messages are handled in order, so a process that has answered this status request knows that it is watched.
     await market.status();
     return traced;
   }

@@ -4,13 +4,14 @@ import { ofKind } from "../../src/cli/output/request-traces.ts";
 import { present } from "../../src/lib/assert.ts";
 import { cacheEntries, joined, type Scene, type SceneContext } from "./scene.ts";
 
-/** A book has five copies, and a later scene buys one. */
+/** The number of trades is limited because a book has five copies, and a later scene buys one. */
 const tradesMax = 4;
 const pauseMs = 1_000;
 
 /**
- * Returns the result of `reads` from a run in which the cache was in use and kept its content. On a busy machine a lease
- * can end, which empties it. Only such an event leads to a repetition, and never the result.
+ * Returns the result of `reads` from a run in which the cache was in use and kept its content. On a busy machine a
+ * lease can expire, which empties the cache. The reads are repeated only after such an event, never because of their
+ * result.
  */
 async function withSteadyCache<T>(
   { traced, transcript }: SceneContext,

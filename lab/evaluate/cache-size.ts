@@ -1,4 +1,4 @@
-/** Which share of look-ups the cache answers, by its size. */
+/** Measures the cache's hit rate for different cache sizes. */
 
 import { choicesOf } from "../shopper/choices.ts";
 import { defaultShopOptions } from "../shopper/options.ts";

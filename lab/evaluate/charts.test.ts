@@ -29,7 +29,7 @@ const pointsOf = (svg: string): readonly (readonly (readonly number[])[])[] =>
 const textsOf = (svg: string): readonly string[] =>
   Array.from(svg.matchAll(/<text[^>]*>([^<]*)</g), ([, text = ""]) => text);
 
-test("a line goes through its values, higher ones further up, from 0 at the bottom", () => {
+test("a line chart plots its values on a y axis that starts at 0", () => {
   const [line = []] = pointsOf(lines([0, 10, 5]));
   const [first = [], second = [], third = []] = line;
   assert.equal(line.length, 3);
@@ -49,7 +49,7 @@ test("a missing value is a gap, and a value between two gaps is still shown", ()
   assert.equal(count(long, "<circle"), 1, "of a long line only the lonely value has a marker");
 });
 
-test("charts without data say so, and one value needs no range", () => {
+test("a chart without data says so, and a chart with a single value is still drawn", () => {
   for (const svg of [
     lines([]),
     lines([undefined, undefined]),
@@ -74,7 +74,7 @@ test("bars are as long as their values, and a missing one is a dash", () => {
   assert.deepEqual(textsOf(svg), ["ms", "group 0", "10", "group 1", "5", "group 2", "–"]);
 });
 
-test("a scale has round numbers, and marks have their labels", () => {
+test("an axis has round tick values, and vertical marks have labels", () => {
   const svg = lines([0, 87], { x: [0.3, 9.1], xTicks: "scale", marks: [{ at: 4, label: "killed" }] });
   assert.deepEqual(textsOf(svg), [
     "ms",
@@ -103,7 +103,7 @@ test("texts are escaped, also in attributes", () => {
   }
 });
 
-test("numbers have about three digits, and integers all of theirs", () => {
+test("decimals are shown with about three significant digits, and integers in full", () => {
   const shown = [0, 3, 12_345, 8.715, 0.0124, 15.78, 99.97, 1234.5, -4.152].map(formatNumber);
   assert.deepEqual(shown, ["0", "3", "12,345", "8.72", "0.012", "15.8", "100", "1,235", "-4.15"]);
 });

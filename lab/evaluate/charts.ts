@@ -15,14 +15,14 @@ type Value = number | undefined;
 export interface LineSeries {
   readonly name: string;
   readonly tone: Tone;
-  /** One for each value of `x`. */
+  /** One y value for each value of `x`. */
   readonly values: readonly Value[];
 }
 
 export interface LineChart {
   readonly kind: "lines";
   readonly title: string;
-  /** Ascending. */
+  /** The x values, in ascending order. */
   readonly x: readonly number[];
   /** `values`: the axis names each value of `x`. `scale`: it begins at 0 and has round numbers, as for time. */
   readonly xTicks: "values" | "scale";
@@ -52,7 +52,10 @@ const letterWidth = 6.7;
 /** Above this many points, a line is drawn without a marker on each. */
 const markersMax = 20;
 
-/** Integers as they are, others with about three digits. Not `toFixed`, which rounds 8.715 to 8.71. */
+/**
+ * Formats integers exactly, and other numbers with about three significant digits. It avoids `toFixed`, which rounds
+ * 8.715 to 8.71.
+ */
 export function formatNumber(value: number): string {
   const size = Math.abs(value);
   const digits = Number.isInteger(value) || size >= 99.95 ? 0 : size >= 9.995 ? 1 : size >= 0.9995 ? 2 : 3;
@@ -82,7 +85,7 @@ function svg(title: string, height: number, parts: readonly string[]): string {
 
 const isKnown = (value: Value): value is number => value !== undefined && Number.isFinite(value);
 
-/** Each tone has a shape of its own, for readers who cannot tell the colours, and for print. */
+/** Each tone has a shape of its own, for readers who cannot tell the colours apart, and for print. */
 function marker(tone: Tone, x: number, y: number): string {
   if (tone === "first") return `<circle cx="${at(x)}" cy="${at(y)}" r="4" class="fill ${tone}"/>`;
   const turned = tone === "third" ? ` transform="rotate(45 ${at(x)} ${at(y)})"` : "";
@@ -120,7 +123,7 @@ function drawLines({
   const yMax = yTicks.at(-1) ?? 1;
   const low = xTicks === "scale" ? 0 : (x[0] ?? 0);
   const high = x.at(-1) ?? low;
-  // A single value stands in the middle.
+  // A single x value is drawn in the middle.
   const across = (value: number): number =>
     high === low
       ? (box.left + box.right) / 2
@@ -185,7 +188,7 @@ function drawBars({ title, unit, groups }: BarChart): string {
   return svg(title, end + 4, parts);
 }
 
-/** An entry of a legend: a piece of what the chart draws. */
+/** Draws a legend's key: a short sample of the chart's line or bar. */
 export function drawKey(kind: Chart["kind"], tone: Tone): string {
   const drawn =
     kind === "bars"

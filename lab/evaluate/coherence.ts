@@ -1,4 +1,7 @@
-/** What coherent caches cost a buy, and the first read after a buy has removed an item from the cache. */
+/**
+ * Measures the latency that cache coherence adds to a purchase, and to the first read after the purchase has
+ * invalidated the item.
+ */
 import { assert } from "../../src/lib/assert.ts";
 import type { BarChart } from "./charts.ts";
 import { formatNumber } from "./charts.ts";
@@ -22,10 +25,10 @@ const reads = ["search", "lookup"] as const;
 export interface CoherenceResult {
   readonly buys: number;
   readonly buy: Readonly<Record<keyof Pair, TierTimes>>;
-  /** What the client waited for a read that came from the cache, and for the first read after a buy. */
+  /** The client's latency for a read that came from the cache, and for the first read after a buy. */
   readonly hit: Readonly<Record<(typeof reads)[number], number | undefined>>;
   readonly firstRead: Readonly<Record<(typeof reads)[number], number | undefined>>;
-  /** The percentage of those first reads that the cache answered. */
+  /** The percentage of first reads after a purchase that the cache answered. */
   readonly firstReadHits: Readonly<Record<(typeof reads)[number], number | undefined>>;
 }
 
@@ -41,9 +44,9 @@ const stalePaths = {
   lookup: `${paths.lookup}?consistency=stale`,
 } as const;
 
-/** Nobody may have read from the market without a cache before. */
+/** Precondition: the market without a cache has not served any read yet. */
 export async function measureCoherence(pair: Pair, trial: Trial): Promise<CoherenceResult> {
-  // The first requests of a process are slow.
+  // Warm up, because the first requests of a process are slow.
   if (!trial.quick) await buyAndRead(pair, trial);
   const result = await buyAndRead(pair, trial);
   const metrics = await (await fetch(`${pair.uncached.url}/metrics`)).text();

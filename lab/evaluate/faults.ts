@@ -12,11 +12,11 @@ import { type Trial, trialMarket, withMarkets } from "./trial-market.ts";
 import { killByRole, type Victim } from "./victims.ts";
 
 const clients = 5;
-/** Rounds per second of all clients. Far below what the market can do, so that each gap is the fault's. */
+/** Rounds per second of all clients. This is far below the market's capacity, so only a fault can cause a gap. */
 const rateOf = (quick: boolean): number => (quick ? 20 : 100);
 const warmUpRounds = { full: 200, quick: 5 } as const;
 const items = 10;
-/** With room for all items, the catalogs would be idle, and killing one would show nothing. */
+/** The cache is small: if it held all items, the catalogs would be idle, and killing one would show nothing. */
 const cacheSize = 3;
 const sampleMs = 250;
 /** Seconds before the kill, until the revival, and after it. */
@@ -33,7 +33,7 @@ const faultNames = {
 
 type Fault = (typeof faults)[number];
 
-/** The victim's texts are empty if nothing was killed. */
+/** The result of one fault. The fields of `Victim` are empty if nothing was killed. */
 export interface FaultRun extends Victim {
   readonly fault: Fault;
   /** Who led just before the revival, and in which term. */
@@ -61,7 +61,7 @@ export interface FaultResult {
   readonly rate: number;
   readonly warmUp: Pick<FaultRun, "orders" | "errors" | "mismatches">;
   readonly runs: readonly FaultRun[];
-  /** What a comparison of all order replicas found; empty: their databases are equal. */
+  /** The differences between the order replicas' databases. It is empty if they are equal. */
   readonly differences: string;
   readonly replicas: readonly { readonly name: string; readonly position: number; readonly orders: number }[];
 }
@@ -89,7 +89,7 @@ async function runFault(fault: Fault, market: Market, { quick, signal }: Trial):
   const samples = [shop.snapshot()];
   const startNs = samples[0]?.atNs ?? 0;
   const timer = setInterval(() => samples.push(shop.snapshot()), sampleMs);
-  // Each phase ends with a new order, so that the gap of a fault has both its ends even on a slow machine.
+  // Each phase ends with a new order, so that an outage is measured between two orders even on a slow machine.
   const pause = async (seconds: number): Promise<void> => {
     await sleep(seconds * 1_000, undefined, { signal });
     const { placed } = shop.snapshot();
@@ -140,7 +140,7 @@ export async function measureFaults(trial: Trial): Promise<FaultResult> {
 }
 
 async function runFaults(market: Market, trial: Trial): Promise<FaultResult> {
-  // The first requests of a process are slow.
+  // Warm up, because the first requests of a process are slow.
   const iterations = trial.quick ? warmUpRounds.quick : warmUpRounds.full;
   const first = await startShop({ url: market.url, clients, p: 1, iterations, sides: "buy" }).done;
   const warmUp = { orders: first.ordersPlaced, errors: first.errors, mismatches: first.mismatchesTotal };

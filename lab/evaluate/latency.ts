@@ -9,7 +9,7 @@ import { clients, drawWorkload, type Kind, kinds, runWorkload, type WorkloadResu
 
 const probabilities = [0, 0.2, 0.4, 0.6, 0.8] as const;
 const warmUpProbability = 0.5;
-/** A delay in each direction, so a question and its answer take 20 ms. */
+/** A delay in each direction, so a round trip takes 20 ms. */
 const oneWayMs = 10;
 const kindNames = { lookup: "look-up", order: "order", query: "order query" } as const;
 /** The rounds of each client for one point of a plot. */
@@ -86,7 +86,7 @@ export async function measureLatency(pair: Pair, { quick, signal }: Trial): Prom
   }
 }
 
-/** `cells` are those of one network. */
+/** Builds the figure for the measurements of one network. */
 function figureOf(cells: readonly LatencyCell[], title: string): Figure {
   const byCache = [...Map.groupBy(cells, ({ cache }) => cache)];
   const charts = kinds.map((kind): LineChart => {
@@ -116,7 +116,7 @@ function figureOf(cells: readonly LatencyCell[], title: string): Figure {
   };
 }
 
-/** `cells` are those of one network. */
+/** Summarises the measurements of one network in words. */
 function findingOf(cells: readonly LatencyCell[], title: string): string {
   const times = (kind: Kind, at: number): string =>
     cells

@@ -39,7 +39,7 @@ export async function evaluate(
       uncached: trialMarket(10, { ...compared, cache: "off" }),
     };
     const comparison = await withMarkets(pair, trial, async (markets) => ({
-      // This comes first, because other reads leave the market without a cache holding a lease.
+      // This experiment comes first, because the reads of the others would give the uncached market a lease.
       coherence: await step("1 of 5: what coherent caches cost", () => measureCoherence(markets, trial)),
       latency: await step("2 of 5: latency by order probability", () => measureLatency(markets, trial)),
       tiers: await step("3 of 5: time in each tier", () => measureTiers(markets, trial)),

@@ -39,7 +39,7 @@ export interface RemoteEvaluation extends Run {
 
 interface RemoteMarket extends Omit<Target, "cache"> {
   readonly url: string;
-  /** The most rounds that its stock allows. */
+  /** The maximum number of rounds that the market's stock allows. */
   readonly rounds: number;
 }
 

@@ -32,7 +32,7 @@ function page(sections: readonly Section[], more: Partial<Page> = {}): string {
 const cellsOf = (html: string): readonly string[] =>
   Array.from(html.matchAll(/<t[dh]\b[^>]*>([^<]*)</g), ([, text = ""]) => text);
 
-test("each text is shown as it is, wherever it stands", () => {
+test("text is HTML-escaped in every part of the page", () => {
   const chart: LineChart = {
     ...{ kind: "lines", title: evil, x: [1], xTicks: "values", xLabel: evil, yLabel: evil },
     series: [{ name: evil, tone: "first", values: [1] }],
@@ -46,7 +46,8 @@ test("each text is shown as it is, wherever it stands", () => {
     ...{ title: evil, introduction: [evil], facts: [[evil, evil]] },
   });
   assert.doesNotMatch(html, /<img|<b>|onerror="/);
-  // Title and heading, introduction, fact, link, section with four texts, figure with its chart, legend and table.
+  // The text appears in the title, heading, introduction, a fact, a link, four section texts, and a figure's chart,
+  // legend and table.
   assert.ok(
     html.split("&lt;img src=x onerror=&quot;alert(&#39;x&#39;)&quot;&gt; &amp; &lt;b&gt;").length > 20,
   );
@@ -62,7 +63,7 @@ test("a table shows rounded numbers, exact texts, and a dash for what is missing
   assert.deepEqual(cellsOf(html), ["", "a", "b", "c", "x", "1.23", "8.715", "–"]);
 });
 
-test("a page without sections, or with an empty table, is still a page", () => {
+test("a page renders even without sections, or with an empty table", () => {
   const table = { caption: "Nothing", columns: ["a"], rows: [] };
   for (const html of [
     page([]),

@@ -1,6 +1,6 @@
 /**
- * The report as one HTML page, which needs no other file, no network and no script. Pure. All texts are escaped here
- * and in charts.ts, so experiments pass them as they are.
+ * The report as one HTML page, which needs no other file, no network and no script. The functions are pure. All texts
+ * are escaped here and in charts.ts, so experiments pass them as they are.
  */
 
 import { escapeHtml } from "../../src/lib/escape-html.ts";

@@ -14,7 +14,7 @@ export interface Run {
 export const quickNotice =
   "This is the short form (--quick), with few requests. It shows that everything works, but its figures are rough.";
 
-/** Linux's number for a file system in memory. */
+/** Linux's magic number for tmpfs, a file system in memory. */
 const tmpfs = 0x01021994;
 
 function describeMachine(): string {
@@ -42,7 +42,7 @@ export async function timeRun<Results>(
       ...results,
     };
   } catch (error) {
-    // Whatever an interrupted step complains about, the reason is the interruption.
+    // If the run was aborted, report the abort and not the error that it caused.
     signal.throwIfAborted();
     throw error;
   }

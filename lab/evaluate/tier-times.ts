@@ -23,7 +23,7 @@ import {
 } from "./trial-market.ts";
 
 const requestCounts = { full: 1_000, quick: 50 } as const;
-/** The two markets take turns after this many requests, so that both have the machine at its slow moments. */
+/** The two markets take turns after this many requests, so that slow periods of the machine affect both. */
 const turn = 50;
 
 const operations = ["search", "lookup", "buy"] as const;

@@ -1,11 +1,11 @@
 /** One client that sends one request at a time over one connection, and notes how long each tier took. */
 import { Agent, request } from "node:http";
 
-/** Milliseconds. A tier that was not involved is absent. */
+/** The time spent in each tier, in milliseconds. A tier that was not involved is absent. */
 export interface TierTimes {
   /** The time from the moment when the front-end asks a catalog until it has the answer. */
   readonly catalog?: number;
-  /** The same for the order replicas. */
+  /** The time from the moment when the front-end asks an order replica until it has the answer. */
   readonly order?: number;
   /** The time from the request's arrival at the front-end until its reply is ready, including the tiers behind it. */
   readonly frontend: number;

@@ -42,7 +42,7 @@ export async function withMarkets<Result, Name extends string>(
       markets[name] = await Market.start(options[name]);
       started.push(markets[name]);
     }
-    // A transfer of leadership would disturb the figures. Those of the short form are rough anyway.
+    // A transfer of leadership would disturb the figures. The figures of a quick run are rough anyway.
     if (!quick) for (const market of started) await market.awaitPreferredLeader();
     signal.throwIfAborted();
     return await use(markets);

@@ -12,7 +12,7 @@ export type Role = "replica" | "leader" | "catalog";
 
 export interface Victim {
   readonly name: string;
-  /** What the logs say that it was when it died, such as `leader in term 2`. */
+  /** The process's role when it died, according to the logs, such as `leader in term 2`. */
   readonly was: string;
 }
 
@@ -40,7 +40,10 @@ export function victimIn(events: readonly TimelineEvent[], role: Role): Victim {
   ]);
 }
 
-/** The process stays down. The supervisor resolves `leader` at the last moment, and keeps it from handing over. */
+/**
+ * Kills the process that has this role, and keeps it down. The supervisor resolves `leader` at the last moment, and
+ * keeps it from handing over.
+ */
 export async function killByRole(market: Market, role: Role): Promise<Victim> {
   const logged = (): readonly TimelineEvent[] => readLoggedEvents(join(market.data, "logs"));
   const kills = (): number => logged().filter(({ event }) => event.kind === "process-killed").length;

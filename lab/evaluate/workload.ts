@@ -25,7 +25,7 @@ interface Round {
 export type Workload = readonly (readonly Round[])[];
 
 export interface WorkloadResult {
-  /** A kind that never occurred is absent. */
+  /** The latencies by kind of request. A kind that never occurred is absent. */
   readonly requests: Partial<Record<Kind, LatencySummary>>;
   /** Look-ups that the cache answered. */
   readonly hits: number;
@@ -46,8 +46,8 @@ export function drawWorkload(items: readonly string[], probability: number, roun
 }
 
 /**
- * All clients stop at the first request that fails despite the library's retries. A refused order rejects, because the
- * times would no longer be those of this probability.
+ * All clients stop at the first request that fails despite the library's retries. It rejects if an order is refused,
+ * because the latencies would no longer reflect the planned order probability.
  */
 export async function runWorkload(
   market: Pick<BazaarClient, "item" | "order" | "orderByNumber">,

@@ -34,7 +34,7 @@ export const generators: ByKind = Object.assign(
 
 const operator = { id: 0, name: "local" };
 
-/** Mostly the operator, whom a closed market still serves. */
+/** The actor is usually the operator, whose commands are accepted even when the market requires keys. */
 const actors = fc.oneof(
   { weight: 3, arbitrary: fc.constant(undefined) },
   { weight: 6, arbitrary: fc.constant({ key: operator }) },

@@ -4,7 +4,10 @@ import fc from "fast-check";
 import { schema } from "../../src/app/schema.ts";
 import { generators } from "./commands.test-support.ts";
 
-/** Each test chooses its market and its rules. bootstrap.test.ts and rules.test.ts in src/market/core test these commands. */
+/**
+ * These commands are never drawn, because each test chooses its own market and rules. bootstrap.test.ts and
+ * rules.test.ts in src/market/core test these commands.
+ */
 const notDrawn = ["found", "found-items", "adopt-rules"];
 
 for (const { name } of schema.commands.filter((each) => !notDrawn.includes(each.name))) {

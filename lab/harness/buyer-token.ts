@@ -18,7 +18,7 @@ export function isSameSecret(given: string, expected: string): boolean {
   return a.length === b.length && timingSafeEqual(a, b);
 }
 
-/** `secret` is that of a key: `bzk_<id>_…`. */
+/** Signs a buyer's token. `secret` is an API key's secret, of the form `bzk_<id>_…`. */
 export function buyerToken(secret: string, customer: string, expiresAtMs: number): string {
   const header = encoded({ alg: "HS256", kid: secret.split("_")[1] });
   const signed = `${header}.${encoded({ sub: customer, exp: Math.floor(expiresAtMs / 1_000) })}`;

@@ -16,9 +16,9 @@ const answerWithinMs = 30_000;
 export interface Request {
   /** Default: `POST` if there is a body, otherwise `GET`. */
   readonly method?: string;
-  /** Sent as JSON. */
+  /** The request body, which is sent as JSON. */
   readonly body?: unknown;
-  /** Sent as it is, instead of `body`. */
+  /** A raw body, which is sent unchanged instead of `body`. */
   readonly text?: string;
   /** The Content-Type of the body; default JSON. */
   readonly type?: string;
@@ -92,7 +92,7 @@ export async function sendRaw(port: number, bytes: string | Uint8Array): Promise
     socket.setEncoding("latin1").on("data", (text: string) => {
       received += text;
     });
-    // A server may refuse while we still write. What it sent before counts.
+    // A server may close the connection while we still write. The bytes received until then are the result.
     socket.on("error", () => undefined);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     socket.once("close", () => resolve());

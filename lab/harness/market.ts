@@ -37,15 +37,15 @@ import { eventually, poll } from "./wait.ts";
 
 export type ProcessRow = ClusterStatus["processes"][number];
 
-/** What is not given is as `up` has it by default. */
+/** Omitted options have the defaults of `up`. */
 export interface MarketOptions {
-  /** One process, which starts at a third of the cost. */
+  /** Runs the market in one process, which starts at a third of the cost. */
   readonly standalone?: boolean;
   readonly orders?: number;
   readonly frontends?: number;
   readonly catalogs?: number;
   readonly cache?: number | "off";
-  /** Mebibytes. */
+  /** The value of `--log-keep`, in mebibytes. */
   readonly logKeep?: number;
   readonly logSegment?: number;
   /** The content of a market file, with which the market is created. */
@@ -64,7 +64,10 @@ export interface MarketOptions {
   readonly openFilesMax?: number;
   /** Variables to add to the environment of this process. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** For a market that will not become ready: the output of `up` that ends the start instead. It has no `url` then. */
+  /**
+   * For a market that will never become ready: the start is complete when the output of `up` matches this. The market
+   * then has no `url`.
+   */
   readonly isReadyWhen?: RegExp;
   /**
    * How long `status` asks again while a local process that is not paused is too busy to answer. The supervisor shows
@@ -76,7 +79,7 @@ export interface MarketOptions {
 const startWithinMs = 120_000;
 const stopWithinMs = 30_000;
 const comparedWithinMs = 60_000;
-/** A leader hands over after ten seconds, but never to a replica that answers slowly. So the wait has an end. */
+/** A leader hands over after ten seconds, but never to a replica that answers slowly. So the wait needs a timeout. */
 const transferWithinMs = 15_000;
 const logLinesShown = 25;
 /** This process reserves the public ports. A reservation by `up` would end with `stop`, and another market could take the port. */
@@ -150,7 +153,7 @@ export class Market {
     // The console's default port would lie in the block of another market.
     if (!words.includes("--console")) words.push("--console", `${await publicPorts.choose(internalHost)}`);
     const { openFilesMax, environment, directory } = options;
-    // A shell that sets the limit and becomes the command.
+    // A shell sets the limit, and then runs the command with `exec`.
     const limited =
       openFilesMax === undefined ? [] : ["sh", "-c", `ulimit -n ${openFilesMax} && exec "$0" "$@"`];
     const [command = "", ...rest] = [...limited, process.execPath, ...words];
@@ -292,7 +295,7 @@ export class Market {
     return await eventually("a leader", async () => (await this.status()).leader ?? undefined);
   }
 
-  /** Wait until another replica than this one leads. Returns its name. */
+  /** Wait until a replica other than `name` leads. Returns its name. */
   async leaderAfter(name: string): Promise<string> {
     return await eventually(`another leader than ${name}`, async () => {
       const { leader } = await this.#askStatus();
@@ -313,7 +316,7 @@ export class Market {
       await poll(() => this.hasPreferredLeader(), transferWithinMs);
   }
 
-  /** Waits for a leader first. */
+  /** Waits for a leader, and returns the names of the followers. */
   async followers(): Promise<string[]> {
     const leader = await this.leader();
     return (await this.processes("order")).map(({ name }) => name).filter((name) => name !== leader);
@@ -352,7 +355,7 @@ export class Market {
     return timeline;
   }
 
-  /** The exit of this process will not be unexpected. */
+  /** Marks the exit of this process as expected. */
   expectExit(pid: number | null): void {
     if (pid !== null) this.#ended.add(pid);
   }
@@ -397,7 +400,7 @@ export class Market {
   async resume(...names: readonly string[]): Promise<void> {
     await this.#signalNamed("SIGCONT", names);
     for (const { name, life } of (await this.status()).processes) {
-      // It was paused by the supervisor, which has to resume it.
+      // A process that the supervisor paused must be resumed by the supervisor.
       if (names.includes(name) && life === "paused") await this.ask({ verb: "resume", name });
     }
   }
@@ -434,7 +437,7 @@ export class Market {
     const code = await poll(async () => {
       const checked = await this.run("check", ...words);
       said = `check ended with ${checked.code}: ${checked.stdout}${checked.stderr}`;
-      // 4: not all replicas could be compared yet.
+      // Exit code 4 means that not all replicas could be compared yet.
       return checked.code !== 4 && `${checked.code}`;
     }, comparedWithinMs);
     return code === "0" ? "" : said;
@@ -451,7 +454,7 @@ export class Market {
     return [this.said, this.#timeline?.describe() ?? "", ...ends].join("\n");
   }
 
-  /** Stop all processes in order, as Ctrl-C does. */
+  /** Stop all processes gracefully, as Ctrl-C does. */
   async stop(): Promise<void> {
     const child = this.#child;
     if (child !== undefined && !hasExited(child)) {

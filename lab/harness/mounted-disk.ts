@@ -7,7 +7,7 @@ import { once } from "node:events";
  * also while files are open. `before`: a shell command that runs first, with the path as `$0`.
  */
 export function unmountAtEnd(path: string, before = ":"): () => Promise<void> {
-  // Detached, because a signal to this process group must not reach it.
+  // The shell is detached, so that a signal to this process group does not reach it.
   const guard = spawn("sh", ["-c", `cat > /dev/null; ${before}; umount --lazy "$0"; rmdir "$0"`, path], {
     detached: true,
     stdio: ["pipe", "ignore", "inherit"],

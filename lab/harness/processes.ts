@@ -1,4 +1,4 @@
-/** Commands as processes of their own, and whether processes are alive. */
+/** Runs commands as child processes, and checks whether processes are alive. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -14,7 +14,7 @@ export function ownEnvironment(): NodeJS.ProcessEnv {
 /** The script of the command `bazaar`, for `process.execPath`. */
 export const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
 
-/** `check --deep` takes this long after hours of load. */
+/** The timeout of a command. `check --deep` can take this long after hours of load. */
 const commandWithinMs = 180_000;
 
 export interface Output {
@@ -23,7 +23,7 @@ export interface Output {
 }
 
 export interface Ran extends Readonly<Output> {
-  /** `null`: a signal ended the process. */
+  /** The exit code, or `null` if a signal ended the process. */
   readonly code: number | null;
 }
 
@@ -54,7 +54,7 @@ export async function bazaar(...words: readonly string[]): Promise<Ran> {
 export const hasExited = ({ exitCode, signalCode }: ChildProcess): boolean =>
   exitCode !== null || signalCode !== null;
 
-/** Whether the process exists and has not exited. A zombie has. */
+/** Whether the process exists and has not exited. A zombie counts as exited. */
 export function isAlive(pid: number): boolean {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");

@@ -7,7 +7,7 @@ type EventOf<Kind extends Event["kind"]> = Extract<Event, { readonly kind: Kind 
 
 const nextWithinMs = 60_000;
 const linesShown = 60;
-/** Reported many times a second under load, and not recorded. */
+/** These kinds of events are not recorded, because they occur many times a second under load. */
 const frequent: readonly Event["kind"][] = ["entries-committed", "items-invalidated"];
 
 export class Timeline {
@@ -84,10 +84,11 @@ export function unexpectedExits(events: readonly TimelineEvent[], ended: Readonl
   const excused = new Set(ended);
   const found: string[] = [];
   for (const { process: name, event } of events) {
-    // Unknown if the start was missed, or never succeeded.
+    // The pid is unknown if the start event was missed, or the process never started.
     const pid = pids.get(name) ?? Number.NaN;
     if (event.kind === "process-started") pids.set(name, event.pid);
-    // A replica whose peers know a later incarnation of it exits, to start as a newer one.
+    // A replica exits on purpose if its peers have seen a newer incarnation of it. It then restarts with a higher
+    // incarnation number.
     if (event.kind === "process-killed" || event.kind === "life-outlived") excused.add(pid);
     if (event.kind === "process-failed") found.push(`${name} is not restarted any more: ${event.message}`);
     if (event.kind !== "process-exited") continue;

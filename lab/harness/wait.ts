@@ -16,7 +16,7 @@ export async function poll<T>(condition: Condition<T>, withinMs: number): Promis
   }
 }
 
-/** The same, but throws after `withinMs`. */
+/** Polls `condition` until it returns a value. Throws after `withinMs`. */
 export async function eventually<T>(what: string, condition: Condition<T>, withinMs = 15_000): Promise<T> {
   const value = await poll(condition, withinMs);
   if (value === undefined) throw new Error(`waited ${withinMs} ms in vain for: ${what}`);

@@ -4,7 +4,7 @@ import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 type Event = TimelineEvent["event"];
 
 export interface EventOf<Kind extends Event["kind"]> {
-  /** Unix milliseconds. */
+  /** The time of the event, in Unix milliseconds. */
   readonly at: number;
   readonly process: string;
   readonly event: Extract<Event, { readonly kind: Kind }>;
@@ -15,7 +15,7 @@ type Fits<Kind extends Event["kind"]> = (happened: EventOf<Kind>) => boolean;
 export class EventHistory {
   readonly #ofKind: ReadonlyMap<Event["kind"], readonly TimelineEvent[]>;
 
-  /** `events`: in order. */
+  /** `events` must be in chronological order. */
   constructor(events: readonly TimelineEvent[]) {
     this.#ofKind = Map.groupBy(events, ({ event }) => event.kind);
   }

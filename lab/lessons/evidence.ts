@@ -31,7 +31,10 @@ function requestOf(
   return { at, reference, id: JSON.stringify(id), item, quantity, outcome: outcomeOf(reply) };
 }
 
-/** `undefined` if the log's beginning was dropped: the results can only be computed by replaying the whole log. */
+/**
+ * Reads the lessons' requests from the log. Returns `undefined` if the log's beginning was dropped: the results can
+ * only be computed by replaying the whole log.
+ */
 async function readRequests(
   files: ReplicaFiles,
   through: number,

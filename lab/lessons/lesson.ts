@@ -12,13 +12,13 @@ export interface Request {
   /** The leader's clock, in Unix milliseconds. */
   readonly at: number;
   readonly reference: string | undefined;
-  /** Equal for requests with the same key. */
+  /** The request's id, which is equal for requests with the same idempotency key. */
   readonly id: string;
   readonly item: string;
   readonly quantity: number;
   readonly outcome:
     | { readonly kind: "placed"; readonly order: number }
-    /** It had been answered before and got the same answer again. */
+    /** The request had been answered before and got the same answer again. */
     | { readonly kind: "repeated" }
     | { readonly kind: "sold-out" }
     | { readonly kind: "refused" };
@@ -38,7 +38,7 @@ export interface Evidence {
 export interface Step {
   /** Description of what happened; `undefined` if it has not happened yet. */
   readonly seen: string | undefined;
-  /** The hint to print until then. */
+  /** The hint to print while the step has not happened. */
   readonly missing: string;
   /** Who has to act: the reader, or the market by itself after a moment. */
   readonly by: "reader" | "market";
@@ -46,7 +46,7 @@ export interface Step {
 
 export interface Lesson {
   readonly title: string;
-  /** Its page in docs/course. */
+  /** The lesson's page in docs/course. */
   readonly page: string;
   /** The steps that must follow this order, in sequence. */
   steps(order: Placed, evidence: Evidence): readonly Step[];

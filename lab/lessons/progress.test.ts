@@ -10,7 +10,7 @@ import { isMissing, progressOf, repairSteps } from "./progress.ts";
 type Told = readonly [process: string, event: TimelineEvent["event"]];
 type Asked = Partial<Request>;
 
-/** What happened, a second apart. */
+/** A sequence of events and requests, one second apart. */
 type Story = readonly (Told | Asked)[];
 
 const isTold = (part: Told | Asked): part is Told => Array.isArray(part);
@@ -33,7 +33,7 @@ const cluster = {
   processes: replicas.map((name) => ({ name, role: "order", life: "ready", position: 9, stateHash: "ab" })),
 } as unknown as ClusterStatus;
 
-/** What makes each lesson done, and nothing else; before it, order-3 has been elected in term 1. */
+/** For each lesson, the minimal sequence that completes it. Each sequence begins after order-3 was elected in term 1. */
 const stories: Readonly<Record<string, Story>> = {
   "1-durable.md": [placed(0), ...replicas.map(killed), leads("order-2", 2)],
   "2-exactly-once.md": [placed(0), killed("order-3"), repeated],
@@ -62,7 +62,7 @@ const stories: Readonly<Record<string, Story>> = {
 
 const atMs = 1_000_000;
 
-/** Whether the lesson is done after this, `everyMs` apart. */
+/** Whether the story completes the lesson, if its events are `everyMs` apart. */
 function isDone(lesson: Lesson, story: Story, everyMs = 100): boolean {
   const parts = [leads("order-3", 1), ...story].map((part, i) => ({ part, at: atMs + i * everyMs }));
   const events = new EventHistory(
@@ -78,20 +78,20 @@ function isDone(lesson: Lesson, story: Story, everyMs = 100): boolean {
 for (const lesson of lessons) {
   const story = stories[lesson.page] ?? [];
   describe(lesson.title, () => {
-    test("is done by all of its story, however slowly, and by no part of it", () => {
+    test("the lesson is complete after all of its steps, at any pace, and incomplete if a step is missing", () => {
       assert.ok(isDone(lesson, story));
       if (lesson.page !== "1-durable.md") assert.ok(isDone(lesson, story, 60_000));
       for (const i of story.keys()) assert.ok(!isDone(lesson, story.toSpliced(i, 1)), `without part ${i}`);
     });
 
-    test("is done also after attempts that came to nothing, and stays so", () => {
+    test("the lesson can be completed after failed attempts, and then stays complete", () => {
       for (const i of story.keys())
         assert.ok(isDone(lesson, [...story.slice(0, i), ...story, ...story.slice(0, i)]));
     });
   });
 }
 
-test("a reader whose order was refused is told so, and one who sent none how to begin", () => {
+test("the hint says that the reader's order was refused, or how to begin if no order was sent", () => {
   const [lesson] = lessons;
   assert.ok(lesson);
   const refused: Request = {
@@ -108,7 +108,7 @@ test("a reader whose order was refused is told so, and one who sent none how to 
   assert.match(missing([refused]) ?? "", /was refused/);
 });
 
-test("what is broken on purpose is to be mended, by the subcommand that mends it", () => {
+test("each fault that remains after a lesson gets a hint with the subcommand that repairs it", () => {
   const mend = (changed: object): string | undefined =>
     repairSteps({ ...cluster, ...changed }).find(isMissing)?.missing;
   assert.equal(mend({}), undefined);

@@ -19,7 +19,10 @@ function seenCount(steps: readonly Step[]): number {
 
 const isPlaced = (request: Request): request is Placed => request.outcome.kind === "placed";
 
-/** The steps of the most advanced attempt, up to the first missing one; of several equal attempts the last. */
+/**
+ * The steps of the most advanced attempt, up to the first missing one. Among equally advanced attempts, the last one
+ * counts.
+ */
 export function progressOf(lesson: Lesson, reference: string, evidence: Evidence): readonly Step[] {
   const requests = evidence.requests.filter((request) => request.reference === reference);
   const none =

@@ -9,8 +9,9 @@ import type { ShownEvent } from "../../src/ui/model/frames.ts";
 export const processNames = ["frontend-1", "catalog-1", "order-1", "order-2", "order-3"] as const;
 export type ProcessName = (typeof processNames)[number];
 /**
- * `leader` is the replica that leads, which may be another one in each system. A leader that was killed or paused is soon
- * replaced, so for `restart` and `resume` it means the replicas that are down or paused, if there are any.
+ * `leader` is the replica that leads, which may be a different replica in each system. A leader that was killed or
+ * paused is soon replaced, so for `restart` and `resume` it means the replicas that are down or paused, if there are
+ * any.
  */
 export type Target = ProcessName | "leader";
 
@@ -93,14 +94,14 @@ export interface StoryView {
 export interface SystemView {
   /** This system's time since the run began, like all times here. In a story, one system may wait for the other. */
   readonly nowMs: number;
-  /** The hash of all events so far. A replay has the same. */
+  /** The hash of all events so far. A replay has the same hash. */
   readonly hash: number;
   readonly cluster: ClusterStatus;
   /** The messages in flight, and the newest that have arrived or were lost, in the order of their sending. */
   readonly messages: readonly MessageView[];
   readonly cache: CacheView;
   readonly logs: readonly LogView[];
-  /** According to the most advanced replica, or to the published protocol's catalog. */
+  /** The stock according to the most advanced replica, or to the published protocol's catalog. */
   readonly stock: readonly StockView[];
   /** The newest requests of the visitor and of the crowd, oldest first. */
   readonly requests: readonly RequestView[];
@@ -118,7 +119,7 @@ export interface MessageView {
   /** `routine`: heartbeats, renewals of leases and the like. */
   readonly topic: "order" | "read" | "replication" | "cache" | "election" | "routine";
   readonly sentMs: number;
-  /** When it arrives, or would have arrived. `undefined`: it waits at a cut link. */
+  /** When the message arrives, or would have arrived. It is `undefined` while the message waits at a cut link. */
   readonly arrivesMs: number | undefined;
   readonly isLost: boolean;
 }
@@ -130,7 +131,7 @@ export interface StockView {
 
 export interface CacheView {
   readonly items: readonly StockView[];
-  /** The published protocol has no lease. With 0 ms left, the front-end does not use its cache. */
+  /** The cache's lease, which the published protocol does not have. With 0 ms left, the front-end does not use its cache. */
   readonly lease: { readonly leftMs: number; readonly lengthMs: number } | undefined;
 }
 
@@ -138,12 +139,15 @@ export interface LogView {
   readonly process: ProcessName;
   /** The last entries on the replica's disk. Consecutive routine entries, such as ticks, count as one with the last index. */
   readonly entries: readonly EntryView[];
-  /** `undefined` in the published protocol, which has no commit point, and while the replica is down. */
+  /**
+   * The commit index. It is `undefined` in the published protocol, which has no commit point, and while the replica is
+   * down.
+   */
   readonly commitIndex: number | undefined;
 }
 
 export interface EntryView {
-  /** In the published protocol, the number of the line. */
+  /** The entry's log index or, in the published protocol, its line number. */
   readonly index: number;
   /** Present if this stands for several routine entries, from this index up to `index`. */
   readonly firstIndex?: number;
@@ -152,7 +156,7 @@ export interface EntryView {
   readonly kind: "order" | "repeat" | "other";
   /** A few words, such as `1 Lamp`. */
   readonly label: string;
-  /** The ids of the `RequestView`s that it contains. */
+  /** The ids of the `RequestView`s that the entry contains. */
   readonly requests: readonly number[];
 }
 
@@ -162,7 +166,7 @@ export interface RequestView {
   /** Describes the request, as in `Buy 1 Lamp`. */
   readonly text: string;
   readonly sentMs: number;
-  /** `undefined`: the buyer still waits. */
+  /** The answer, or `undefined` while the buyer still waits. */
   readonly answer: { readonly text: string; readonly isOk: boolean; readonly tookMs: number } | undefined;
   /** For the visitor's requests to Bazaar, the steps as `watch --requests` prints them. */
   readonly trace: readonly string[];

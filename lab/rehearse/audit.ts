@@ -1,6 +1,6 @@
 /**
  * Accounts for every unit and every payment of a rehearsal. The evidence is what the market says afterwards: its items,
- * its orders and its feed. From the shop come only the payments, and what it did with each.
+ * its orders and its feed. The shop contributes only the payments, and what it did with each.
  */
 import type { Item, Order } from "../../src/client/types.ts";
 
@@ -48,7 +48,7 @@ export interface Audit {
   readonly payments: {
     readonly received: number;
     readonly ordered: number;
-    /** Orders among them whose hold had expired. */
+    /** The number of orders that were placed after their hold had expired. */
     readonly retaken: number;
     readonly refundedTooLate: number;
     readonly refundedPaidTwice: number;

@@ -46,14 +46,14 @@ test("each buyer keeps a connection, and opens another when it is closed, lost o
   assert.deepEqual(api.connections, { opened: 5, peak: 2, refused: 1 });
 });
 
-test("without a free file, the connection that has been idle longest is closed", async (t) => {
+test("when file descriptors run out, the connection that has been idle longest is closed", async (t) => {
   const { api, connectionsOf } = await serve(t, 2);
   assert.deepEqual(await connectionsOf("a", "b", "a", "c", "a", "b"), [0, 1, 0, 2, 0, 3]);
   await Promise.all([..."defgh"].map((browser) => connectionsOf(browser)));
   assert.equal(api.connections.peak, 2);
 });
 
-test("a large crowd can fill every front-end within its own limit on open files", () => {
+test("the simulated buyers can reach every front-end's connection limit without exceeding their own limit on open files", () => {
   for (const files of [4_096, 20_000, 1_048_576])
     for (const frontends of [1, 2, 8]) {
       const { connections, copyFilesMax = files } = fileBudget({ buyers: 500_000, frontends }, files);

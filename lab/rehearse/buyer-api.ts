@@ -5,17 +5,17 @@ import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-fa
 import { ConnectionPool } from "./connection-pool.ts";
 import { type Sleep, sharedSleep } from "./shared-sleep.ts";
 
-/** A POST. */
+/** A POST request to the market. */
 export interface Call {
-  /** What follows `/api/-/`. */
+  /** The part of the path after `/api/-/`. */
   readonly path: string;
   readonly token: string;
   readonly body: object;
-  /** The customer whose browser sends it. Default: the shop's server does. */
+  /** The customer whose browser sends the request. By default, the shop's server sends it. */
   readonly browser?: string | undefined;
-  /** A question to the queue. No other request waits behind these. */
+  /** Whether the request polls the queue. Other requests never wait behind polls. */
   readonly isPoll?: true;
-  /** Counted from 0, and around. Default: each in turn. */
+  /** The front-end's index, modulo the number of front-ends. The default is round robin. */
   readonly frontend?: number | undefined;
 }
 
@@ -29,7 +29,7 @@ export type Reply<Data> = { readonly data: Data; readonly error?: undefined } | 
 
 export interface ConnectionCounts {
   readonly opened: number;
-  /** The most that were open to one front-end at once. */
+  /** The highest number of connections that were open to one front-end at once. */
   readonly peak: number;
   /** The connections that a front-end answered with 503, because it had too many. */
   readonly refused: number;
@@ -37,10 +37,10 @@ export interface ConnectionCounts {
 
 /** How many connections the shop's server keeps to a front-end, at most. */
 const shopConnections = 16;
-/** A slow machine may need long for a failover. */
+/** The deadline is generous, because a failover can take long on a slow machine. */
 export const deadlineMs = 120_000;
 
-/** Ends a rehearsal, because the copy gave a request no usable answer. */
+/** The error that ends a rehearsal when the market's copy gives no usable answer to a request. */
 export const gaveUp = (why: string): CommandFailure =>
   new CommandFailure(exitCodes.failure, `The rehearsal could not go on: ${why}`);
 
@@ -61,7 +61,10 @@ export class BuyerApi {
   readonly #pools: readonly ConnectionPool[];
   #refused = 0;
 
-  /** `urls`: of the front-ends. `connectionsMax`: to each. `signal` closes the connections, and makes all calls reject. */
+  /**
+   * `urls` are the front-ends, and `connectionsMax` is the limit for each of them. `signal` closes the connections, and
+   * makes all calls reject.
+   */
   constructor(urls: readonly string[], connectionsMax: number, signal: AbortSignal) {
     this.#pools = urls.map((url) => new ConnectionPool(url, connectionsMax));
     this.#signal = signal;

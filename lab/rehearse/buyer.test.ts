@@ -4,7 +4,7 @@ import { Buyer, type Stage } from "./buyer.ts";
 import type { Role } from "./roles.ts";
 import { Tally } from "./tally.ts";
 
-test("buyers want from one unit up to the greatest wish, and take fewer if no more are left", async () => {
+test("buyers request from one unit up to the configured maximum, and take fewer if no more are left", async () => {
   let available = 5;
   const requested: number[] = [];
   const call = async ({ path, body: { quantity } }: { path: string; body: { quantity: number } }) => {

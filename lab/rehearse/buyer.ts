@@ -17,11 +17,11 @@ export interface Stage {
   readonly tally: Tally;
   readonly sale: string;
   readonly items: readonly string[];
-  /** Unix milliseconds. */
+  /** When the sale opens, in Unix milliseconds. */
   readonly opensMs: number;
   /** The time from the sale's creation to its opening. */
   readonly leadMs: number;
-  /** Equally many buyers want each number of units from 1 to this. */
+  /** The most units that a buyer wants. Wishes are distributed evenly from 1 to this number. */
   readonly wantsMax: number;
   readonly holdSeconds: number;
   readonly frontends: number;
@@ -30,10 +30,10 @@ export interface Stage {
   readonly start: (task: () => Promise<void>) => void;
 }
 
-/** What a greedy buyer does besides. A hold that one of these returns is the buyer's. */
+/** The extra actions of a greedy buyer. If a method returns a hold, the hold belongs to that buyer. */
 export interface Tricks {
   onArrival(): Promise<Hold | undefined>;
-  /** Instead of sleeping for `ms`. */
+  /** Called instead of sleeping for `ms`. */
   wait(ms: number): Promise<void>;
   readonly afterHold: () => Promise<void>;
 }
@@ -73,7 +73,7 @@ export class Buyer {
     await api.sleep(arrivesMs - Date.now());
     this.#token = buyerToken(key, this.role.customer, Date.now() + dayMs);
     const early = await tricks?.onArrival();
-    // Later tickets have later places.
+    // Use the first ticket, because later tickets have later places in the queue.
     [this.#ticket] = this.tickets.keys();
     const result = early ?? (await this.#queue(tricks));
     if (typeof result === "string") {
@@ -109,7 +109,7 @@ export class Buyer {
     }
   }
 
-  /** `undefined`: stay in the queue. */
+  /** Acts on an admission. Resolves to `undefined` if the buyer should stay in the queue. */
   async #admitted({ ticket, rank = -1, available }: Place): Promise<Hold | Outcome | undefined> {
     const { tally, items } = this.#stage;
     const { customer, kind, taste } = this.role;
@@ -146,7 +146,7 @@ export class Buyer {
     }
   }
 
-  /** `undefined`: units have come back meanwhile. */
+  /** Handles a sold-out sale. Resolves to `undefined` if units have come back meanwhile. */
   async #soldOut(): Promise<Outcome | undefined> {
     const { api, shop, key, tally, items, holdSeconds, start } = this.#stage;
     const { customer, kind, taste, joinsWaitingList } = this.role;
@@ -184,7 +184,7 @@ export class Buyer {
     });
   }
 
-  /** Asks the queue with a ticket of one's own, or for a new one, and notes the ticket and its rank. */
+  /** Polls the queue with the buyer's ticket, or requests a new ticket. Records the ticket and its rank. */
   async place(own: string | undefined, frontend?: number): Promise<Place> {
     const reply = await this.ask(own, frontend);
     if (reply.error !== undefined) throw refusalFailure("a buyer in the queue", reply.error);
@@ -197,7 +197,7 @@ export class Buyer {
     return reply.data;
   }
 
-  /** `choice`: the item's index, counted around. */
+  /** Requests a hold. `choice` is the item's index, modulo the number of items. */
   hold(ticket: string | undefined, choice = 0, quantity = 1): Promise<Reply<Hold>> {
     const { api, key, items, holdSeconds, hasBuyerTokens } = this.#stage;
     const name = items[choice % items.length];

@@ -18,9 +18,9 @@ interface Connection {
   pending: Pending | undefined;
 }
 
-/** A front-end answers every request sooner. */
+/** The timeout for a silent connection. A working front-end answers every request sooner. */
 const silenceMs = 30_000;
-/** With more requests in flight, polls wait here. Otherwise this process would read replies late. */
+/** Polls are queued while this many requests are in flight. Otherwise this process would read replies late. */
 const inFlightMax = 256;
 
 const lost = (cause: Error): AttemptOutcome => ({ kind: "lost", definite: false, silent: false, cause });
@@ -36,7 +36,7 @@ export class ConnectionPool {
    * file descriptor.
    */
   readonly #idle = new Map<string, Connection>();
-  /** Oldest first. Each buyer has at most a few requests here. */
+  /** The queued requests, oldest first. Each buyer has at most a few requests here. */
   readonly #backlog = { polls: new Set<Pending>(), others: new Set<Pending>() };
 
   constructor(url: string, connectionsMax: number) {
@@ -52,7 +52,7 @@ export class ConnectionPool {
     });
   }
 
-  /** The outcome of every request that is not answered yet is `lost`. */
+  /** Closes all connections. Every unanswered request gets the outcome `lost`. */
   close(): void {
     const outcome = lost(new Error("closed"));
     for (const backlog of Object.values(this.#backlog)) {

@@ -40,7 +40,7 @@ export function greedyTricks(buyer: Buyer, { api, tally, frontends, opensMs }: S
       const dueMs = Date.now() + ms;
       for (let asked = 0; asked < extraQuestions; asked++) {
         await api.sleep((dueMs - Date.now()) / (extraQuestions + 1 - asked));
-        // In turn: ask for one more ticket, and show one of the collected ones.
+        // Alternate between requesting another ticket and polling with a collected one.
         const collected = [...buyer.tickets.keys()];
         const ticket = asked % 2 === 0 ? undefined : collected[questions % collected.length];
         await buyer.place(ticket, questions++);

@@ -1,4 +1,4 @@
-/** `bazaar rehearse`: plays a sale on a copy of a market, and accounts for it. */
+/** `bazaar rehearse`: plays a sale on a copy of a market, and audits its units and payments. */
 import { randomBytes } from "node:crypto";
 import { BazaarClient } from "../../src/client/client.ts";
 import { ClientFailure } from "../../src/client/failure.ts";
@@ -22,7 +22,7 @@ import { roomCost } from "./room-cost.ts";
 import { createSale, prepareGoods } from "./set-up-sale.ts";
 import { Shop } from "./shop.ts";
 
-/** Oldest first. */
+/** Lists the orders after the given one, oldest first. */
 async function ordersAfter(client: BazaarClient, number: number): Promise<Order[]> {
   const orders: Order[] = [];
   for await (const order of client.eachOrder()) {
@@ -38,7 +38,7 @@ async function saleNamed(client: BazaarClient, name: string): Promise<SaleState>
   return result.sale;
 }
 
-/** `ended` closes all connections. */
+/** Runs the rehearsal on a started copy. Aborting `ended` closes all connections. */
 async function rehearseOn(
   market: Market,
   token: string,

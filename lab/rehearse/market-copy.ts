@@ -25,7 +25,7 @@ function positionOf(directory: string): number {
   }
 }
 
-/** The flags of `backup`: a market that does not run is copied from the replica that is furthest. */
+/** The flags of `backup`: a market that does not run is copied from its most up-to-date replica. */
 async function backupFlags(data: string): Promise<readonly string[]> {
   const cluster = readClusterFile(resolve(data));
   if (cluster === undefined) {

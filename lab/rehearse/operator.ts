@@ -24,7 +24,7 @@ export async function stockOf(client: BazaarClient, names: readonly string[]): P
 export async function addShopKey(client: BazaarClient): Promise<string> {
   let result = await client.addKey({ name: "rehearsal", scopes: ["checkout", "read"] });
   if (result.kind === "refused") {
-    // The market has as many keys as it may, and the copy needs none of them.
+    // The market has reached its limit of keys. The copy needs none of the existing keys, so one can be revoked.
     const old = (await client.keys()).find(({ status }) => status !== "revoked");
     await client.revokeKey(present(old, "one of too many keys").id);
     result = await client.addKey({ name: "rehearsal", scopes: ["checkout", "read"] });

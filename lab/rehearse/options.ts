@@ -4,32 +4,32 @@
 export interface Shares {
   readonly greedy: number;
   readonly leave: number;
-  /** A share of the buyers who hold a unit. */
+  /** The share that pays late, among the buyers who hold a unit. */
   readonly payLate: number;
   readonly payTwice: number;
   readonly payNever: number;
-  /** A share of the buyers who get nothing. */
+  /** The share that joins the waiting list, among the buyers who get nothing. */
   readonly waitingList: number;
-  /** A share of the orders. */
+  /** The share of the orders that are cancelled. */
   readonly cancel: number;
 }
 
 export interface RehearsalOptions {
   /** A data directory, or what `up --market` takes. */
   readonly source: { readonly data: string } | { readonly market: string };
-  /** What is sold. Without any of the three: the market's sale, or else its first item in stock. */
+  /** This and the next two options select what is sold. The default is the market's sale, or else its first item in stock. */
   readonly sale: string | undefined;
   readonly items: readonly string[];
   readonly products: readonly string[];
-  /** The stock of each item; `undefined`: as in the market. */
+  /** The stock to give each item. By default, items keep their stock. */
   readonly units: number | undefined;
   readonly buyers: number;
   readonly shares: Shares;
-  /** `undefined`: as in the market's sale, or else by the number of buyers. */
+  /** How long an admission lasts. The default comes from the market's sale, or else from the number of buyers. */
   readonly admissionSeconds: number | undefined;
-  /** `undefined`: as in the market's sale. */
+  /** The number of free units for each admitted buyer. The default comes from the market's sale. */
   readonly unitsPerBuyer: number | undefined;
-  /** The most units that a buyer wants; `undefined`: by the limits. */
+  /** The most units that a buyer wants. The default follows from the purchase limits. */
   readonly wantsMax: number | undefined;
   readonly holdSeconds: number;
   /** Buyers also hold units with their tokens. Otherwise the shop's server does that for them, with its key. */
@@ -42,7 +42,10 @@ export interface RehearsalOptions {
   readonly seed: number;
 }
 
-/** Buyers who are far from the front ask four times during an admission. This keeps them at 3,300 requests a second. */
+/**
+ * The default admission period. Buyers far from the front poll four times per period, so this limits them to 3,300
+ * polls a second.
+ */
 export const admissionSecondsFor = (buyers: number): number =>
   Math.min(120, Math.max(10, Math.ceil((4 * buyers) / 3_300)));
 

@@ -4,7 +4,7 @@ import type { RehearsalOptions } from "./options.ts";
 
 /** File descriptors for everything but the buyers' connections. */
 const reservedFiles = 256;
-/** A market needs so many open files to run. */
+/** The minimum limit on open files with which a market can run. */
 const copyFilesMin = 320;
 /** Buyers must be able to open more connections than a front-end serves, or they would never meet its limit. */
 const surplus = httpLimits.connectionsRefusedAtOnce;

@@ -16,7 +16,7 @@ import { Tally } from "./tally.ts";
 
 export interface Setting {
   readonly market: Market;
-  /** The operator's. */
+  /** A client with the operator's credentials. */
   readonly client: BazaarClient;
   readonly api: BuyerApi;
   readonly key: string;
@@ -25,7 +25,7 @@ export interface Setting {
   readonly roles: readonly Role[];
   readonly sale: Sale;
   readonly items: readonly string[];
-  /** How many can be bought at the beginning. */
+  /** The number of units that can be bought at the beginning. */
   readonly units: number;
   readonly wantsMax: number;
   readonly readOrders: () => Promise<readonly Order[]>;
@@ -42,7 +42,7 @@ export interface Played {
   readonly lastOrderMs: number | undefined;
   readonly cancelled: number;
   readonly killed: string | undefined;
-  /** Why the play was given up. */
+  /** Why the rehearsal was abandoned, if the sale stalled. */
   readonly stall: string | undefined;
 }
 
@@ -140,7 +140,10 @@ export class Play {
     say(`killed the leader, ${this.#killed}`);
   }
 
-  /** Cancels only so many orders of an item that its waiting list will buy all units again, although some do not pay. */
+  /**
+   * Cancels some orders of each item: few enough that its waiting list will buy all units again, although some buyers
+   * do not pay.
+   */
   async #cancelSome(orders: readonly Order[]): Promise<number> {
     const { client, shop, options, roles, wantsMax } = this.#setting;
     const reliable = roles.filter(({ pays }) => pays === "on-time" || pays === "twice");

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isPublishedRank } from "./published-rank.ts";
 
-test("an early ticket must have exactly the buyer's lot as its rank, and a later one must be behind all early ones", () => {
+test("a ticket from before the opening is ranked by the buyer's lottery number, and later tickets rank behind all of those", () => {
   // RFC 4231, test case 2: the HMAC begins with 5bdcc14.
   const [seed, customer, lot] = ["Jefe", "what do ya want for nothing?", 0x5bdcc14];
   const cases = [

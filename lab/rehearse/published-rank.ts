@@ -14,7 +14,10 @@ export interface ToldRank {
 
 export const isSeedOf = (seed: string, seedHash: string): boolean => hash("sha256", seed) === seedHash;
 
-/** An early ticket has exactly the buyer's lot as its rank. A later one has the lot within its second of arrival. */
+/**
+ * The rank of a ticket from before the opening is the buyer's lottery number. Later tickets rank by arrival second,
+ * then by that number.
+ */
 export function isPublishedRank(seed: string, { customer, rank, isEarly }: ToldRank): boolean {
   const digits = createHmac("sha256", seed).update(customer).digest("hex").slice(0, lotDigits);
   const lot = Number.parseInt(digits, 16);

@@ -15,7 +15,7 @@ import { type Outcome, outcomes, type Story, type Tally } from "./tally.ts";
 export interface RankCheck {
   /** Buyers who were told a rank. */
   readonly buyers: number;
-  /** How many of these buyers have a ticket from before the opening. */
+  /** How many of the ranked buyers have a ticket from before the opening. */
   readonly early: number;
   /** The number of buyers with any rank that does not follow from the published seed. */
   readonly wrong: number;
@@ -56,7 +56,7 @@ export interface RehearsalReport {
   /** Where the process that plays the buyers was the bottleneck (own-limits.ts). */
   readonly ownLimits: { readonly saturatedSeconds: number; readonly copyFilesMax: number | null };
   readonly accounts: Omit<Audit, "problems">;
-  /** Who got what. */
+  /** The orders, with the customer who placed each. */
   readonly orders: readonly {
     readonly number: number;
     readonly customer: string | undefined;

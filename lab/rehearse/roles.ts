@@ -8,7 +8,7 @@ export type BuyerKind = (typeof buyerKinds)[number];
 export interface Role {
   readonly customer: string;
   readonly kind: BuyerKind;
-  /** Relative to the opening, in units of the time before it: from -1 on. */
+  /** The arrival time relative to the opening, in multiples of the lead time: -1 is the sale's creation, and 0 its opening. */
   readonly arrives: number;
   /** When the buyer leaves, on the scale of `arrives`. The other leaving buyers go when they are admitted. */
   readonly leaves: number | undefined;
@@ -18,16 +18,16 @@ export interface Role {
   readonly taste: number;
   /** A number in [0, 1) that decides how long the buyer takes to pay. */
   readonly slowness: number;
-  /** Counted from 0. */
+  /** The buyer's number, counted from 0. */
   readonly number: number;
 }
 
-/** A share of the buyers who are not greedy. */
+/** The share that arrives after the opening, among the buyers who are not greedy. */
 const afterOpeningShare = 0.1;
-/** A share of the buyers who leave. */
+/** The share that leaves on admission, among the buyers who leave. */
 const leavesWhenAdmittedShare = 0.25;
 
-/** The choice whose share contains `draw`, if the shares lie side by side from 0 on. */
+/** Makes a weighted choice: returns the first option whose cumulative share exceeds `draw`. */
 function pick<Choice>(draw: number, shares: readonly (readonly [Choice, number])[], rest: Choice): Choice {
   let end = 0;
   for (const [choice, share] of shares) {

@@ -4,14 +4,14 @@ import { filesOf } from "../../src/processes/inspection/replica-files.ts";
 import type { Market } from "../harness/market.ts";
 
 export interface RoomCost {
-  /** Entries with a command of the room. */
+  /** The number of log entries with a waiting-room command. */
   readonly entries: number;
   /** How many of these entries have nothing else, not even the tick that the leader logs every second anyway. */
   readonly ownEntries: number;
   readonly commands: number;
-  /** The most commands of the room from one tick to the next. */
+  /** The highest number of waiting-room commands between two ticks. */
   readonly commandsPerTickMax: number;
-  /** All commands of that time, by kind. */
+  /** The number of all commands during the rehearsal, by kind. */
   readonly allCommands: Readonly<Record<string, number>>;
 }
 

@@ -10,7 +10,7 @@ import { admissionSecondsFor, leadSecondsFor, type RehearsalOptions } from "./op
 export interface Goods {
   /** The fields of `POST /sales`. */
   readonly terms: Pick<Sale, "items" | "products" | "admissionSeconds" | "unitsPerBuyer" | "pacing">;
-  /** All that buyers can choose. */
+  /** The names of all items that buyers can choose. */
   readonly names: readonly string[];
 }
 
@@ -61,7 +61,10 @@ async function chooseTerms(
   );
 }
 
-/** Real customers would take or return units at times that no rehearsal can predict. Entries go first, or they would get offers. */
+/**
+ * Real customers would take or return units at times that no rehearsal can predict. Waiting-list entries are removed
+ * first, or they would get offers.
+ */
 async function clearMarket(client: BazaarClient, sales: readonly Sale[]): Promise<void> {
   for (;;) {
     const { entries } = await client.waitingList({ limit: pageMax });
@@ -105,7 +108,7 @@ export async function prepareGoods(client: BazaarClient, options: RehearsalOptio
     requireDone(`sell ${product}`, await client.changeProduct(product, { ...noDates, retired: false }));
   for (const product of terms.products) listed.push(...(await client.allItems({ product })));
   const items = [...new Map(listed.map((item) => [item.id, item])).values()];
-  // A quota is retired so that it is sold only through its users.
+  // An item that serves as a shared quota is retired, so that it is sold only through the items that use it.
   const used = new Set(items.flatMap(({ uses = [] }) => uses.map(({ id }) => id)));
   const offered = items.filter(({ id, retired }) => !(retired && used.has(id)));
   for (const { id, name } of offered)

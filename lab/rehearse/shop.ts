@@ -7,7 +7,7 @@ import type { Sleep } from "./shared-sleep.ts";
 
 export type PaymentOutcome = "bought" | "refunded" | "unpaid";
 
-/** A hold expires with the tick after its time. */
+/** How late a late payment is. It must exceed one tick, because a hold expires at the first tick after its deadline. */
 const lateByMs = { least: 1_500, most: 4_000 } as const;
 
 export class Shop {
@@ -20,14 +20,14 @@ export class Shop {
   readonly #sleep: Sleep;
   #next: number | string;
 
-  /** `client` has the scopes `checkout` and `read`. `position`: after which the feed is read. */
+  /** `client` has the scopes `checkout` and `read`. The feed is read after `position`. */
   constructor(client: BazaarClient, sleep: Sleep, position: number) {
     this.#client = client;
     this.#sleep = sleep;
     this.#next = position;
   }
 
-  /** A buyer pays for a hold in the way of their role. */
+  /** A buyer pays for a hold as their role prescribes. */
   async checkOut(hold: Hold, { pays, slowness }: Role): Promise<PaymentOutcome> {
     if (pays === "never") return "unpaid";
     const leftMs = Date.parse(hold.expiresAt) - Date.now();

@@ -11,23 +11,23 @@ export type Outcome = (typeof outcomes)[number];
 
 export type Cheat = "no-ticket" | "another's-ticket" | "before-admission" | "second-purchase";
 
-/** One buyer's. */
+/** What happened to one buyer. */
 export interface Story {
   readonly customer: string;
   readonly kind: BuyerKind;
   outcome: Outcome;
-  /** Every different rank that they were told. */
+  /** Every distinct rank that the queue reported to the buyer. */
   readonly ranks: ToldRank[];
-  /** The rank of their last ticket. */
+  /** The rank of the buyer's last ticket. */
   rank: number | undefined;
-  /** They were admitted and wanted to buy, but at first there was no unit. */
+  /** Whether the buyer was admitted and wanted to buy, but at first there was no unit. */
   foundNothing: boolean;
 }
 
 export class Tally {
   readonly stories: Story[] = [];
   readonly holds = new Histogram();
-  /** The time from the time at which a buyer was to ask the queue until the answer. */
+  /** The latency of polls, from the time at which a poll was due until its answer. */
   readonly polls = new Histogram();
   /** The time until admission, from the opening or from a later arrival. */
   readonly untilAdmitted = new Histogram();
@@ -47,7 +47,7 @@ export class Tally {
   available = Number.POSITIVE_INFINITY;
   /** The highest rank that was seen to be admitted. */
   admittedRank = -1;
-  /** The ticket that a buyer was last admitted with, for the greedy to steal. */
+  /** The ticket that a buyer was last admitted with, for greedy buyers to steal. */
   admittedTicket: { readonly customer: string; readonly ticket: string } | undefined;
 
   cheated(cheat: Cheat, hasSucceeded: boolean): void {

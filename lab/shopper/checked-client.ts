@@ -133,7 +133,7 @@ export class CheckedClient {
     return { ...expected, ...order, number, ...placeOf(facts) };
   }
 
-  /** Query an own order and compare it with its confirmation. Returns false if there was no answer. */
+  /** Query one of this client's orders and compare it with its confirmation. Returns false if there was no answer. */
   async verify(own: OwnOrder): Promise<boolean> {
     const { service, tally, clock } = this.#shop;
     const { query } = service;

@@ -34,7 +34,7 @@ test("quantities stay within their bounds, and both bounds occur", () => {
   assert.deepEqual([...seen].sort(), [3, 4, 5]);
 });
 
-test("clients of one seed choose differently, and one side replaces a mix", () => {
+test("clients with the same seed make different choices, and a one-sided market overrides the mix of buys and sells", () => {
   const items = (client: number): string[] => {
     const choices = choicesOf(defaultShopOptions, client, names, all);
     return Array.from({ length: 50 }, () => choices.item());

@@ -16,7 +16,10 @@ export interface Choices {
 
 /** Limits of the market. */
 export interface MarketLimits {
-  /** A function, because a market may turn out to allow only one side. */
+  /**
+   * The only side (buy or sell) that the market allows, if any. It is a function because this may be discovered during
+   * the run.
+   */
   readonly oneSide: () => Side | undefined;
   /** Maximum units of one order. */
   readonly quantityMax: number;
@@ -37,7 +40,7 @@ export function choicesOf(
     quantity: () => Math.min(quantityMax, integerBetween(random, low, high)),
     side: () => {
       if (options.sides !== "mix") return options.sides;
-      // Always draw, so that later values do not depend on the market.
+      // Always draw a random number, so that later values do not depend on the market.
       const drawn = random() < 0.5 ? "buy" : "sell";
       return oneSide() ?? drawn;
     },

@@ -18,7 +18,7 @@ async function fake(t: TestContext, options: FakeOptions = {}): Promise<FakeServ
   return service;
 }
 
-test("a session looks up, orders, and verifies every own order", async (t) => {
+test("in session mode, a client looks items up, orders, and verifies each of its orders", async (t) => {
   const {
     url,
     market: { orders },
@@ -41,7 +41,7 @@ test("an item out of stock is looked up and not ordered", async (t) => {
   assert.equal(report.requests.order, undefined);
 });
 
-test("expected refusals are counted by reason and are no errors", async (t) => {
+test("expected refusals are counted by reason, and not as errors", async (t) => {
   const { url } = await fake(t, { quantity: 2 });
   const report = await startShop({
     url,
@@ -56,7 +56,7 @@ test("expected refusals are counted by reason and are no errors", async (t) => {
   assert.equal(shopExitCode(report), 0);
 });
 
-test("in a market that only sells, a mix becomes purchases", async (t) => {
+test("in a market that only sells, clients that would buy and sell only buy", async (t) => {
   const {
     url,
     market: { orders },
@@ -93,7 +93,7 @@ for (const [fact, lie] of Object.entries({
   side: (order: Record<string, unknown>) => ({ ...order, type: order.type === "buy" ? "sell" : "buy" }),
   "lost order": () => undefined,
 })) {
-  test(`a service that lies about an order (${fact}) is found out, and the exit code says so`, async (t) => {
+  test(`a service that misreports an order (${fact}) is detected, and the exit code shows it`, async (t) => {
     const { url } = await fake(t, { lie });
     const report = await startShop({ url, clients: 2, iterations: 5, p: 1, sides: "buy" }).done;
     assert(report.mismatchesTotal >= report.ordersPlaced);
@@ -110,7 +110,7 @@ test("the report counts all contradictions, and prints the first ten", async (t)
   assert.match(formatShopReport(report), /WRONG: 2\d .*\n( {2}client 0: .*\n){10}.*--json lists more\)\n$/);
 });
 
-test("an order that somebody has cancelled meanwhile is no mismatch, if all else is as it was agreed", async (t) => {
+test("an order that somebody cancelled meanwhile is not a mismatch if its other fields are unchanged", async (t) => {
   const shopWith = async (changed: object): Promise<number> => {
     const { url } = await fake(t, {
       lie: (order) => ({
@@ -127,7 +127,7 @@ test("an order that somebody has cancelled meanwhile is no mismatch, if all else
   assert((await shopWith({ totalMinor: 1 })) > 0);
 });
 
-test("a lookup that shows an older position than an acknowledged order is found out", async (t) => {
+test("a lookup that shows an older position than an acknowledged order is detected", async (t) => {
   const { url } = await fake(t, { readPosition: () => 1 });
   const report = await startShop({ url, clients: 1, iterations: 20, p: 1, sides: "buy", items: ["FishCo"] })
     .done;
@@ -162,7 +162,7 @@ test("dropped connections are retried under the same key: no errors, each order 
   assert(report.ordersReplayed >= 10);
 });
 
-test("what a user would see fail is an error with its message", async (t) => {
+test("a failure that a user would see is reported as an error with its message", async (t) => {
   const { url } = await fake(t, {
     fault: ({ method }) => (method === "POST" ? { kind: "status", status: 504 } : undefined),
   });
@@ -174,7 +174,7 @@ test("what a user would see fail is an error with its message", async (t) => {
   assert.equal(shopExitCode(report), 1);
 });
 
-test("who gets no answer about an own order does not ask for all the others", async (t) => {
+test("a client stops verifying its orders after the first unanswered query", async (t) => {
   const { url } = await fake(t, {
     fault: ({ path }) => (/\/orders\/\d+$/.test(path) ? { kind: "status", status: 503 } : undefined),
   });
@@ -184,7 +184,7 @@ test("who gets no answer about an own order does not ask for all the others", as
   assert.equal(shopExitCode(report), 1);
 });
 
-test("stop lets the orders under way finish, and then ends the shop", async (t) => {
+test("`stop` lets pending orders finish, and then ends the run", async (t) => {
   let hang = true;
   const { url, requests } = await fake(t, {
     fault: ({ method }) => (method === "POST" && hang ? { kind: "hang" } : undefined),
@@ -215,7 +215,7 @@ test("query mode places a few orders and then only asks for them", async (t) => 
   assert((report.requests.query?.count ?? 0) >= 30);
 });
 
-test("a recording that cannot be written ends the shop, in words", async (t) => {
+test("a recording that cannot be written ends the run with a clear message", async (t) => {
   const { url } = await fake(t);
   const record = join(tmpdir(), "no such folder", "history.jsonl");
   await assert.rejects(startShop({ url, record }).done, {
@@ -242,7 +242,7 @@ test("the recording has a line for each operation", async (t) => {
   assert.equal(count("query"), report.requests.query?.count);
 });
 
-test("a search finds the item that it is made for, by its topic or by its name", async (t) => {
+test("a search by topic or by name finds the chosen item", async (t) => {
   const paths = async (options: FakeOptions): Promise<ReadonlySet<string>> => {
     const { url, requests } = await fake(t, options);
     const report = await startShop({ url, clients: 1, iterations: 20, mode: "search" }).done;
@@ -255,7 +255,7 @@ test("a search finds the item that it is made for, by its topic or by its name",
   assert((await paths({})).has("/api/stocks?q=FishCo"));
 });
 
-test("a search that shows an older state than an acknowledged order is found out", async (t) => {
+test("a search that shows an older state than an acknowledged order is detected", async (t) => {
   const { url } = await fake(t, { topics: ["sea"], listPosition: () => 1 });
   const report = await startShop({ url, clients: 1, iterations: 40, mode: "mixed", p: 0.5 }).done;
   assert(report.mismatches.some(({ what }) => what === "backward-read"));
@@ -267,7 +267,7 @@ test("in a market with topics a mixed shopper orders, looks up and searches", as
   assert(requests.order && requests.lookup && requests.search);
 });
 
-test("the report tells latencies by kind, what became of the orders, and the verdict in words", async (t) => {
+test("the report shows latencies by request kind, the orders' outcomes, and the verdict", async (t) => {
   const { url } = await fake(t);
   const text = formatShopReport(await startShop({ url, clients: 1, iterations: 20, p: 1 }).done);
   assert.match(text, /^1 client, mode session, seed 1: 20 rounds/);

@@ -56,7 +56,7 @@ async function run(options: ShopOptions, tally: Tally, stopping: AbortController
   } finally {
     service.close();
     await recorder?.close().catch(() => {
-      // Reached only after another failure, which is the one to report.
+      // This error is ignored: it can only follow another failure, which is the one to report.
     });
   }
 }
@@ -106,7 +106,7 @@ async function runClients(
   return reportOf(tally, service, options, seconds);
 }
 
-/** Like `Promise.all`, but waits for all even when one fails. */
+/** Waits for all promises, even after one has failed, and then rethrows the failure. */
 async function all(promises: readonly Promise<void>[]): Promise<void> {
   const ended = await Promise.allSettled(promises);
   const failed = ended.find((end) => end.status === "rejected");

@@ -21,11 +21,11 @@ export interface ShopOptions {
   readonly rate: number | undefined;
   /** Determines all choices of items, quantities, sides and queries, but not the keys, which are always new. */
   readonly seed: number;
-  /** `mix`: both with equal probability, or the only side that the market allows. */
+  /** Whether clients buy or sell. `mix` draws both with equal probability, unless the market allows only one side. */
   readonly sides: "buy" | "sell" | "mix";
   /** Units per order, both bounds included. */
   readonly quantity: { readonly low: number; readonly high: number };
-  /** `zipf`: the k-th item with a probability proportional to 1/k. */
+  /** How items are chosen. `zipf` chooses the k-th item with a probability proportional to 1/k. */
   readonly items: "uniform" | "zipf" | readonly string[];
   /**
    * - `session`: look an item up; if it is in stock, order it with probability `p`

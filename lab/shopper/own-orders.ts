@@ -4,7 +4,7 @@ import type { OwnOrder } from "./verify.ts";
 
 export class OwnOrders {
   readonly #max: number;
-  /** A ring buffer once it is full. */
+  /** This array is used as a ring buffer once it is full. */
   #orders: OwnOrder[] = [];
   #oldest = 0;
 
@@ -17,7 +17,7 @@ export class OwnOrders {
     return this.#orders.length;
   }
 
-  /** Any of them, by a number below `count`. */
+  /** Returns the order at an index below `count`. */
   at(index: number): OwnOrder | undefined {
     return this.#orders[index];
   }

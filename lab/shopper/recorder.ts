@@ -39,7 +39,7 @@ export class Recorder {
     this.#file = file;
   }
 
-  /** Rejects with an `OperatingFailure`, as all of it does, if the file cannot be written. */
+  /** Creates the file. This and all other methods reject with an `OperatingFailure` if the file cannot be written. */
   static async create(path: string, header: HistoryHeader): Promise<Recorder> {
     const file = await open(path, "w").catch((error: unknown) => {
       throw unwritable(path, error);

@@ -5,12 +5,12 @@ import { noOrderSucceeded, type ShopReport } from "./report.ts";
 export const grouped = (value: number): string => value.toLocaleString("en-US");
 const ms = (value: number): string => value.toFixed(value < 10 ? 3 : 1);
 
-/** `3 orders` */
+/** Formats a count with its noun, such as `3 orders`. */
 export function counted(count: number, one: string): string {
   return `${grouped(count)} ${one}${count === 1 ? "" : "s"}`;
 }
 
-/** Every request's latency by kind, as a caller felt it. */
+/** Every request's latency by kind, as the client measured it. */
 function latencyTable({ requests }: ShopReport): string[] {
   const row = (name: string, cells: readonly string[]): string =>
     name.padEnd(8) + cells.map((cell) => cell.padStart(11)).join("");
@@ -56,7 +56,7 @@ function retryLines(report: ShopReport): string[] {
   return [`requests sent again: ${told.join(", ")}${replayed}`];
 }
 
-/** More examples would push the verdict off the screen. */
+/** The maximum number of examples. More would push the verdict off the screen. */
 const examplesMax = 10;
 
 function exampleLines(examples: readonly string[]): string[] {

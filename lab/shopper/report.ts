@@ -1,4 +1,4 @@
-/** What a shop found, for a program and for a person. */
+/** The report of a `shop` run, and its exit code. */
 import { dialectOf } from "./dialects/all.ts";
 import type { LatencySummary } from "./histogram.ts";
 import type { ShopMode, ShopOptions } from "./options.ts";
@@ -30,7 +30,10 @@ export interface ShopReport {
   readonly confirmationsCompared: number;
   /** Items in look-ups and searches whose position was compared with that of an earlier answer. */
   readonly positionsCompared: number;
-  /** What there is for `verify`. Only a complete recording lets it check quantities, and it needs order numbers. */
+  /**
+   * The kind of recording that `verify` gets. Only a complete recording lets it check quantities, and it needs order
+   * numbers.
+   */
   readonly recording: "complete" | "incomplete" | "impossible";
   /** The request and reply of a dialect's first refusal. */
   readonly firstRefusal?: string;

@@ -9,7 +9,7 @@ import { publicApi } from "./public-api.ts";
 
 /** Time limit for the first connection to the service. */
 const reachMs = 5_000;
-/** Item names listed in an error message. */
+/** The maximum number of item names listed in an error message. */
 const namesTold = 10;
 
 export interface Setup {

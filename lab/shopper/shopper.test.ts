@@ -19,7 +19,7 @@ const facts = {
 };
 const item = { name: "FishCo", quantity: 1_000 };
 
-/** A shop in which every order is placed, and what was asked for by number. */
+/** A fake shop that accepts every order, and records which order numbers were queried. */
 function shopOf(clients: number): { readonly shop: Shop; readonly queried: readonly number[] } {
   let placed = 0;
   const queried: number[] = [];
@@ -45,7 +45,7 @@ function shopOf(clients: number): { readonly shop: Shop; readonly queried: reado
   return { shop, queried };
 }
 
-/** Never has an order verified at once, as a sample. */
+/** These choices never sample an order for immediate verification. */
 const choices: Choices = {
   item: () => item.name,
   quantity: () => 1,
@@ -54,7 +54,7 @@ const choices: Choices = {
   below: () => 0,
 };
 
-test("a shopper remembers its share of a limited number of orders, and verifies each of its orders once", async () => {
+test("a shopper keeps a bounded number of orders in memory, and verifies each order exactly once", async () => {
   const { shop, queried } = shopOf(4);
   const shopper = new Shopper(shop, 0, choices, 40);
   for (let i = 0; i < 10; i++) await shopper.round();

@@ -5,8 +5,8 @@ import type { Choices } from "./choices.ts";
 import { OwnOrders } from "./own-orders.ts";
 
 /**
- * Unverified orders of all clients together, about 50 MB. Above this limit each new order causes the oldest one to be
- * verified immediately, so that ordering never pauses.
+ * The maximum number of unverified orders of all clients together, about 50 MB. Above this limit each new order causes
+ * the oldest one to be verified immediately, so that ordering never pauses.
  */
 const ownOrdersMax = 200_000;
 /** One order in this many is verified immediately. */

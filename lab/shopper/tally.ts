@@ -14,7 +14,7 @@ export interface Mismatch {
   readonly got?: unknown;
 }
 
-/** Reported in detail; further ones are only counted. */
+/** The maximum number of mismatches that are reported in detail. Further ones are only counted. */
 const mismatchesMax = 100;
 const errorMessagesMax = 20;
 /** A repeated order number is noticed if the numbers have advanced by less than this since its first use. */

@@ -38,7 +38,7 @@ test("the search finds lost orders, doubled orders and stock taken without an or
   assert.match(formatSearch(result, options), /VIOLATIONS FOUND, as expected/);
 });
 
-test("within its stated assumptions it loses no order and no stock, which other crashes do", async () => {
+test("the published protocol loses orders or stock only under crashes that its assumptions exclude", async () => {
   const options = { from: 1, seeds: 30, seconds: 5, faults: true, workers: 1 };
   const assumed = await searchViolations({ ...options, model: "assumed" });
   assert.equal(assumed.histories, options.seeds);
@@ -73,7 +73,7 @@ test("a seed gives the same result again, in another process", async () => {
   assert.deepEqual(await once(), await once(), `seeds from ${from}`);
 });
 
-test("without faults and concurrency its histories are accepted", async () => {
+test("without faults and concurrency, the published protocol's histories are accepted", async () => {
   const options = { from: firstSeed(), seeds: 10, seconds, faults: false, workers: 1 };
   const result = await searchViolations(options);
   const { histories, rejected, operations, missing } = result;
@@ -82,7 +82,7 @@ test("without faults and concurrency its histories are accepted", async () => {
   assert.ok(isAsExpected(result, options));
 });
 
-test("the result is not as expected if a kind is not found, or if a history without faults is rejected", () => {
+test("the search fails if an expected kind of violation is missing, or if a history without faults is rejected", () => {
   const none = { histories: 1, rejected: 1, operations: 1, counts: {}, proofs: [], realSeconds: 1 };
   const options = { from: 1, seeds: 1, seconds };
   const underFaults = { ...options, faults: true };

@@ -25,11 +25,11 @@ export interface ViolationSearchOptions {
 /** A violation that a history proves. */
 export interface Proof {
   readonly kind: ViolationKind;
-  /** The first seed that proves it. */
+  /** The first seed that proves the violation. */
   readonly seed: number;
-  /** Histories that were run until then. */
+  /** The number of histories that were run up to that seed. */
   readonly histories: number;
-  /** The command that replays it. */
+  /** The command that replays the history. */
   readonly replay: string;
   readonly recording: Recording;
 }
@@ -47,10 +47,10 @@ export interface ViolationSearch {
   readonly realSeconds: number;
 }
 
-/** The other kinds are reported if they occur. */
+/** The kinds of violation that the search must find. Other kinds are reported if they occur. */
 const needed = ["lost", "doubled", "unrecorded"] as const satisfies readonly ViolationKind[];
 
-/** Real time for one history. */
+/** The wall-clock time limit for one history. */
 const historyLimitMs = 120_000;
 
 function replayOf(seed: number, { seconds, faults, model }: ViolationSearchOptions): string {

@@ -14,7 +14,7 @@ export interface SimulateOptions {
   readonly seed: number | undefined;
   readonly from: number;
   readonly seeds: number;
-  /** Real time, instead of a number of seeds. */
+  /** Runs for this many wall-clock minutes, instead of a fixed number of seeds. */
   readonly minutes: number | undefined;
   /** Virtual seconds until the fault phase of a history ends. */
   readonly seconds: number;
@@ -29,7 +29,7 @@ export interface SimulateOptions {
 export interface Failure {
   readonly seed: number;
   readonly message: string;
-  /** The command that replays it. */
+  /** The command that replays the failed history. */
   readonly replay: string;
   /** Path of the recorded operations. */
   readonly history: string;
@@ -47,14 +47,17 @@ export interface SimReport {
   readonly failures: readonly Failure[];
   /** How often each fault was injected and each state was reached. */
   readonly situations: Readonly<Record<string, number>>;
-  /** Faults and states that never occurred. A failure after many histories with faults. */
+  /** Faults and states that never occurred. After many histories with faults, any entry here fails the run. */
   readonly missing: readonly string[];
   readonly realSeconds: number;
 }
 
 /** After this many histories every situation must have occurred. */
 const manyHistories = 200;
-/** Real time. A history of two virtual minutes takes less than a tenth of it, even on a busy machine. */
+/**
+ * The wall-clock time limit for one history. A history of two virtual minutes takes less than a tenth of it, even on a
+ * busy machine.
+ */
 const historyLimitMs = 600_000;
 /** One history in this many is run twice, and must give exactly the same result. */
 const replayEvery = 50;

@@ -77,7 +77,8 @@ export async function hunt(mutant: string | undefined, options: HuntOptions): Pr
     // A mutant may also crash its worker.
     caught ??= { seed: options.from + done, by: firstLine(String(error)) };
   }
-  // Otherwise a mutant would seem caught when the code around it has changed, and its text is no longer the bug.
+  // Without this check, a mutant would seem caught when the code around it has changed, and its text is no longer the
+  // bug.
   if (mutant !== undefined && caught?.by.includes("ReferenceError"))
     throw new Error(`the mutant ${mutant} uses a name that does not exist; rewrite it: ${caught.by}`);
   const seeds = caught === undefined ? done : caught.seed - options.from + 1;

@@ -4,7 +4,7 @@ import { assert } from "../../src/lib/assert.ts";
 export interface Edit {
   /** Path below src/. */
   readonly file: string;
-  /** Occurs exactly once in the file, and is replaced by `to`. */
+  /** The source text that occurs exactly once in the file, and is replaced by `to`. */
   readonly from: string;
   readonly to: string;
 }
@@ -15,13 +15,13 @@ export interface Mutant extends Edit {
   readonly rule: string;
   /** Switches off one of `assertions`, which would stop the process first. The simulator must then find the bug itself. */
   readonly without?: Edit;
-  /** Only histories with the log on an external engine find it. */
+  /** Only histories with the log on an external engine find this bug. */
   readonly needsEngine?: true;
-  /** Only histories that sell scarce goods find it, so the others are skipped. */
+  /** Only histories that sell scarce goods find this bug, so the others are skipped. */
   readonly needsScarceGoods?: true;
-  /** The same for histories with market/overtaken-orders.ts. */
+  /** Only histories with overtaken orders (market/overtaken-orders.ts) find this bug. */
   readonly needsOvertakenOrders?: true;
-  /** The same for histories with a mail-order shop. */
+  /** Only histories with a mail-order shop find this bug. */
   readonly needsShipping?: true;
 }
 
@@ -33,7 +33,7 @@ export const ofScarceGoods = (table: MutantTable): MutantTable =>
     Object.entries(table).map(([name, mutant]) => [name, { ...mutant, needsScarceGoods: true }]),
   );
 
-/** The product's own last defences. */
+/** Edits that disable the product's own assertions. */
 export const assertions = {
   /** The ledger asserts that no stock goes below zero. */
   stock: { file: "market/stock/ledger.ts", from: "left.quantity >= 0 && left.held >= 0", to: "true" },

@@ -14,7 +14,7 @@ test("there are many mutants, with different names and changes", () => {
 
 for (const mutant of mutants) {
   test(`the mutant ${mutant.name} applies to exactly one place in ${mutant.file}, and the result is a valid module`, () => {
-    // Throws if the text is not TypeScript. The rest must be JavaScript.
+    // Stripping the types throws if the text is not valid TypeScript.
     for (const changed of changedTexts(mutant.name)) assert.doesNotThrow(() => stripTypeScriptTypes(changed));
   });
 }

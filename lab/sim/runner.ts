@@ -15,7 +15,7 @@ export interface RunOptions {
   /** The mutant to load, if any. */
   readonly mutant?: string;
   readonly workers?: number;
-  /** Real time: a worker that takes longer for one history is killed. */
+  /** The wall-clock time limit: a worker that takes longer for one history is killed. */
   readonly limitMs?: number;
   /** Called as histories end; return true to start no more. */
   readonly answered: (answer: TaskResult) => boolean;

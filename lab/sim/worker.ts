@@ -32,7 +32,7 @@ async function carryOut({ seed, ms, faults, traced, log, model }: Task): Promise
   }
 }
 
-// Otherwise simulated processes would report the memory of this one.
+// Without this stub, simulated processes would report the memory of the real worker process.
 process.memoryUsage.rss = () => 0;
 
 process.on("message", (task: Task) => {

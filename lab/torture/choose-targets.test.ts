@@ -32,7 +32,7 @@ test("the target leader is the current leader, and the target follower any other
   assert.deepEqual(names("all replicas", cluster("order-2")), new Set(Object.keys(roles)));
 });
 
-test("processes that are down or busy are no targets, and there is none at all if one required role is missing", () => {
+test("down or busy processes are never targeted, and a fault has no target if a required role is missing", () => {
   assert.deepEqual(names("follower", cluster("order-2", ["order-1"])), new Set(["order-3"]));
   assert.deepEqual(names("front-end", cluster("order-2"), ["frontend-1"]), new Set(["frontend-2"]));
   assert.throws(() => names("leader", cluster(null)), NoTarget);

@@ -14,9 +14,9 @@ import { readRequests } from "../../src/protocol/reads/read-request.ts";
 import { type ReadReply, serviceFrames } from "../../src/protocol/service.ts";
 import type { RecordedOperation } from "../shopper/recorder.ts";
 
-/** Unanswered questions per replica; beyond this no more are sent. */
+/** The maximum number of unanswered reads per replica. At the limit, no more are sent. */
 const waitingMax = 20_000;
-/** Above the ids of all other clients in a history. */
+/** The first client id of the direct readers. It is above the ids of all other clients in a history. */
 const firstClient = 10_000;
 
 export interface DirectReading {
@@ -106,7 +106,7 @@ class DirectReader {
   }
 }
 
-/** Runs until `close`. */
+/** The readers run until `close` is called. */
 export class DirectReaders {
   readonly #readers: readonly DirectReader[];
 

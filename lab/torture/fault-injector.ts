@@ -29,10 +29,10 @@ export interface Injected {
   readonly kind: FaultKind;
   /** What was done, and to which processes. */
   readonly description: string;
-  /** Nanoseconds of the history's clock. */
+  /** When the fault began, in nanoseconds of the history's clock. */
   readonly from: number;
   readonly to: number;
-  /** Whether it affected the leader of that moment. */
+  /** Whether the fault affected the leader of that moment. */
   readonly leader: boolean;
 }
 
@@ -55,7 +55,7 @@ const leftBytesMax = 256 * 1024;
 /** What a fault is applied to. */
 interface FaultContext {
   readonly kind: FaultKind;
-  /** This list is never empty. */
+  /** The target processes. This list is never empty. */
   readonly rows: readonly ProcessRow[];
   readonly cluster: ClusterStatus;
   readonly random: Random;
@@ -85,7 +85,7 @@ export class FaultInjector {
   readonly #busy = new Set<string>();
   /** Replicas whose disks were damaged since all replicas were last healthy. */
   readonly #damaged = new Set<string>();
-  /** Each returns details for the report. */
+  /** The function for each fault action. Each returns details for the report. */
   readonly #actions: Readonly<Record<Action, (context: FaultContext) => string | Promise<string>>> = {
     kill: ({ rows }) => this.#kill(rows),
     "kill-while-paused": async ({ rows: [victim, ...others], lastsMs }) => {
@@ -141,7 +141,7 @@ export class FaultInjector {
     }
   }
 
-  /** All replicas are healthy again. */
+  /** Records that all replicas are healthy again. */
   markAllHealthy(): void {
     this.#damaged.clear();
   }
@@ -154,7 +154,7 @@ export class FaultInjector {
     this.#market.signal("SIGCONT", processes);
     await this.#market.ask({ verb: "heal" });
     for (const { name, life } of processes) {
-      // The supervisor may be about to start it by itself.
+      // The supervisor may be about to start the process by itself.
       if (life === "down" || life === "failed") await this.#market.start(name).catch(() => undefined);
     }
   }
@@ -257,7 +257,7 @@ export class FaultInjector {
     }
   }
 
-  /** Restart them gracefully (SIGTERM), each after the previous one is ready again. */
+  /** Restarts the processes gracefully (SIGTERM), each after the previous one is ready again. */
   async #restartInTurn(rows: readonly ProcessRow[]): Promise<string> {
     for (const row of rows) {
       const { name, pid } = row;

@@ -41,11 +41,11 @@ export type Action =
 interface Fault {
   readonly action: Action;
   readonly description: string;
-  /** One of these is drawn. */
+  /** The possible targets, of which one is drawn for each injection. */
   readonly targets: readonly Target[];
-  /** The bounds of its duration in milliseconds, which is drawn log-uniformly; without them it ends by itself. */
+  /** The bounds of the fault's duration in milliseconds, which is drawn log-uniformly; without them it ends by itself. */
   readonly lasts?: readonly [low: number, high: number];
-  /** What it affects instead of the target's roles. The target's processes keep running. */
+  /** The resource that the fault affects instead of the target's roles. The target's processes keep running. */
   readonly affects?: Affected;
 }
 
@@ -127,7 +127,7 @@ export function affectedBy(kind: FaultKind, target: Target): readonly Affected[]
   return affects === undefined ? rolesOf(target) : [affects];
 }
 
-/** Whether it loses or damages data on the target's disk. */
+/** Whether the fault loses or damages data on the target's disk. */
 export const damagesDisk = (kind: FaultKind): boolean => faultKinds[kind].action === "damage-disk";
 
 /**

@@ -19,7 +19,7 @@ export interface LinkFaultPlan {
   readonly description: string;
   /** Messages from `from` to `to` do not arrive. */
   readonly cuts: readonly { readonly from: string; readonly to: string }[];
-  /** Applies to everything that the replica sends and receives. */
+  /** A slowdown that applies to everything that the replica sends and receives. */
   readonly slow?: { readonly delayMs: number; readonly loss: number };
 }
 

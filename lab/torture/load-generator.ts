@@ -153,9 +153,10 @@ export class LoadGenerator {
     });
     const dice = random();
     if (placed === undefined) return;
-    // Nothing there is awaited: orders at this front-end must go on while the other one is paused.
+    // Reads at the other front-end are not awaited: orders at this front-end must go on while the other one is paused.
     const other = this.#recorder.other(endpoint);
-    // Only cold items: cancellations make the history of a busy item expensive to search.
+    // Only orders of cold items are cancelled, because cancellations make the history of a busy item expensive to
+    // search.
     if (dice > 1 - cancelledShare && !lines.some((one) => hotItems.includes(one.name))) {
       this.#runInBackground(this.#recorder.cancel(client, other, placed));
       return;
@@ -191,7 +192,7 @@ export class LoadGenerator {
     else await this.#crossReadItem(client, from, to, this.#name(random), random() < 0.8);
   }
 
-  /** An item, until its state changes. */
+  /** Polls an item until its state changes, and then reads it at another front-end. */
   async #crossReadItem(
     client: number,
     from: Endpoint,
@@ -212,7 +213,7 @@ export class LoadGenerator {
     await Promise.all([recorder.item(client, to, name), recorder.list(client, to, topic)]);
   }
 
-  /** The next order number, until an order has it. */
+  /** Polls the next order number until an order has it, and then reads the order at another front-end. */
   async #crossReadOrder(client: number, from: Endpoint, to: Endpoint): Promise<void> {
     const { nextNumber } = this.#recorder;
     if (!(await this.#pollFor(() => this.#recorder.query(client, from, nextNumber)))) return;

@@ -38,12 +38,12 @@ function bitsChanged(a: Buffer, b: Buffer): number {
   return bits;
 }
 
-test("the files of a log include the next one, which holds no record yet", (t) => {
+test("a log's files include the preallocated next segment, which has no records yet", (t) => {
   const directory = replica(t);
   assert.deepEqual([logFiles(directory).length, segmentsOf(directory).length], [3, 2]);
 });
 
-test("one bit of what holds records is flipped, wherever the seed says", (t) => {
+test("exactly one bit of the log's records is flipped, at a place that the seed determines", (t) => {
   const directory = replica(t);
   let before = contents;
   for (let seed = 0; seed < 50; seed++) {
@@ -55,7 +55,7 @@ test("one bit of what holds records is flipped, wherever the seed says", (t) => 
   }
 });
 
-test("the last segment is cut by a few bytes only: further back might look like a log that was never longer", (t) => {
+test("the last segment is truncated by only a few bytes, so that the damage stays detectable", (t) => {
   let deep = 0;
   for (let seed = 0; seed < 50; seed++) {
     const directory = replica(t);
@@ -69,7 +69,7 @@ test("the last segment is cut by a few bytes only: further back might look like 
   assert.ok(deep > 0, "earlier segments are cut too, anywhere");
 });
 
-test("the whole disk is lost, or the log, or the database", (t) => {
+test("a disk loss deletes all files, only the log, or only the database", (t) => {
   const left = new Set<string>();
   for (let seed = 0; seed < 30; seed++) {
     const directory = replica(t);

@@ -1,15 +1,15 @@
-/** Damage as by a failing disk or a careless operator. The replica must not be running. */
+/** Damages a replica's files, as a failing disk or a careless operator would. The replica must not be running. */
 import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { integerBetween, type Random } from "../../src/lib/random.ts";
 
-/** A record takes more bytes than this. */
+/** The most bytes that are cut off the last segment. Every record is longer than this. */
 const lastBytesTorn = 40;
 
 export interface Segment {
   readonly path: string;
   readonly bytes: Buffer;
-  /** Behind the last byte that is not zero: segments are preallocated with zeros. */
+  /** The offset after the last byte that is not zero: segments are preallocated with zeros. */
   readonly end: number;
 }
 

@@ -23,7 +23,7 @@ export class Nemesis {
   rounds = 0;
   readonly injected: Injected[] = [];
   readonly skipped: SkippedFault[] = [];
-  /** Why it ended early. */
+  /** The reasons why the run ended early, if it did. */
   readonly anomalies: string[] = [];
   readonly #options: NemesisOptions;
   readonly #print: (line: string) => void;

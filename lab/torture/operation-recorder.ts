@@ -117,7 +117,7 @@ function refusalOf({ reason, available }: Refused, { lines = [] }: OrderFacts): 
 }
 
 export class OperationRecorder {
-  /** This list is never empty. */
+  /** The front-ends. This list is never empty. */
   readonly endpoints: readonly Endpoint[];
   readonly #recorder: Recorder;
   /** When changes were answered, refusals included; nanoseconds. */
@@ -145,7 +145,7 @@ export class OperationRecorder {
     this.nextNumber = nextNumber;
   }
 
-  /** From now on no other client may change the market. */
+  /** Starts the recording. From now on no other client may change the market. */
   static async start(options: OperationRecorderOptions): Promise<OperationRecorder> {
     const { urls, resource, file, nextNumber } = options;
     const endpoints = urls.map((url) => new Endpoint(url, resource));

@@ -21,7 +21,7 @@ export interface PipelinedAnswer {
   readonly body: string;
 }
 
-/** Unanswered requests; beyond this no more are sent. */
+/** The maximum number of unanswered requests. At the limit, no more are sent. */
 const waitingMax = 500;
 const reconnectMs = 50;
 

@@ -12,11 +12,11 @@ import { FaultInjector, type FaultTools } from "./fault-injector.ts";
 import { LoadGenerator, type LoadOptions } from "./load-generator.ts";
 import { OperationRecorder } from "./operation-recorder.ts";
 
-/** Includes recoveries and copied states, on a busy machine. */
+/** The time limit for the market to become healthy. It allows for recoveries and state copies on a busy machine. */
 const healthyWithinMs = 90_000;
 const stopWithinMs = 180_000;
 const stopMsPerOrder = 5;
-/** Characters of a violation that are reported. */
+/** The maximum length of a reported violation, in characters. */
 const toldCharacters = 8_000;
 
 export interface RecordedRunOptions extends LoadOptions {
@@ -31,7 +31,7 @@ export interface RecordedRunOptions extends LoadOptions {
   readonly print?: (line: string) => void;
 }
 
-/** What a function that breaks the market works with. */
+/** The context that is passed to the function that injects faults. */
 export interface Running {
   readonly load: LoadGenerator;
   readonly recorder: OperationRecorder;

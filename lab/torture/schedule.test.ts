@@ -45,7 +45,7 @@ test("a round that damages a disk waits until all replicas are healthy, and some
   assert.ok(rounds.some(({ waitsForRecovery }) => !waitsForRecovery));
 });
 
-test("every fault ends within seconds, and begins in the order of its round", () => {
+test("every fault ends within seconds, and a round's faults are sorted by start time", () => {
   for (const { faults, restMs } of draw(2, 500)) {
     assert.ok(restMs <= 600);
     assert.deepEqual(
@@ -60,7 +60,7 @@ test("every fault ends within seconds, and begins in the order of its round", ()
   }
 });
 
-test("every kind occurs once before any kind occurs a third time, alone and together with others", () => {
+test("every kind of fault occurs once before any kind occurs a third time, and faults occur both alone and combined", () => {
   const rounds = draw(3, 60);
   const counts = new Map<string, number>();
   for (const { kind } of rounds.flatMap(({ faults }) => faults)) {

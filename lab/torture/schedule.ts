@@ -26,9 +26,9 @@ export interface Shape {
 export interface PlannedFault {
   readonly kind: FaultKind;
   readonly target: Target;
-  /** Relative to the start of its round. */
+  /** When the fault begins, relative to the start of its round. */
   readonly afterMs: number;
-  /** 0: the fault ends by itself. */
+  /** The fault's duration, or 0 if the fault ends by itself. */
   readonly lastsMs: number;
   /** Seeds what is drawn when the fault begins: which follower, which bit. */
   readonly seed: number;

@@ -14,7 +14,7 @@ const syncsAndWrites = `${syncs},pwrite64`;
 const attachedWithinMs = 15_000;
 const detachedWithinMs = 2_000;
 
-/** Active from when the promise resolves until `close`. */
+/** An injected sync fault. It is active from when `fail` or `hang` resolves until `close`. */
 export class SyncFaults {
   readonly #tracer: ChildProcess;
 

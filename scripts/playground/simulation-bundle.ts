@@ -13,7 +13,7 @@ import { root } from "../check.ts";
 
 export interface Bundle {
   readonly script: string;
-  /** The names of the npm packages that it contains. */
+  /** The names of the npm packages that the bundle contains. */
   readonly packages: readonly string[];
 }
 

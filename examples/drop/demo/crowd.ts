@@ -4,7 +4,7 @@ import { BazaarClient } from "bazaar";
 
 const hesitate = (): Promise<void> => sleep(2_000 + 10_000 * Math.random());
 
-/** Queues, and takes any size. Two of three pay at the stand-in; the others give their pair back. */
+/** Joins the queue, and holds any size. Two in three buyers pay at the Stripe stand-in, and the others release their hold. */
 export async function simulateBuyer(shopUrl: string): Promise<void> {
   const [cookie = ""] = (await fetch(shopUrl)).headers.getSetCookie().map((line) => line.split(";")[0]);
   const askShop = (method: string, path: string) =>

@@ -21,7 +21,7 @@ function whole(flag: string, text: string, min: number, max: number): number {
   throw new Error(`--${flag} must be a whole number from ${min} to ${max}, not "${text}".`);
 }
 
-/** Throws if they are wrong. `undefined`: the user asks for help. */
+/** Parses the flags, and throws if they are invalid. Returns `undefined` if the user asks for help. */
 export function readOptions(): Options | undefined {
   const { values } = parseArgs({
     options: {

@@ -1,7 +1,7 @@
 /** A Checkout Session of the stand-in, and its forms in Stripe's API. */
 
 export interface Callback {
-  /** The event, with the session as it was then. */
+  /** The serialised event, with the session as it was when the event occurred. */
   readonly payload: string;
   /** Deliveries that were begun, and those that the shop has accepted. */
   sent: number;
@@ -33,7 +33,7 @@ export interface Session {
   readonly expiresAtMs: number;
   readonly callbacks: Callback[];
   readonly refunds: Refund[];
-  /** How the next refund begins. */
+  /** The initial status of the next refund. */
   nextRefund: Refund["status"] | "refused";
   discount: number;
   recipient?: object;
@@ -111,7 +111,7 @@ const intentStatus = {
   refunded: "succeeded",
 } as const;
 
-/** `null` until the buyer pays, and if there is nothing to pay. */
+/** Returns the session's PaymentIntent, or `null` if the buyer has not paid yet or there is nothing to pay. */
 export function intentObject(
   session: Session,
 ): { readonly id: string; readonly [field: string]: unknown } | null {
@@ -127,7 +127,7 @@ export function intentObject(
   };
 }
 
-/** `expands`: with the PaymentIntent itself instead of its id. */
+/** Returns the session in Stripe's format. With `expands`, it contains the PaymentIntent instead of its id. */
 export function sessionObject(session: Session, expands = false): object {
   const { id, subtotal, shipping, discount, currency, metadata, recipient = null, state } = session;
   const intent = intentObject(session);

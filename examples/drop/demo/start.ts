@@ -19,7 +19,7 @@ process.on("exit", () => {
   for (const child of children.keys()) child.kill();
 });
 
-/** Resolves to the address in the program's line `ready`. If the program ends, everything ends. */
+/** Starts a program, and resolves to the address in its `ready` line. If the program exits, the whole demo stops. */
 function startProgram(
   name: string,
   words: readonly string[],

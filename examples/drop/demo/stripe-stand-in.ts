@@ -29,7 +29,7 @@ interface Reply {
 
 const repeatAfterMs = 1_000;
 const answerWithinMs = 10_000;
-/** Stripe's least charge in dollars and in euros. */
+/** Stripe's minimum charge in dollars and in euros. */
 const minimumMinor = 50;
 
 /** The percentages that promotion codes take off the goods. */
@@ -186,7 +186,7 @@ export class StripeStandIn {
     return redirect(session.successUrl.replace("{CHECKOUT_SESSION_ID}", session.id));
   }
 
-  /** The buttons of the list of payments. */
+  /** Handles a click on a button in the list of payments. */
   #act(session: Session, action: string | null): Reply {
     if (action === "repeat") {
       for (const callback of session.callbacks.toReversed()) void this.#deliver(callback);

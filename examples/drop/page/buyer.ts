@@ -58,7 +58,7 @@ export type Buyer = Awaited<ReturnType<typeof connect>>;
 /** `show` is called with each change of the state. */
 export async function connect(show: (change: Partial<State>) => void) {
   const session = await signIn();
-  // The market answers only pages of the shop's own origin, and `localhost` is another than `127.0.0.1`.
+  // The market answers only pages of the shop's own origin, and `localhost` is a different origin from `127.0.0.1`.
   if (location.origin !== new URL(session.shopUrl).origin) location.replace(session.shopUrl);
   const clockErrorMs = session.now - Date.now();
   const now = (): number => Date.now() + clockErrorMs;
@@ -108,7 +108,7 @@ export async function connect(show: (change: Partial<State>) => void) {
     const number = ++refreshes;
     const [entry] = (await market.waitingList()).entries;
     const [hold] = (await market.holds()).holds;
-    // An order has one pair, so nothing is left of it after a return.
+    // An order has only one pair of shoes, so a return leaves the order empty.
     const order = (await market.orders({ status: "filled" })).orders.find(
       ({ returns }) => returns.length === 0,
     );

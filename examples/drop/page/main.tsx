@@ -34,7 +34,7 @@ const buyer = await connect((change) => {
   render(<p role="alert">The shop cannot open: {error.message}</p>, document.body);
   throw error;
 });
-// A debit that began in time has kept its basket, or is an order by now.
+// If a bank debit began in time, its basket is still held or has become an order.
 if (outcome === "#pending" && (state.hold ?? state.order) !== undefined) notice = undefined;
 
 async function perform({ label, question, run, done }: Action): Promise<void> {

@@ -7,7 +7,7 @@ export interface Action {
   /** What the buyer must confirm first. */
   readonly question?: string;
   readonly run: () => Promise<void>;
-  /** What to say when it has succeeded. */
+  /** The message to show when the action has succeeded. */
   readonly done?: string;
 }
 
@@ -16,16 +16,16 @@ export interface Step {
   readonly text: string;
   /** A large figure beside the title: a time or a place. */
   readonly figure?: string;
-  /** Stands where the buttons would be. */
+  /** A text that is shown in place of the buttons. */
   readonly hint?: string;
   readonly primary?: Action;
   readonly secondary?: Action;
 }
 
-/** Only a hold that waits for a bank debit lasts longer. */
+/** The longest duration of a basket. Only a hold that waits for a bank debit lasts longer. */
 const basketMsMax = 86_400_000;
 
-/** Such as `4:05` or `12:04:05`. */
+/** Formats a duration as `4:05` or `12:04:05`. */
 function clock(ms: number): string {
   const seconds = Math.max(0, Math.ceil(ms / 1_000));
   const parts = [Math.floor(seconds / 3_600), Math.floor(seconds / 60) % 60, seconds % 60];

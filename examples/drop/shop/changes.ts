@@ -13,7 +13,7 @@ import { settings } from "./settings.ts";
 
 const repeatAfterMs = 2_000;
 
-/** Stands for your mail service. Give it the change's `id` as its idempotency key. */
+/** A placeholder for your mail service. Give it the change's `id` as its idempotency key. */
 const mail = (customer: string | undefined, text: string): void =>
   console.log(`mail to ${customer}: ${text}`);
 
@@ -26,10 +26,11 @@ async function reconcile(market: BazaarClient, number: number, event: string): P
   return purchase;
 }
 
-/** The text that asks the buyer for what is due. `undefined`: nothing is due, or too little to charge. */
+/** Returns the text that asks the buyer to pay, or `undefined` if nothing is due or the amount is too small to charge. */
 async function paymentRequest({ first, dueMinor }: Purchase, number: number): Promise<string | undefined> {
   if (dueMinor === 0) return undefined;
-  // Only Stripe knows its minimum. This page would expire before the mail is read, so the link opens another.
+  // Only Stripe knows its minimum charge, so a payment page is opened as a test. It would expire before the mail is
+  // read, so the mail's link opens a new page.
   const isChargeable = await startDifference(first, dueMinor).then(
     (page) => page !== undefined,
     () => true,
@@ -77,7 +78,7 @@ async function handle(market: BazaarClient, change: Change): Promise<void> {
       await reconcile(market, change.refund.number, "has a refund");
       break;
     case "change-carried":
-      // The shop may have missed the original. Stripe knows whether it was paid.
+      // The shop may have missed the original order. Stripe knows whether it was paid.
       if (change.original.fulfillment === undefined)
         await reconcile(market, change.original.number, "was restored");
       break;
@@ -94,7 +95,8 @@ async function handle(market: BazaarClient, change: Change): Promise<void> {
 export async function followChanges(market: BazaarClient): Promise<never> {
   const file = settings.positionFile;
   let after = await readFile(file, "utf8").catch(() => "0");
-  // A page that began again after each 429 might never get through Stripe's rate limit.
+  // Handled changes are remembered. If a page of changes began again after each 429, it might never get through
+  // Stripe's rate limit.
   const handled = new Set<string>();
   for (;;) {
     try {

@@ -6,13 +6,16 @@ import { rememberSession } from "./open-sessions.ts";
 import { settings } from "./settings.ts";
 import { isFinal, stripe } from "./stripe.ts";
 
-/** Stripe's shortest session has 30 minutes, so it outlasts the hold. One more allows for a clock that is behind. */
+/** Stripe's shortest session has 30 minutes, so it outlasts the hold. An extra minute allows for a clock that is behind. */
 const sessionSeconds = 31 * 60;
 
 const shippingMinor = 490;
 const freeShippingFromMinor = 20_000;
 
-/** `undefined`: the amount is below Stripe's minimum, which depends on the account's currency and on exchange rates. */
+/**
+ * Opens a session. Returns `undefined` if the amount is below Stripe's minimum, which depends on the account's currency
+ * and on exchange rates.
+ */
 async function open(details: Stripe.Checkout.SessionCreateParams): Promise<string | undefined> {
   try {
     const session = await stripe.checkout.sessions.create({
@@ -56,10 +59,13 @@ export async function startCheckout(hold: Hold): Promise<string | undefined> {
   });
 }
 
-/** The same for what an exchange costs. `first` is the order with which the purchase began. */
+/**
+ * Returns the address of the page on which the buyer pays the price difference of an exchange. `first` is the order
+ * with which the purchase began.
+ */
 export async function startDifference(first: Order, amount: number): Promise<string | undefined> {
   const name = `Exchange for order ${first.number}`;
-  // After a restore, a number may belong to another order. A reference does not.
+  // After a restore, an order number may belong to a different order, but a reference cannot.
   const metadata = { differenceOf: first.reference ?? "" };
   return await open({
     line_items: [

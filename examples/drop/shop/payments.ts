@@ -10,7 +10,10 @@ import { outcomeOf, type RefundOutcome, refund, refundsOf, report, sumOf } from 
 import { settings } from "./settings.ts";
 import { stripe } from "./stripe.ts";
 
-/** `cancelled`: its order was cancelled since, and changes.ts refunds it. `gone`: no order, and nothing was paid. */
+/**
+ * `cancelled` means that the payment's order was cancelled later, and changes.ts refunds it. `gone` means that there is
+ * no order and no payment.
+ */
 export type Outcome = "unpaid" | "pending" | "failed" | "ordered" | "cancelled" | "gone" | RefundOutcome;
 
 type Session = Stripe.Checkout.Session;
@@ -45,7 +48,7 @@ export async function receiveCallback(
   return true;
 }
 
-/** Acts on the present state of a session. That in a callback may be days old. */
+/** Acts on the session's current state, because the state in a callback may be days old. */
 export async function settle(market: BazaarClient, sessionId: string): Promise<Outcome> {
   const session = await stripe.checkout.sessions.retrieve(sessionId, { expand: ["payment_intent"] });
   const payment = session.payment_intent as Stripe.PaymentIntent | null;
@@ -65,7 +68,7 @@ export async function settle(market: BazaarClient, sessionId: string): Promise<O
     await market.releaseHold(hold);
     return "failed";
   }
-  // If this is refused, the payment will be a late one.
+  // If the extension is refused, the payment will be settled as a late payment.
   await market.extendHold(hold, debitSeconds, `await-${payment.id}`);
   return "pending";
 }
@@ -92,7 +95,7 @@ function paymentOf(session: Session, reference: string): Required<Payment> {
   };
 }
 
-/** One line, within the market's limit for a value of metadata. */
+/** Formats the shipping address as one line, within the market's length limit for a metadata value. */
 function addressOf(session: Session): string {
   const { name, address: to } = session.collected_information?.shipping_details ?? {};
   const parts = [name, to?.line1, to?.line2, to?.postal_code, to?.city, to?.state, to?.country];
@@ -126,7 +129,7 @@ async function orderOrRefund(market: BazaarClient, hold: string, paid: Required<
   return grandTotalMinor === 0 ? "gone" : await refund(reference, grandTotalMinor, 0, settled.cause);
 }
 
-/** Notes the state of an exchange's payment in the first order. If it was not due, changes.ts then refunds it. */
+/** Notes the state of an exchange's payment in the first order. If the payment was not due, changes.ts then refunds it. */
 async function recordDifference(
   market: BazaarClient,
   reference: string,

@@ -1,6 +1,7 @@
 /**
- * The money of a purchase: an order, and the orders for which it was exchanged. The market says what the shop may keep, and
- * Stripe what it has. Refunding the excess pays each refund once, however often a change is handled.
+ * The money of a purchase: an order, and the orders for which it was exchanged. The market says what the shop may keep,
+ * and Stripe says what the shop has received. Refunding the excess pays each refund once, however often a change is
+ * handled.
  */
 import type { BazaarClient, Order } from "bazaar";
 import type Stripe from "stripe";
@@ -30,7 +31,7 @@ interface Payment {
 export interface Purchase {
   readonly first: Order;
   readonly payments: readonly Payment[];
-  /** Negative if the money for an exchange has not arrived. */
+  /** What the shop has received beyond what it may keep. It is negative if the payment for an exchange has not arrived. */
   readonly excessMinor: number;
   /** What the buyer has yet to pay, beyond the payments that are pending. */
   readonly dueMinor: number;
@@ -83,7 +84,7 @@ async function paymentsOf({ reference = "", metadata = {} }: Order): Promise<Pay
   return payments;
 }
 
-/** `undefined`: its payments are unknown, as after a manual order or the erasure of its customer. */
+/** Reads an order's purchase. Returns `undefined` if the payments are unknown, as for a manual order or an erased customer. */
 export async function purchaseOf(market: BazaarClient, number: number): Promise<Purchase | undefined> {
   let first = await readOrder(market, number);
   while (first.exchange !== undefined) first = await readOrder(market, first.exchange.of);
@@ -102,7 +103,7 @@ export async function purchaseOf(market: BazaarClient, number: number): Promise<
   }
 }
 
-/** Must not run twice at once for one purchase, so only the follower of the changes calls it. */
+/** Refunds the excess. It must not run concurrently for one purchase, so only the change feed's consumer calls it. */
 export async function refundExcess({ payments, excessMinor }: Purchase, cause: string): Promise<void> {
   let due = excessMinor;
   for (const { id, leftMinor, refunds } of payments) {

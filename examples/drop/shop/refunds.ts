@@ -1,11 +1,11 @@
-/** Refunds at Stripe. One that is refused or fails is reported to a person, and holds up nothing else. */
+/** Makes refunds at Stripe. A refund that is refused or fails is reported to a person, and blocks nothing else. */
 import type Stripe from "stripe";
 import { money } from "./currency.ts";
 import { isFinal, stripe } from "./stripe.ts";
 
 export type RefundOutcome = "refunded" | "refund-pending" | "refund-failed";
 
-/** The newest first. */
+/** Lists the refunds of a payment, newest first. */
 export const refundsOf = (payment: string): Promise<Stripe.Refund[]> =>
   stripe.refunds.list({ payment_intent: payment, limit: 100 }).autoPagingToArray({ limit: 10_000 });
 
@@ -18,7 +18,7 @@ export function outcomeOf({ status }: Stripe.Refund): RefundOutcome {
   return status === "failed" || status === "canceled" ? "refund-failed" : "refund-pending";
 }
 
-/** Stands for your books and your alerts. */
+/** A placeholder for your bookkeeping and alerting. */
 export function report(made: Stripe.Refund, cause: string): RefundOutcome {
   const outcome = outcomeOf(made);
   const what = `${cause} (${money(made.amount, made.currency)})`;

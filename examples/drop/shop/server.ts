@@ -37,7 +37,7 @@ const files: Readonly<Record<string, Reply>> = {
 const html = await file("index.html");
 const policy = `default-src 'self'; connect-src 'self' ${new URL(settings.marketUrl).origin}; frame-ancestors 'none'`;
 
-/** Stands for your sign-in: here every browser is a customer. Bazaar's limits are only as good as your accounts. */
+/** A placeholder for your sign-in: here every browser is a customer. Bazaar's limits are only as good as your accounts. */
 function customerOf(request: IncomingMessage): string | undefined {
   const [, secret] = /(?:^|; )visitor=([\w-]+)/.exec(request.headers.cookie ?? "") ?? [];
   return secret && `guest-${hash("sha256", secret).slice(0, 20)}`;
@@ -95,7 +95,8 @@ async function answer(request: IncomingMessage): Promise<Reply> {
     case "POST /cancel": {
       const order = await ownOrder(searchParams.get("order"), customer);
       if (order === undefined) return [404, "This is not your order."];
-      // The market refuses while units are shipped. After their return, a cancellation would refund the shipping.
+      // The market refuses a cancellation while units are shipped. After their return, a cancellation would refund the
+      // shipping.
       if (order.returns.length > 0) return [409, "This order has a return. Please write to us."];
       const cancelled = await market.cancelOrder(order.number);
       return cancelled.kind === "refused" ? [409, cancelled.message] : [200, ""];

@@ -19,7 +19,7 @@ import { evaluateRemote, remotePage } from "../../evaluate/remote.ts";
 interface PageFile {
   readonly path: string;
   finish(page: string): void;
-  /** Leave everything as it was. */
+  /** Abandons the new page, and leaves the directory as it was. */
   discard(): void;
 }
 
@@ -64,7 +64,7 @@ function openPage(directory: string): PageFile {
 
 const tell = (line: string): void => void process.stderr.write(`${line}\n`);
 
-/** At a terminal, the user must also agree. */
+/** Prints the announcement. At a terminal, it also asks the user for confirmation. */
 async function announce(text: string, signal: AbortSignal): Promise<void> {
   tell(text);
   if (!process.stdin.isTTY) return;
@@ -76,7 +76,7 @@ async function announce(text: string, signal: AbortSignal): Promise<void> {
 }
 
 export async function run({ url: urls, out, quick, json }: FlagsOf<"evaluate">): Promise<ExitCode> {
-  // The sources may be edited while the evaluation runs.
+  // The version is read first, because the sources may be edited while the evaluation runs.
   const version = exactVersion();
   const file = openPage(out);
   const stopped = new AbortController();

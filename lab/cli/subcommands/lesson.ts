@@ -16,7 +16,7 @@ const pollMs = 200;
 
 const referenceOf = (i: number): string => `lesson-${i + 1}`;
 
-/** Returns `steps` of the current evidence. Repeats that while the next step is the market's and not the reader's. */
+/** Evaluates the lesson's steps. It polls while the next step depends on the market and not on the reader. */
 function settled(
   data: string,
   references: readonly string[],

@@ -39,7 +39,7 @@ async function optionsOf(flags: Flags, settings: readonly SettingInForce[]): Pro
     throw usageFailure("--market and --data cannot be used together.", "Leave one of them out.");
   if (sale !== undefined && items.length + products.length > 0)
     throw usageFailure("--sale has its own items.", "Leave out either --sale, or --item and --product.");
-  // Its errors are clearer from here than from the output of `up`.
+  // The market file is read here, because its errors would be less clear in the output of `up`.
   if (market !== undefined) await chooseMarket(market);
   return {
     ...{ sale, items, products, units, buyers, frontends, catalogs, seed },

@@ -32,13 +32,13 @@ async function urlOf(flags: FlagsOf<"shop">): Promise<string> {
   return await urlOfRunning(flags.data);
 }
 
-/** Shoppers in an open market are strangers. The token of a data directory is sent only to its own market. */
+/** Shoppers in an open market send no credentials. The token of a data directory is sent only to its own market. */
 async function tokenFor({ url, data }: FlagsOf<"shop">): Promise<string | undefined> {
   const isStranger = url !== undefined || accessStatus(await askStatus(data)).kinds.join() === "open";
   return isStranger ? process.env.BAZAAR_TOKEN || undefined : tokenOf(data);
 }
 
-/** The API does not tell a market's restock rule, but its data directory does. */
+/** The API does not expose a market's restock rule, but its data directory does. */
 function restockOf({ url, data }: FlagsOf<"shop">): ShopOptions["restock"] {
   const cluster = url === undefined ? readClusterFile(resolve(data)) : undefined;
   const rule = cluster?.kind === "valid" ? cluster.file.market.restock : undefined;
@@ -82,7 +82,8 @@ const clearLine = "\r\u001b[K";
 
 /**
  * Wait for the clients to finish. A terminal shows their progress in one line. The first Ctrl-C stops new orders but
- * still verifies the existing ones; the second one exits at once. `announcement` is printed when that is so.
+ * still verifies the existing ones; the second one exits at once. `announcement` is printed once Ctrl-C is handled this
+ * way.
  */
 async function finishShop(shop: RunningShop, announcement: string): Promise<ShopReport> {
   const { stderr } = process;
@@ -130,7 +131,7 @@ export async function run(flags: FlagsOf<"shop">): Promise<ExitCode> {
     process.stdout.write(flags.json ? `${JSON.stringify(report)}\n` : formatShopReport(report));
     return shopExitCode(report);
   } catch (error) {
-    // Options that do not fit the market, such as an unknown item.
+    // A `RangeError` means that an option does not fit the market, such as an unknown item.
     if (error instanceof RangeError) throw usageFailure(`${printable(error.message)}.`);
     if (error instanceof ClientFailure) throw startFailure(options.url, error);
     throw error;

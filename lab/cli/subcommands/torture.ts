@@ -16,7 +16,7 @@ export async function run(flags: FlagsOf<"torture">): Promise<ExitCode> {
   const shape = { orders: Number(flags.orders), frontends, catalogs };
   const seed = flags.seed ?? newSeed();
   const options = { ...shape, seconds, clients, rate, seed, kinds: chosen.kinds };
-  // On the first signal it undoes its faults, checks the history so far, and removes its files.
+  // On the first signal, the run undoes its faults, checks the history so far, and removes its files.
   const stopped = new AbortController();
   onStopSignals({ stop: () => stopped.abort(), kill: () => process.exit(killedCode) });
   const report = await torture(

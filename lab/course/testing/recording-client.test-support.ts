@@ -38,7 +38,7 @@ export class RecordingClient {
     this.header = header;
   }
 
-  /** Ordered by end time. */
+  /** The recorded operations, ordered by end time. */
   get operations(): readonly Operation[] {
     return this.#operations;
   }
@@ -57,7 +57,7 @@ export class RecordingClient {
     return data?.quantity;
   }
 
-  /** The order's number; `undefined` if it was refused. */
+  /** Places an order. Returns its number, or `undefined` if it was refused. */
   async order(client: number, wish: OrderRequest): Promise<number | undefined> {
     const { name: item, side, quantity } = wish;
     const asked = { client, op: "order", item, side, quantity } as const;
@@ -72,7 +72,7 @@ export class RecordingClient {
     return data?.order_number;
   }
 
-  /** Whether it was found. */
+  /** Queries an order, and returns whether it was found. */
   async query(client: number, number: number): Promise<boolean> {
     const answering = this.#world.frontEnd.orderByNumber(number);
     const data = await this.#record<OrderData>({ client, op: "query", number }, answering, (found) => {

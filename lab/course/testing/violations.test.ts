@@ -21,7 +21,7 @@ async function begin(): Promise<{ readonly world: CourseWorld; readonly client: 
   return { world, client: new RecordingClient(world, { complete: true, positions: false, initial }) };
 }
 
-/** P3: the units taken from the catalog, minus those of the orders in a replica's log. */
+/** Measures a violation of guarantee P3: the units taken from the catalog, minus those of the orders in a replica's log. */
 function unitsWithoutAnOrder(world: CourseWorld, replica: number): number {
   const byNumber = new Map(world.log(replica).map((order) => [order.number, order]));
   let told = 0;
@@ -29,7 +29,7 @@ function unitsWithoutAnOrder(world: CourseWorld, replica: number): number {
   return 10 - world.stock(name) - told;
 }
 
-test("undisturbed it is right: what its clients see is accepted, and its replicas have the same file", async () => {
+test("without faults, the published protocol's history is accepted and its replicas have identical files", async () => {
   const { world, client } = await begin();
   assert.equal(await client.read(1, name), 10);
   assert.equal(await client.order(1, buy(3)), 0);
@@ -55,7 +55,7 @@ test("undisturbed it is right: what its clients see is accepted, and its replica
   await assertAccepted(client);
 });
 
-test("a follower that was away copies what it missed", async () => {
+test("a restarted follower copies the orders that it missed", async () => {
   const { world, client } = await begin();
   await client.order(1, buy(1));
   world.kill("order-2");
@@ -121,7 +121,7 @@ test("a leader that restarts unnoticed still replicates, and still helps a repli
   );
 });
 
-test("an order is not sent again if the leader answers that the catalog did not", async () => {
+test("an order is not resent if the leader reports that the catalog did not answer", async () => {
   const { world } = await begin();
   world.lose({ leg: "answers", from: "order-3", to: "catalog", kind: "trade" });
   await assert.rejects(world.frontEnd.order(buy(4)), /no answer from the catalog/);
@@ -140,7 +140,7 @@ test("1. an order that was confirmed is lost, if its leader is cut off from the 
   await assertRejected(client, "order buy 4 by 1", "query #0 by 1");
 });
 
-test("1b. and its number is given again: whoever asks for it is shown a stranger's order", async () => {
+test("1b. a lost order's number is reused, so a query for it shows another client's order", async () => {
   const { world, client } = await begin();
   for (const to of ["order-2", "order-1"]) world.lose({ leg: "asks", from: "order-3", to, kind: "record" });
   assert.equal(await client.order(1, buy(4)), 0);
@@ -185,7 +185,7 @@ test("2. an order is carried out twice, if its leader dies after doing it and th
   await assertRejected(client, "order buy 4 by 1", "read by 1");
 });
 
-test("3. stock is gone and no order tells of it, if its leader dies between the catalog and its file", async () => {
+test("3. stock is taken without an order, if the leader dies after updating the catalog and before writing its log", async () => {
   const { world, client } = await begin();
   const dead = world.when({ leg: "answers", from: "order-3", to: "catalog", kind: "trade" }, () => {
     world.kill("order-3");
@@ -198,7 +198,7 @@ test("3. stock is gone and no order tells of it, if its leader dies between the 
   await assertRejected(client, "order buy 10 by 1");
 });
 
-test("4. a leader that only slept gives an order the number that its successor gave another", async () => {
+test("4. a leader that resumes after a pause reuses an order number that its successor has assigned", async () => {
   const { world, client } = await begin();
   const asleep = world.when({ leg: "answers", from: "order-3", to: "catalog", kind: "trade" }, () => {
     world.pause("order-3");
@@ -219,7 +219,7 @@ test("4. a leader that only slept gives an order the number that its successor g
   assert.deepEqual(told(3), [[0, 4]]);
 });
 
-test("5. an item is shown as it was before an order that was confirmed, if one push was lost", async () => {
+test("5. a read is stale after a confirmed order, if a cache invalidation is lost", async () => {
   const { world, client } = await begin();
   assert.equal(await client.read(1, name), 10);
   world.lose({ leg: "asks", from: "catalog", to: "frontend", kind: "invalidate" });
@@ -230,7 +230,7 @@ test("5. an item is shown as it was before an order that was confirmed, if one p
   await assertRejected(client, "order buy 4 by 2", "read by 1");
 });
 
-test("5b. so it is if no message was lost, but a reply was slower than the push", async () => {
+test("5b. a read is stale after a confirmed order, if an invalidation overtakes the catalog's reply", async () => {
   const { world, client } = await begin();
   const slow = world.hold({ leg: "answers", from: "frontend", to: "catalog", kind: "look-up" });
   const early = client.read(1, name);

@@ -43,7 +43,7 @@ const never = new Promise<never>(() => undefined);
 /** One run of a process. After its end none of its requests or writes are completed. */
 class Incarnation {
   readonly name: string;
-  /** `undefined` until it listens. */
+  /** The request handler. It is `undefined` until the process listens. */
   handle: Handler | undefined;
   isOver = false;
   readonly #end = Promise.withResolvers<never>();

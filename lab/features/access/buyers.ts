@@ -19,7 +19,7 @@ const lengths = [1, 2, 3, 8] as const;
 /** The quantities of a hold's lines. Each hold alone is within the limit of units. */
 const baskets = [[1], [2], [3], [1, 1], [1, 2]] as const;
 const pryEveryMs = 400;
-/** Buyers pry into the newest holds, which are likely to be active. */
+/** Buyers try to access the newest holds, which are likely to be active. */
 const recentHolds = 5;
 const firstClient = 3_000_000;
 
@@ -45,7 +45,7 @@ export class Buyers {
     this.#clients.repeat(pryEveryMs, () => this.#pry());
   }
 
-  /** The shop asks what became of every hold, until there is an answer. */
+  /** Queries the final state of every hold as the shop, and retries until each query is answered. */
   async queryAll(): Promise<void> {
     const clients = this.#clients;
     await Promise.all(
@@ -107,10 +107,11 @@ export class Buyers {
       withToken(port, { ...request, headers: { ...request.headers, "idempotency-key": key } }, timeoutMs);
     const own: Write = {
       ...write,
-      // The market shortens a hold to the time that the buyer has left, so it promises only one second.
+      // The market shortens a hold to the time that the buyer has left, so the history claims a duration of only one
+      // second.
       asked: { ...write.asked, ...(write.asked.expiresIn !== undefined && { expiresIn: 1 }) },
       request: { ...write.request, sender },
-      // The others are calls that a buyer may not make.
+      // A buyer may not make the remaining calls in this list.
       others: write.others.slice(0, 1).map((other) => ({ ...other, sender })),
     };
     return writeUntilAnswered(

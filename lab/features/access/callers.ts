@@ -14,14 +14,14 @@ export interface Key {
 }
 
 export interface Credentials {
-  /** `undefined`: a stranger. */
+  /** The caller's identity, or `undefined` for an anonymous caller. */
   readonly by: Author | undefined;
   readonly secret?: string;
   /** When a buyer's token expires, in Unix milliseconds. */
   readonly expiresMs?: number;
 }
 
-/** Tokens that are signed within this time are the same text, so that front-ends remember them. */
+/** Tokens that are signed within this time are identical, so that they hit the front-ends' token caches. */
 const tokenReuseMs = 2_000;
 
 interface ReplyBody {
@@ -45,7 +45,7 @@ export class Callers {
   }
 
   /**
-   * `credentials` is asked for each attempt, so a retry may have another key than the first attempt. A 401 or a 429
+   * `credentials` is called for each attempt, so a retry may have another key than the first attempt. A 401 or a 429
    * reaches the client as a 503: all three say that this attempt had no effect, and that a later one may succeed.
    */
   sender(credentials: (port: number) => Credentials): Sender {

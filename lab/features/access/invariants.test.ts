@@ -6,7 +6,7 @@ import type { HoldRow } from "../../../src/features/holds/tables.ts";
 import { itemId, position, ticks } from "../../../src/lib/units.ts";
 import { limitProblem } from "./invariants.ts";
 
-/** Ann's holds of a lamp, in a market that allows her 4 units and 3 seconds. */
+/** Checks Ann's holds of a lamp against limits of 4 units and 3 seconds. */
 function problemOf(
   kind: AccessKind,
   holds: readonly (readonly [from: number, expires: number, units: number])[],
@@ -29,7 +29,7 @@ function problemOf(
   );
 }
 
-test("the units of a buyer's active holds count together, unless the market is open", () => {
+test("the unit limit applies to the sum of a buyer's active holds, unless the market is open", () => {
   assert.equal(
     problemOf("shop", [
       [0, 2, 3],
@@ -48,7 +48,7 @@ test("the units of a buyer's active holds count together, unless the market is o
   assert.equal(problemOf("open", [[0, 9, 5]]), "");
 });
 
-test("the seconds of a buyer's holds add up, until the item was not held for as long as the limit", () => {
+test("a buyer's holding time accumulates, and resets once the item was not held for the length of the limit", () => {
   assert.equal(
     problemOf("shop", [
       [0, 4, 1],

@@ -5,7 +5,7 @@
 import type { HoldRow } from "../../../src/features/holds/tables.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
 
-/** 0: there is no limit. */
+/** The limits for buyers. A value of 0 means no limit. */
 interface Limits {
   readonly unitsPerBuyer: number;
   readonly secondsPerItem: number;
@@ -13,14 +13,14 @@ interface Limits {
 
 const noLimits: Limits = { unitsPerBuyer: 0, secondsPerItem: 0 };
 
-/** The time between two changes of the access. */
+/** The time between two changes of the market's access settings. */
 interface Period {
   readonly limits: Limits;
-  /** The holds that buyers made in it, by their positions, as they were at its end. */
+  /** The holds that buyers made in this period, keyed by position, as they were at the period's end. */
   readonly holds: Map<number, HoldRow>;
 }
 
-/** `undefined`: all is well. */
+/** Describes a violation of the buyers' limits, or returns `undefined` if there is none. */
 export function limitProblem({ journal }: Pick<ReplicaRows, "journal">): string | undefined {
   const active = new Map<number, HoldRow>();
   let period: Period = { limits: noLimits, holds: new Map() };
@@ -75,7 +75,7 @@ function secondsProblem({ holds, limits: { secondsPerItem } }: Period): string |
     for (const tick of [...ticks].sort((a, b) => a - b)) {
       const idleTicks = tick - (counted.at(-1) ?? tick) - 1;
       counted = idleTicks >= secondsPerItem ? [tick] : [...counted, tick];
-      // A hold begins within a tick, so it reaches into one more.
+      // A hold begins in the middle of a tick, so it may span one tick more than its seconds.
       if (counted.length > secondsPerItem + 1)
         return `a buyer keeps an item for more than ${secondsPerItem} seconds: ${what} in the ticks ${counted.join(", ")}`;
     }

@@ -47,6 +47,6 @@ const cases: readonly (readonly [what: string, calls: readonly Call[], problem?:
 ];
 
 for (const [what, calls, problem] of cases)
-  test(`${what} is ${problem === undefined ? "right" : "wrong"}`, () => {
+  test(`the access model ${problem === undefined ? "accepts" : "rejects"} ${what}`, () => {
     assert.match(callProblem(calls) ?? "", problem ?? /^$/);
   });

@@ -1,9 +1,9 @@
 /**
- * Judges whom the front-ends let in, by what clients sent and were answered. It follows docs/access.md, and imports
- * nothing of the product.
+ * Checks the front-ends' authentication and authorisation from the clients' requests and replies. It follows
+ * docs/access.md, and imports nothing of the product.
  *
- * No front-end accepts a key or its tokens in a request that began after the revocation was answered. Expired tokens are
- * refused, and valid credentials never. A buyer reaches only their own holds and orders.
+ * No front-end accepts a key or its tokens in a request that began after the revocation was answered. Expired tokens
+ * are refused, and valid credentials are never refused. A buyer reaches only their own holds and orders.
  */
 
 /** A caller, as the feed names it. The operator has no `keyId`. */
@@ -15,11 +15,14 @@ export interface Author {
 
 /** One attempt of a request. Times are in virtual milliseconds. */
 export interface Call {
-  /** `undefined`: a stranger. */
+  /** The caller's identity, or `undefined` for an anonymous caller. */
   readonly by: Author | undefined;
   /** The state of a buyer's token, by the front-end's clock. `doubtful`: it expired during the call, or the clock jumped. */
   readonly token?: "valid" | "expired" | "doubtful" | undefined;
-  /** Whether it is a read of items with a token, at a front-end that took the market to be open. It may ignore the token. */
+  /**
+   * Whether the call read items with a token at a front-end that believed the market to be open. That front-end may
+   * ignore the token.
+   */
   readonly isOpenRead?: boolean;
   readonly method: string;
   readonly url: string;
@@ -44,7 +47,7 @@ export function describeCall({ by, method, url, start, status, reason = "" }: Ca
   return `${method} ${url} by ${caller}, sent at ${start.toFixed(1)} ms, was answered ${status} ${reason}`.trim();
 }
 
-/** Whether the answer shows that the front-end took the credentials. Only a replica answers a key with `unauthorized`. */
+/** Whether the answer shows that the front-end accepted the credentials. Only a replica answers a key with `unauthorized`. */
 function isAccepted({ status, reason }: Call): boolean {
   return (
     status !== undefined && status !== 503 && reason !== "invalid-token" && reason !== "too-many-requests"
@@ -93,7 +96,7 @@ function ownerProblem(call: Call, owners: ReadonlyMap<string, string | undefined
   return isForeign && tellsOfIt ? "a buyer reached another's hold" : undefined;
 }
 
-/** The first call that was answered wrongly. `undefined`: all is well. */
+/** Describes the first call that was answered wrongly, or returns `undefined` if there is none. */
 export function callProblem(calls: readonly Call[]): string | undefined {
   const revocations = revocationsIn(calls);
   const owners = new Map<string, string | undefined>();

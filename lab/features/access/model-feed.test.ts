@@ -22,7 +22,7 @@ test("a key changes the market only between its addition and its revocation", ()
   assert.match(admissionProblem([added, revoked, placed]) ?? "", /a revoked key/);
 });
 
-test("only an open market has changes of strangers, but holds expire in any", () => {
+test("anonymous changes are valid only in an open market, but holds may expire in any market", () => {
   const expiry = { position: 5, kind: "hold-ended", hold: { status: "expired" } };
   assert.equal(admissionProblem([access(1, "shop"), expiry, access(6, "open"), anonymous]), undefined);
   assert.match(admissionProblem([access(1, "shop"), anonymous]) ?? "", /a stranger changed a shop/);
@@ -36,7 +36,7 @@ test("the author of a change is its caller, or for a replay the caller of an ear
     assert.match(authorProblem([placed], calls) ?? "", /wrong author/);
 });
 
-test("a stranger reads nothing from when a market is known to be private until it may be open again", () => {
+test("an anonymous read is a violation while the market is known to be private", () => {
   const change: Call = { ...order, by: local, method: "PATCH", url: "/access" };
   const changes: Call[] = [
     { ...change, start: 10, end: 20, position: 1 },

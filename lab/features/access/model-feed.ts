@@ -1,4 +1,4 @@
-/** Judges the whole feed of changes: whether each change was allowed where it stands, and names the right author. */
+/** Checks the complete change feed: each change must have been authorised at its position, and must name the right author. */
 import { type Author, type Call, describeCall } from "./model-calls.ts";
 
 /** The fields of a change in `GET /changes` that matter here. */
@@ -12,12 +12,12 @@ export interface FeedChange {
   readonly order?: { readonly number: number };
 }
 
-/** The market makes these without a request. `up --access` changes the access so. */
+/** Whether the market can make this change without a request, as when `up --access` changes the access mode. */
 function needsNoAuthor({ kind, hold }: FeedChange): boolean {
   return kind === "item-restocked" || kind === "access-changed" || hold?.status === "expired";
 }
 
-/** A change by a key that was not active at its position, or by a stranger in a closed market. */
+/** Finds a change by a key that was not active at its position, or by an anonymous caller while the market required keys. */
 export function admissionProblem(feed: readonly FeedChange[]): string | undefined {
   const activeKeys = new Set<number>();
   let access = "open";
@@ -37,7 +37,7 @@ export function admissionProblem(feed: readonly FeedChange[]): string | undefine
 const isSame = (a: Author | undefined, b: Author | undefined): boolean =>
   a?.key === b?.key && a?.keyId === b?.keyId && a?.buyer === b?.buyer;
 
-/** Each buyer has their own idempotency keys; all others share theirs. */
+/** Each buyer has their own idempotency keys; all other callers share one namespace. */
 const requestOf = ({ by, idempotencyKey }: Call): string => `${by?.buyer ?? ""}\n${idempotencyKey}`;
 
 /** An acknowledged change that the feed attributes to somebody who did not make it. */
@@ -64,7 +64,7 @@ export function authorProblem(feed: readonly FeedChange[], calls: readonly Call[
   return undefined;
 }
 
-/** A change of the access. It took effect between these times, as far as the operator's calls tell. */
+/** A change of the access mode. According to the operator's calls, it took effect between these times. */
 interface AccessChange {
   readonly kind: string;
   readonly hideSalesFigures?: boolean;
@@ -83,7 +83,10 @@ function accessChanges(feed: readonly FeedChange[], calls: readonly Call[]): rea
   });
 }
 
-/** A stranger's read that got more than the access allowed at any moment of it. Strangers send no stale reads. */
+/**
+ * Finds an anonymous read that returned more than the access mode allowed at any time during the read. No such read
+ * accepts stale data.
+ */
 export function strangerProblem(feed: readonly FeedChange[], calls: readonly Call[]): string | undefined {
   const changes = accessChanges(feed, calls);
   for (const call of calls) {

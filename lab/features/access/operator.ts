@@ -10,14 +10,17 @@ import type { AccessSituation } from "./situations.ts";
 
 const retryMs = 300;
 const switchEveryMs = 4_000;
-/** Otherwise the shop uses the old key until its revocation is answered, as if it had been stolen. */
+/**
+ * The probability of an orderly key rotation. Otherwise the shop uses the old key until it is revoked, as if it had
+ * been stolen.
+ */
 const orderlyChance = 0.4;
 const hideChance = 0.6;
 
 export class Operator {
-  /** What the shop's server sends, and signs tokens with. Until the first key is added, it is the operator's token. */
+  /** The key that the shop's server sends, and signs tokens with. Until the first key is added, it is the operator's token. */
   shopKey: Key;
-  /** The port of the front-end that was last put out of reach. The operator asks the others. */
+  /** The port of the front-end that was partitioned last. The operator uses the other front-ends. */
   #hiddenPort: number | undefined;
   readonly #own: Key;
   readonly #clients: Clients;

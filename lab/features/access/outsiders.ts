@@ -1,4 +1,4 @@
-/** Simulated callers that a market must turn away: strangers once it is closed, revoked keys, and expired tokens. */
+/** Simulated callers that a market must reject: anonymous callers once it requires keys, revoked keys, and expired tokens. */
 import type { Clients } from "../../sim/market/clients.ts";
 import { drawOrderRequest, pickItem } from "../../sim/market/order-requests.ts";
 import { writeUntilAnswered } from "../../sim/market/retried-write.ts";
@@ -13,7 +13,7 @@ const pausesMs = [5, 100, 400, 1_500, 3_000] as const;
 const expiringEveryMs = 5_000;
 const expiringUses = 5;
 
-/** Strangers read items, and order without an idempotency key, so they give up when an answer is lost. */
+/** Anonymous clients read items, and order without an idempotency key, so they give up when an answer is lost. */
 export function startStrangers(clients: Clients, callers: Callers): void {
   const { schedule, items, ports } = clients;
   const sender = callers.sender(() => ({ by: undefined }));
@@ -31,7 +31,7 @@ export function startStrangers(clients: Clients, callers: Callers): void {
   });
 }
 
-/** A read that may be cached, one that a partitioned front-end can answer, and a change that has no effect. */
+/** Three test requests: a cacheable read, a read that a partitioned front-end can answer, and a write that has no effect. */
 function probes(clients: Clients): readonly Request[] {
   const url = clients.pathOf(pickItem(clients.schedule, clients.items).name);
   return [

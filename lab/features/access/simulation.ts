@@ -1,4 +1,7 @@
-/** In a quarter of the histories the market has keys, which all usual clients send, and is closed at least for a while. */
+/**
+ * In a quarter of the simulated runs, all regular clients send API keys, and the market requires keys for at least part
+ * of the time.
+ */
 import { seededRandom } from "../../../src/lib/random.ts";
 import type { Simulation } from "../../sim/market/simulated-feature.ts";
 import { Buyers } from "./buyers.ts";
@@ -15,14 +18,14 @@ const accessSalt = 0x67_617465;
 const secret = "the-operators-token";
 
 interface Plan {
-  /** Whether `up --access shop` closes the market. Otherwise the operator does, while it runs. */
+  /** Whether the market requires keys from the start (`up --access shop`). Otherwise the operator requires them later. */
   readonly startsClosed: boolean;
   readonly switchesAccess: boolean;
   /** Whether the operator has `BAZAAR_TOKEN`, or uses the subcommands' token. */
   readonly hasToken: boolean;
 }
 
-/** `undefined`: the market stays open, and has no keys. */
+/** Draws the plan for a seed. Returns `undefined` if the market stays open and has no keys. */
 function planOf(seed: number): Plan | undefined {
   const drawn = seededRandom(seed ^ accessSalt);
   if (drawn() >= accessShare) return undefined;

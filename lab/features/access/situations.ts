@@ -1,4 +1,4 @@
-/** What a run of many histories must reach. */
+/** The situations that a run of many simulated histories must cover. */
 export const situations = [
   "the kind of access was changed",
   "a key was rotated",

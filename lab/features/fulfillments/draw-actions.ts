@@ -55,7 +55,10 @@ export function drawRound(schedule: Schedule, shop: Shop): readonly Action[] {
   return actions;
 }
 
-/** The order's customer waits for a badge, and exchanges units for the offer. Some try twice, or try another's offer. */
+/**
+ * The order's customer joins the waiting list for a badge, and exchanges ordered units for the offered badge. Some
+ * customers try twice, or try to use another customer's offer.
+ */
 function drawBadges(schedule: Schedule, shop: Shop, number: number, order: Order): readonly Action[] {
   const { customer } = order.basket;
   const basket = { customer, lines: [badge] };
@@ -73,7 +76,10 @@ function drawBadges(schedule: Schedule, shop: Shop, number: number, order: Order
   return [[...shop.waiting.values()].includes(customer) ? { kind: "deliver" } : { kind: "wait", customer }];
 }
 
-/** The last rows of earlier tables again, and a new parcel that can leave. Fully refunded orders would be skipped. */
+/**
+ * Draws a parcel import that repeats the last rows of earlier imports, and adds one shippable parcel. It avoids fully
+ * refunded orders, which the import would skip.
+ */
 export function drawParcelTable(schedule: Schedule, shop: Shop): readonly ParcelRow[] {
   const repeated = shop.imported.slice(-3).filter(({ number }) => !shop.orders.get(number)?.isCancelled);
   const possible = [...shop.orders]
@@ -87,7 +93,7 @@ export function drawParcelTable(schedule: Schedule, shop: Shop): readonly Parcel
   return possible.length === 0 ? repeated : [...repeated, schedule.pick(possible)];
 }
 
-/** A count finds what lies on the shelf, or a piece less, or a delivery too. */
+/** Draws stock counts. Each reports the pieces on the shelf, one piece fewer, or the pieces plus a delivery. */
 function drawCounts(schedule: Schedule, { shelf }: Shop): Action[] {
   return (["Hoodie-M", "Hoodie-L"] as const).flatMap((name) =>
     locations.map((location): Action => {
@@ -151,7 +157,7 @@ function drawChange(
     case "track": {
       if (order.parcels.length === 0) return drawChange(schedule, "ship", number, order);
       const id = schedule.between(1, order.parcels.length);
-      // Imports have no key, so a delayed attempt would ship an undone parcel again.
+      // Imports have no idempotency key, so a delayed attempt would ship an undone parcel again.
       if (kind === "undo" && !order.parcels[id - 1]?.isImported) return { kind, number, id };
       return { kind: "track", number, id, tracking: schedule.pick([null, "DHL 2", "DHL 3"]) };
     }

@@ -6,9 +6,9 @@ interface Good {
   readonly stock?: Readonly<Record<string, number>>;
   /** A bundle has no stock of its own. */
   readonly uses?: { readonly name: GoodName; readonly units: number };
-  /** It leaves the shelf when it is sold, and is never shipped. */
+  /** The item leaves the shelf when it is sold, and is never shipped. */
   readonly isHandedOver?: true;
-  /** The limit covers bundles. */
+  /** The limit per customer, which also counts units in bundles. */
   readonly maxPerCustomer?: number;
 }
 

@@ -1,4 +1,4 @@
-/** The shop's own arithmetic of money, written from the manual. Its amounts are small, so their products are exact. */
+/** The model's independent money calculations, written from the manual. Its amounts are small, so their products are exact. */
 import { type Adjustment, type Basket, goods, type Line, sum } from "./model-actions.ts";
 
 export const priceOf = ({ name, quantity }: Line): number => goods[name].priceMinor * quantity;
@@ -20,7 +20,7 @@ function portion(amount: number, weights: readonly number[], line: number): numb
   return (amount * (weights[line] ?? 0) - own) / total + (before < sum(remainders) / total ? 1 : 0);
 }
 
-/** What the buyer has paid for so many units of a line, rounded down. No discount may make a line free. */
+/** What the buyer has paid for the given number of units of a line, rounded down. No discount may make a line free. */
 export function paidFor(basket: Basket, line: number, units: number): number {
   const of = (kind: Adjustment["kind"], at?: number): number =>
     added(basket, (each) => each.kind === kind && each.line === at && each.of === undefined);

@@ -8,9 +8,9 @@ import { Till } from "./model-till.ts";
 export interface Unit {
   readonly line: number;
   readonly pieces: readonly Piece[];
-  /** The id of the fulfillment that has shipped it. */
+  /** The id of the fulfillment that has shipped this unit. */
   parcel?: number | undefined;
-  /** Where that parcel left, if not from where each piece was booked. */
+  /** The location from which the parcel was sent, if it differs from where the pieces were booked. */
   sender?: string | undefined;
   isReturned?: true;
 }
@@ -20,7 +20,7 @@ export class Order {
   readonly units: readonly Unit[];
   readonly till: Till;
   metadata: object;
-  /** Each fulfillment's tracking text, by its id less one. */
+  /** Each fulfillment's tracking text. The index is the fulfillment's id minus one. */
   readonly parcels: { tracking: string | undefined; readonly isImported: boolean }[] = [];
   isCancelled = false;
 
@@ -60,7 +60,10 @@ export class Order {
     );
   }
 
-  /** The last units of the named states, their share of each line, and their refund. Undefined if the return is impossible or ambiguous. */
+  /**
+   * Selects the last units in the requested states for a return, and computes their share of each line and their
+   * refund. Returns `undefined` if the return is impossible or ambiguous.
+   */
   toReturn(
     back: Return,
   ):

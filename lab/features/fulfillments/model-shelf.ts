@@ -42,7 +42,7 @@ export class Shelf {
     this.#onHand.set(`${name} ${location}`, this.onHand(name, location) + units);
   }
 
-  /** `shelf`, here and below: by default that of the location at which each piece is booked. */
+  /** In this and the following methods, `shelf` defaults to the location at which each piece is booked. */
   put(pieces: readonly Piece[], shelf?: string): void {
     for (const piece of pieces) {
       this.#pieces.add(piece);
@@ -64,7 +64,10 @@ export class Shelf {
     );
   }
 
-  /** What was taken from an empty shelf came from the other one. Free pieces are booked where a piece lies for them. */
+  /**
+   * A piece taken from an empty shelf really came from the other shelf. This rebooks free pieces to the shelf that has
+   * spare pieces.
+   */
   rebook(): void {
     for (const name of goodNames)
       for (const location of ["default", "annex"]) {
@@ -77,7 +80,7 @@ export class Shelf {
       }
   }
 
-  /** Free pieces are delivered or lost, until the location has so many pieces in all. */
+  /** Adds or removes free pieces until the location has the given total. */
   fill(name: GoodName, location: string, units: number): void {
     const missing = units - this.onHand(name, location);
     if (missing < 0) this.remove(this.find(name, location, "free").slice(missing));

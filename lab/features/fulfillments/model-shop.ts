@@ -22,7 +22,7 @@ import { Order, type Unit } from "./model-order.ts";
 import { contentsOf, otherThan, type Piece, Shelf } from "./model-shelf.ts";
 import { nameOfTax } from "./model-till.ts";
 
-/** What an action does once the market has accepted it. Undefined: the market must refuse it. */
+/** What an action does once the market has accepted it. It is `undefined` if the market must refuse the action. */
 type Effect = ((shown: Shown) => void) | undefined;
 
 export interface ShownStock {
@@ -70,7 +70,10 @@ export class Shop {
   readonly offers = new Map<string, { readonly customer: string; readonly piece: Piece }>();
   readonly imported: ParcelRow[] = [];
 
-  /** `answer`: the reply's data, or the reason of a refusal. */
+  /**
+   * Checks the market's answer to an action, and applies it to the model. `answer` is the reply's data, or the reason
+   * of a refusal.
+   */
   follow(action: Action, answer: Shown | string): void {
     const effect = "number" in action ? this.#change(action) : this.#effect(action);
     if (typeof answer === "string") {

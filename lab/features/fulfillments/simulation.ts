@@ -22,7 +22,7 @@ import { type Action, goodNames, goods, type Shown } from "./model-actions.ts";
 import { type ReportTotal, Shop } from "./model-shop.ts";
 import { importOf, requestOf } from "./requests.ts";
 
-/** Keyed by the kind of an accepted action, or by the reason of a refusal. */
+/** The coverage situations, keyed by the kind of an accepted action or by the reason of a refusal. */
 const situations: Readonly<Record<string, string>> = {
   pay: "a hold was paid with its grand total",
   count: "a shelf was counted",
@@ -46,8 +46,8 @@ const offerExchanged = "units were exchanged for an offer";
 const importRepeated = "a parcel was imported again";
 
 /**
- * The share among the histories without other special goods or keys. With sale dates, clocks may be wrong by more than
- * a report covers.
+ * The share of histories with a mail-order shop, among those without other special goods or keys. Histories with sale
+ * dates are excluded, because their clocks may be off by more than a report's period.
  */
 const shippingShare = 0.35;
 const shippingSalt = 0x73_686987;
@@ -158,7 +158,7 @@ class MailOrder implements Participant {
     const position = positionOf(reply);
     if (status !== 200) return { action, answer: JSON.parse(body).error.reason, position };
     const answer: Shown = JSON.parse(body).data;
-    // The usual checkers must find no order number and no cancellation unexplained.
+    // These actions go into the common history, so that the checkers can explain every order number and cancellation.
     if (["order", "pay", "exchange", "cancel"].includes(action.kind)) {
       const lines = answer.lines.map(({ name: item, quantity }) => ({ item, quantity }));
       const asked = {
@@ -172,7 +172,7 @@ class MailOrder implements Participant {
     return { action, answer, position };
   }
 
-  /** Its reply has no position in the log, so an import races only with its own earlier attempts. */
+  /** An import's reply has no log position, so the import runs concurrently with nothing but its own earlier attempts. */
   async #importParcels(): Promise<void> {
     const { clients, reached } = this.#scene;
     const rows = drawParcelTable(clients.schedule, this.#shop);

@@ -23,13 +23,13 @@ export const situations = [
 ] as const;
 export type HoldSituation = (typeof situations)[number];
 
-/** Short ones, so that many expire while somebody confirms them. */
+/** Hold durations in seconds. They are short, so that many holds expire during their confirmation. */
 const lengths = [1, 1, 2, 3, 5, 10, 60] as const;
-/** Nobody watches longer holds, in seconds. */
+/** The longest hold, in seconds, whose expiry a client watches. */
 const watchedMax = 2;
 const queryChance = 0.3;
 const referenceChance = 0.2;
-/** Clients of holds have numbers of their own. */
+/** Clients that place holds are numbered from here, apart from other clients. */
 const firstClient = 2_000_000;
 
 export class HoldClients {
@@ -44,14 +44,14 @@ export class HoldClients {
     this.#reached = reached;
   }
 
-  /** Begin a new client about every so many milliseconds. */
+  /** Starts a new client about every `everyMs` milliseconds. */
   start(everyMs: number): void {
     this.#clients.repeat(everyMs, () => {
       if (!this.#clients.isBusy) void this.#shop(++this.#lastClient);
     });
   }
 
-  /** Ask what became of every hold, until there is an answer. */
+  /** Queries the final state of every hold, and retries until each query is answered. */
   async queryAll(): Promise<void> {
     const { http } = this.#clients;
     await Promise.all(
@@ -103,7 +103,7 @@ export class HoldClients {
     return state;
   }
 
-  /** Read the items at every front-end: no cache may show them as they were. */
+  /** Read the items at every front-end: no cache may show their old state. */
   #readItems(client: number, { lines }: HeldUnits): void {
     if (this.#clients.isStopped) return;
     for (const item of new Set(lines.map((line) => line.item)))

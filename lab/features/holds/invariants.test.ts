@@ -32,7 +32,7 @@ function rows(
 
 const begun: JournalChange = { kind: "hold-made", hold: made };
 
-test("an active hold has its units, and ends in time", () => {
+test("an active hold must match the item's held units, and must not outlive its expiry", () => {
   assert.equal(holdProblem(rows({ ...lamp, held: 3 }, made, [])), undefined);
   assert.match(holdProblem(rows(lamp, made, [])) ?? "", /Lamp has 0 held units, and its active holds have 3/);
   assert.match(holdProblem(rows({ ...lamp, held: 3 }, released, [])) ?? "", /has 3 held units/);
@@ -40,7 +40,7 @@ test("an active hold has its units, and ends in time", () => {
   assert.match(holdProblem(rows({ ...lamp, held: 3 }, late, [])) ?? "", /was to expire at tick 3/);
 });
 
-test("the journal explains each hold", () => {
+test("each hold's state must match its journal entries", () => {
   const problem = (...state: Parameters<typeof rows>): string => journalProblem(rows(...state)) ?? "none";
   const ended: JournalChange = { kind: "hold-ended", hold: released };
   const ordered: JournalChange = { kind: "hold-ended", hold: confirmed };
@@ -55,7 +55,7 @@ test("the journal explains each hold", () => {
   assert.match(problem(lamp, confirmed, [begun, ordered], [dearer]), /became another order/);
 });
 
-test("the journal must have a sale's mark once the hold has ended", () => {
+test("the journal entry of an ended hold must include the mark that a sale put on the hold", () => {
   const marks = { sales: [position(2)] };
   const ended: JournalChange = { kind: "hold-ended", hold: released };
   assert.equal(journalProblem(rows(lamp, { ...made, marks }, [begun])), undefined);

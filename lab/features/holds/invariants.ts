@@ -13,7 +13,10 @@ import { itemsTable } from "../../../src/market/tables/rows.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
 import { placesOf, Tally, takenBy } from "../../sim/market/stock-rows.ts";
 
-/** Each item has as many held units at each location as its active holds, and no hold outlives its time. `undefined`: all is well. */
+/**
+ * Checks that held units match the active holds for each item and location, and that no hold outlives its expiry.
+ * Returns the problem, if any.
+ */
 export function holdProblem(rows: ReplicaRows): string | undefined {
   const { counters } = rows;
   const held = new Tally();
@@ -30,7 +33,7 @@ export function holdProblem(rows: ReplicaRows): string | undefined {
   return undefined;
 }
 
-/** The journal has each change once, and explains the present state of each hold. `undefined`: all is well. */
+/** Checks that the journal has each change once, and explains the current state of each hold. Returns the problem, if any. */
 export function journalProblem(rows: ReplicaRows): string | undefined {
   const { orders, journal } = rows;
   const holds = new Map(Array.from(rows.of(holdsTable), (hold) => [hold.position, hold]));

@@ -18,7 +18,7 @@ const plans: readonly (Plan & { readonly what: string })[] = [
 ];
 
 for (const plan of plans) {
-  test(`every history with holds, ${plan.what}, that a market can have answered is accepted`, () => {
+  test(`both checkers accept every legal history with holds, ${plan.what}`, () => {
     const from = firstSeed();
     for (let seed = from; seed < from + byDepth(5, 15, 300); seed++) {
       const history = generate(seededRandom(seed), plan);
@@ -39,7 +39,10 @@ test("a query may show the price of a hold whose confirmation was not recorded",
 
 const isTold = ({ op, status }: Operation): boolean => op === "confirm-hold" && status === 200;
 
-/** What one answer is changed to, and the rule that this breaks. `undefined`: it offers no occasion. */
+/**
+ * Ways to falsify one answer, each with the rule that it breaks. A function returns `undefined` if it does not apply to
+ * the answer.
+ */
 const falsifications: Readonly<
   Record<string, { readonly rule: Rule; readonly change: (one: Operation) => Partial<Operation> | undefined }>
 > = {
@@ -62,7 +65,7 @@ const falsifications: Readonly<
 };
 
 for (const [what, { rule, change }] of Object.entries(falsifications)) {
-  test(`noticed by both: ${what}`, () => {
+  test(`both checkers reject a falsified history: ${what}`, () => {
     let [noticed, named, searched] = [0, 0, 0];
     const seeds = 40;
     for (let seed = 0; seed < seeds; seed++) {
@@ -86,7 +89,7 @@ for (const [what, { rule, change }] of Object.entries(falsifications)) {
       noticed++;
     }
     assert(noticed > seeds / 3, `only ${noticed} histories offered an occasion`);
-    // Sometimes nothing else tells how the hold ended.
+    // Some falsifications go undetected, because no other answer shows how the hold ended.
     assert(
       Math.min(named, searched) > 0.8 * noticed,
       `${named} by the rule, ${searched} by search, of ${noticed}`,
@@ -94,7 +97,7 @@ for (const [what, { rule, change }] of Object.entries(falsifications)) {
   });
 }
 
-test("a quantity that no expiry explains is noticed", () => {
+test("a stock quantity that no expired hold explains is rejected", () => {
   let [told, noticed, searched] = [0, 0, 0];
   for (let seed = 0; seed < 60; seed++) {
     const random = seededRandom(seed);
@@ -119,7 +122,7 @@ test("a quantity that no expiry explains is noticed", () => {
   assert(noticed > 0.8 * told && searched > 0.6 * told, `${noticed} and ${searched} of ${told}`);
 });
 
-test("whatever is left out of a legal history with holds, it stays legal", () => {
+test("minimizing a legal history with holds never makes it illegal", () => {
   for (const unrecorded of [0, 0.3]) {
     for (let seed = 0; seed < 6; seed++) {
       const random = seededRandom(seed);

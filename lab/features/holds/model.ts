@@ -14,8 +14,8 @@ import type { Rule } from "../../check/verdict.ts";
 /** A second of the market may be this short, because the rates of clocks differ by up to a tenth. */
 export const secondNs = 900_000_000;
 /**
- * The market returns the units of an expired hold at once, unless more order lines expire together. With so many lines
- * in holds, an answer that a hold has expired says nothing about the stock.
+ * The market returns the units of an expired hold at once, unless more than this many lines expire together. If a
+ * history has that many held lines, a reported expiry says nothing about the stock.
  */
 const linesReturnedAtOnceMax = 2_000;
 
@@ -93,13 +93,16 @@ class Hold {
     return { until, by };
   }
 
-  /** The answers that say how it had ended, the earliest first. */
+  /** The answers that say how the hold ended, the earliest first. */
   get #endings(): Operation[] {
     const told = this.#answers.filter((operation) => endingOf(operation) !== undefined);
     return told.sort((a, b) => endOf(a) - endOf(b));
   }
 
-  /** `undefined` if it cannot have expired. `isAtOnce`: whether it returns its units in the same moment. */
+  /**
+   * Returns the hold's expiry as a write, or `undefined` if it cannot have expired. `isAtOnce` means that the units
+   * return immediately.
+   */
   expiry(isAtOnce: boolean): Write | undefined {
     const { made, id } = this;
     const told = this.#endings;

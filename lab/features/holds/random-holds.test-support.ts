@@ -9,9 +9,9 @@ interface RandomHold {
   readonly made: Operation;
   readonly drawn: readonly OrderedLine[];
   state: HoldState;
-  /** Position of its last change. */
+  /** The log position of the hold's last change. */
   position: number;
-  /** The moment at which it expires: not before its time, by a clock that is a tenth too fast. */
+  /** The time at which the hold expires. It is no earlier than a clock that runs 10 % fast would allow. */
   expiresAt: number;
 }
 
@@ -25,7 +25,7 @@ export class RandomHolds {
     this.#random = random;
   }
 
-  /** Its client got no answer, so nobody knows its id. */
+  /** Forgets a hold whose client got no answer, because nobody knows its id. */
   forget({ hold }: Operation): void {
     const at = this.#all.findIndex(({ made }) => made.hold === hold);
     const [forgotten] = at < 0 ? [] : this.#all.splice(at, 1);
@@ -90,7 +90,7 @@ export class RandomHolds {
     return made;
   }
 
-  /** Sometimes much later, as if the market had no leader. */
+  /** Draws the time of an expiry. Sometimes it is much later than due, as if the market had no leader. */
   #expiry(now: number, seconds: number): number {
     const factor = this.#random() < 0.8 ? 0.9 + 0.3 * this.#random() : 5 * this.#random() + 1;
     return now + Math.ceil(seconds * factor * secondNs);

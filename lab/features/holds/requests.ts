@@ -71,7 +71,7 @@ export function release(held: HeldUnits): Write {
   };
 }
 
-/** `reference`: replaces that of the hold. */
+/** Builds the request that confirms a hold. `reference` replaces the hold's reference. */
 export function confirmation(held: HeldUnits, reference: string | undefined): Write {
   const url = `/holds/${held.hold}/confirm`;
   return {

@@ -7,7 +7,7 @@ import { holdProblem, journalProblem } from "./invariants.ts";
 const holdsShare = 0.5;
 const holdsSalt = 0x68_6f6c64;
 
-/** About how often a client holds units. `undefined`: the history has no such clients. */
+/** The average time between new holds, or `undefined` if this history has no clients that place holds. */
 export function holdsEveryMs(seed: number): number | undefined {
   const drawn = seededRandom(seed ^ holdsSalt);
   if (drawn() >= holdsShare) return undefined;

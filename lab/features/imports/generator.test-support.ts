@@ -31,7 +31,7 @@ const someImportRow: fc.Arbitrary<ImportRow> = fc.oneof(
     .tuple(fc.integer({ min: 1, max: 4 }), fc.integer({ min: -5, max: 5 }), fc.option(skus))
     .map(([id, delta, sku]): ImportRow => {
       const item = { kind: "id", id: itemId(id) } as const;
-      // What the items have at first.
+      // These are the items' initial stocks.
       const supplied = [10, 50][id - 1] ?? 0;
       return { kind: "edit-item", item, delta, supplied, ...(sku !== null && { texts: { sku } }) };
     }),

@@ -40,7 +40,7 @@ function suppliedBy(change: JournalChange): readonly Units[] {
   }
 }
 
-/** The journal is in order, and explains the units that came to each location other than by trades. */
+/** Checks that the journal is sorted, and explains all units that reached each location other than by trades. */
 export function supplyProblem(
   rows: ReplicaRows,
   definition: Pick<MarketDefinition, "items">,
@@ -59,7 +59,7 @@ export function supplyProblem(
     supplied.add([units], -1);
     if (to !== undefined) supplied.add([{ ...units, location: to }]);
   }
-  // An item without a stock of its own is supplied with what is held or sold.
+  // For an item without its own stock, the supplied units equal the held and sold units.
   const held = [...rows.of(holdsTable)].flatMap(({ end, lines }) => (end === undefined ? lines : []));
   supplied.add([...kept, ...held.flatMap((line) => takenBy(line))].filter(({ isUnstocked }) => isUnstocked));
   for (const { id, location, name, supplied: told } of [...rows.of(itemsTable)].flatMap(placesOf)) {

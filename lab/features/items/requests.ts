@@ -20,7 +20,7 @@ export function change(resource: string, item: string, what: ItemChange): Write 
   };
 }
 
-/** A new item; a history records it as a change. `added` is called with its id after the answer. */
+/** Builds the request that adds an item; a history records it as a change. `added` is called with its id after the answer. */
 export function addition(
   resource: string,
   item: Required<Pick<ItemDefinition, "name" | "sku" | "quantity" | "priceMinor">>,

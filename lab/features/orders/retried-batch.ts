@@ -26,20 +26,20 @@ interface Part {
   readonly write: Write;
   /** The request as the history records it. Its key is never sent. */
   readonly asked: Omit<Operation, "start" | "end" | "status">;
-  /** An attempt ended without an answer. */
+  /** Whether an attempt ended without an answer, so that the order may have been placed. */
   mayHaveHappened: boolean;
   /** The order's number, or why it was refused. */
   outcome: number | string | undefined;
 }
 
-/** Some clients come back only when time has passed in the market. */
+/** The delays before a retry. Some are long, so that the market's clock advances in between. */
 const retriesMs = [300, 300, 3_000] as const;
 const retryMs = 300;
 const abandonChance = 0.3;
 const repeatChance = 0.2;
 const reuseKeyChance = 0.2;
 
-/** `orderRequests`: at least two. */
+/** Sends a batch of at least two orders. */
 export async function orderBatch(
   scene: BatchScene,
   client: number,
@@ -93,7 +93,7 @@ async function reuseKey(
   assert(isRefused, () => `another request under a batch's key was answered ${status} ${body}`);
 }
 
-/** The orders have answers of their own if a leader died before it had refused all of them. */
+/** Whether the reply refuses each order separately, as happens if a leader died before it had refused all of them. */
 function refusesEach(body: string): boolean {
   return list(parseBody(body).data, "the batch's answer").every((answer) => {
     const { error } = fields(answer, "an answer of the batch");

@@ -11,7 +11,7 @@ export interface Shop {
   readonly regulars: Regulars;
 }
 
-/** The shortest that a sale may have. */
+/** The shortest admission period that a sale may have. */
 export const admissionSeconds = 10;
 
 const wanted = ["Sneaker-41", "Sneaker-42", "Pin", "Gift"] as const;
@@ -25,7 +25,7 @@ export class Buyer {
   readonly #store: Storefront;
   readonly #sale: string;
   readonly #customer: string;
-  /** All that they have collected. */
+  /** All tickets that the buyer has collected. */
   readonly #tickets: string[] = [];
 
   constructor(shop: Shop, sale: string, customer: string) {
@@ -35,7 +35,7 @@ export class Buyer {
     this.#customer = customer;
   }
 
-  /** `earlier`: their ticket of an earlier sale. Resolves with their last ticket. */
+  /** Queues for the sale, and resolves to the buyer's last ticket. `earlier` is the buyer's ticket from an earlier sale. */
   async queue(earlier: string | undefined): Promise<string> {
     const { clients } = this.#store;
     const temper = clients.schedule.pick(tempers);
@@ -59,7 +59,7 @@ export class Buyer {
     if (clients.isStopped) return place.ticket;
     const again = await this.#awaitTurn(await this.#visit(undefined), "patient");
     if (again.status !== "admitted") return again.ticket;
-    // The threshold has passed the tickets from before the purchase too.
+    // Tickets from before the purchase are also below the admission threshold, so the buyer tries one of them.
     await this.#take({ ticket: this.#tickets[Math.floor(this.#tickets.length / 3)] });
     await this.#take({ ticket: again.ticket });
     return again.ticket;

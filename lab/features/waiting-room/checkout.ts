@@ -57,7 +57,7 @@ export class Checkout {
     return orders.find(Boolean);
   }
 
-  /** `otherValues`: what some repetitions name instead. */
+  /** Sends the payment's callbacks. Some repeated callbacks use `otherValues` instead of the payment's values. */
   async #pay(payment: Payment, otherValues: Partial<Payment>): Promise<Purchase | undefined> {
     const store = this.#store;
     const { schedule, ports } = store.clients;
@@ -78,7 +78,7 @@ export class Checkout {
   }
 
   /**
-   * Cuts the front-end's way to the leader while it searches a follower's journal. Its command then arrives after the
+   * Cuts the front-end's link to the leader while it searches a follower's journal. Its command then arrives after the
    * market has settled the hold for another callback, and forgotten it again.
    */
   #stall(port: number): void {

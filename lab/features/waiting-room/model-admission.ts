@@ -1,5 +1,5 @@
 /**
- * Judges who got the units of a sale, who was turned away, and how the leader moved the threshold.
+ * Checks who got the units of a sale, who was turned away, and how the leader moved the threshold.
  *
  * Only an administrator takes a sale's units without an admission of their own. An admission is used once, and nobody who
  * has one is turned away. The leader adds at most one `admit` a tick, and admits no more buyers than the free stock allows.
@@ -38,9 +38,9 @@ type Reached = (situation: (typeof admissionSituations)[number]) => void;
 /** `kept`: the admission was used for the hold that is changed. `unknown`: no answer has shown the ticket's rank. */
 type Verdict = keyof typeof refusals | "admitted" | "kept" | "unknown";
 
-/** A use voids the customer's tickets up to this long before it. */
+/** Using an admission voids the customer's tickets that were issued up to this long before the use. */
 const voidedAfterMs = 2_000;
-/** The leader decides on a state that is not older than this. */
+/** The maximum age, in ticks, of the state on which the leader decides. */
 const leaderLagTicks = 15;
 
 function exceedsLimit(sale: Sale | undefined, lines: readonly Line[]): boolean {
@@ -53,7 +53,7 @@ export class AdmissionJudge implements Judge {
   readonly #recording: Recording;
   readonly #reached: Reached;
   readonly #tickets: ReturnType<typeof ticketsOf>;
-  /** Each customer's last use, by the sale's name and the customer. */
+  /** Each customer's last use of an admission, keyed by sale name and customer. */
   readonly #uses = new Map<string, { readonly hold: string | undefined; readonly validFrom: number }>();
   /** The admissions of presales, by their tickets. */
   readonly #issued = new Map<
@@ -62,7 +62,7 @@ export class AdmissionJudge implements Judge {
   >();
   /** Tickets with which an admitted buyer was refused for another reason. */
   readonly #refused = new Set<string | undefined>();
-  /** The most free units of the sales' stocks, and of the scarcest that has any, by tick. */
+  /** For each tick, the maximum free units in all of the sale's stocks, and in the scarcest non-empty stock. */
   readonly #mostFree: number[] = [];
   readonly #mostOfScarcest: number[] = [];
   #admittedAtTick = -1;
@@ -165,8 +165,9 @@ export class AdmissionJudge implements Judge {
   }
 
   /**
-   * A sale begins with one buyer for each free unit. It may add as many for each length of an admission, or double them twice
-   * as often, if they buy nothing. With `unitsPerBuyer`, it admits one buyer for so many free units.
+   * Checks the admission rate. A sale first admits one buyer per free unit. If buyers buy nothing, it may admit that
+   * many again in each admission period, or double their number every half period. With `unitsPerBuyer`, it admits one
+   * buyer per that many free units.
    */
   #checkPace(step: Step): void {
     const { tick, sale } = this.#market;

@@ -2,7 +2,7 @@
 import type { Line } from "./model-recording.ts";
 
 export interface Good {
-  /** Absent: it has no stock of its own. */
+  /** The initial stock. It is absent if the item has no stock of its own. */
   readonly quantity?: number;
   readonly uses?: Readonly<Record<string, number>>;
   readonly product?: string;
@@ -22,11 +22,11 @@ export const goods: Readonly<Record<string, Good>> = {
   Cake: { quantity: 30 },
   Slice: { uses: { Cake: 1 } },
   Stall: { uses: { Room: 1 } },
-  // An offer of it takes cake, of which the command that frees the room knows nothing.
+  // An offer of a lodge also takes cake, which the command that frees the room does not mention.
   Lodge: { uses: { Room: 1, Cake: 2 } },
 };
 
-/** What every sale lists, and the stocks of these. A gift is not listed, but takes a pin. */
+/** The items and products that every sale lists, and the stocks that they use. A gift is not listed, but takes a pin. */
 export const listed = { items: ["Pin"], products: ["Sneaker"] } as const;
 export const saleStocks: readonly string[] = ["Sneaker-41", "Sneaker-42", "Pin"];
 
@@ -48,7 +48,7 @@ export const compete = (a: readonly Line[], b: readonly Line[]): boolean => take
 export const unitsOf = (lines: readonly Line[], matches: (name: string) => boolean): number =>
   lines.reduce((sum, { name, quantity }) => sum + (matches(name) ? quantity : 0), 0);
 
-/** What a hold with the lines `held` lacks of `wanted`, which names each item once. */
+/** The units that must be added to the lines `held` to reach `wanted`, which names each item once. */
 export const addedLines = (wanted: readonly Line[], held: readonly Line[] = []): readonly Line[] =>
   wanted
     .map(({ name, quantity }) => ({ name, quantity: quantity - unitsOf(held, (other) => other === name) }))

@@ -1,4 +1,4 @@
-/** Replays a recording position by position, and shows the state of the scarce goods to the judges of each feature. */
+/** Replays a recording position by position, and shows the state of the scarce goods to the checkers of each feature. */
 import { addedLines, demandOf, goods, saleStocks, takesFrom, unitsOf } from "./model-goods.ts";
 import type {
   Barrier,
@@ -12,7 +12,10 @@ import type {
   ShownSale,
 } from "./model-recording.ts";
 
-/** The ranks below `below` that no earlier wave has. It lasts for the sale's seconds, and the rest of its own tick. */
+/**
+ * A group of ranks that are admitted together: those below `below` that are in no earlier wave. Their admission lasts
+ * for the sale's admission period plus the rest of the current tick.
+ */
 interface Wave {
   readonly below: number;
   readonly tick: number;
@@ -20,7 +23,7 @@ interface Wave {
 }
 
 export interface Sale {
-  /** The position of its creation. */
+  /** The log position at which the sale was created. */
   readonly id: number;
   opensAt: number;
   readonly waves: Wave[];
@@ -37,9 +40,9 @@ export interface Step extends LoggedCommand {
 
 /** Each method throws if a rule is broken. */
 export interface Judge {
-  /** Sees the state on which the position's command was decided. */
+  /** Called with the state on which the position's command was decided. */
   before?(step: Step): void;
-  /** Sees the state before the change. */
+  /** Called before each change is applied to the model. */
   change?(change: FeedChange, step: Step): void;
   after?(step: Step): void;
   end?(): void;
@@ -47,12 +50,12 @@ export interface Judge {
 
 export class Market {
   readonly free = new Map(Object.entries(goods).map(([name, { quantity = 0 }]) => [name, quantity]));
-  /** All so far, each in its newest state. */
+  /** All holds so far, each in its newest state. */
   readonly holds = new Map<string, Purchase>();
-  /** Oldest first. */
+  /** The waiting-list entries, oldest first. */
   readonly entries = new Map<string, ListEntry>();
   readonly sales = new Map<string, Sale>();
-  /** The one that has not ended. */
+  /** The current sale, if any. */
   sale: Sale | undefined;
   /** When each tick was applied, in virtual milliseconds. */
   readonly ticksMs: number[] = [];
@@ -107,7 +110,7 @@ export class Market {
     return isClaim ? addedLines(hold.lines, this.holds.get(hold.id)?.lines) : [];
   }
 
-  /** A threshold may come too late, when its sale is paused, has ended or has a barrier. */
+  /** An admission threshold may reach the log too late, when its sale is paused, has ended or has a barrier. */
   applyCommand({ isTick, thresholds = [], atMs, time }: LoggedCommand): void {
     const { sale, tick } = this;
     if (isTick) this.ticksMs.push(atMs);

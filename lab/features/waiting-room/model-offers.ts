@@ -1,8 +1,8 @@
 /**
- * Judges who gets an offer and when, and that nobody else gets the units for which an entry waits.
+ * Checks who gets an offer and when, and that nobody else gets the units for which an entry waits.
  *
- * The command that frees units offers them to the oldest entry that fits, within its customer's limit, unless a sale has a
- * queue. Nobody overtakes an entry, and no unit is withheld without one.
+ * The command that frees units offers them to the oldest entry that fits, within its customer's limit, unless a sale
+ * has a queue. Nobody overtakes an entry, and no unit is withheld unless an entry waits for it.
  */
 import { compete, takesFrom, unitsOf } from "./model-goods.ts";
 import type { Judge, Market, Step } from "./model-market.ts";
@@ -28,7 +28,7 @@ export const offerSituations = [
 ] as const;
 type Reached = (situation: (typeof offerSituations)[number]) => void;
 
-/** Once the faults have ended, an entry that fits gets its offer within so many ticks. */
+/** Once the faults have ended, an entry that fits gets its offer within this many ticks. */
 export const offerWithinTicks = 3;
 
 /** The entries that want any of the same stocks and could have them now, oldest first. */
@@ -139,7 +139,7 @@ export class OfferJudge implements Judge {
     return fittingRivals(this.#market, lines).filter((entry) => !this.#market.isQueuedFor([entry]));
   }
 
-  /** The stocks that have more free units after the command, its offers aside. */
+  /** The stocks that have more free units after the command, not counting the offers that it makes. */
   #freedBy({ changes }: Step): readonly string[] {
     const movements = changes.flatMap(({ kind, stock }) => (kind === "hold-offered" ? [] : stock));
     return [...Map.groupBy(movements, ({ id }) => this.#names[id - 1] ?? "")]

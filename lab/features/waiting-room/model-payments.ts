@@ -1,5 +1,5 @@
 /**
- * Judges that each payment ends as one order or one refund, however late and however often its callback comes.
+ * Checks that each payment ends as one order or one refund, however late and however often its callback comes.
  *
  * An order has the held prices. A refund is due exactly if the stock, a limit, a waiting list or a newer sale requires it.
  */

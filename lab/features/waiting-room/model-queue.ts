@@ -1,5 +1,5 @@
 /**
- * Judges what buyers were told in a queue: by the published seed, and by the thresholds that the log had by then.
+ * Checks the queue's replies against the published seed, and against the admission thresholds that the log had by then.
  *
  * Every rank follows from the seed. Buyers are admitted in the order of their ranks, and a rank changes only after a missed
  * admission. Nobody's turn comes during a long pause.
@@ -20,7 +20,10 @@ export const queueSituations = [
 type Reached = (situation: (typeof queueSituations)[number]) => void;
 type Visit = CallOf<"queue">;
 
-/** A front-end extrapolates the market's time, and is this close to it unless it was disturbed just as it learned of the sale. */
+/**
+ * The maximum error of a front-end's estimate of the market's time, unless a fault hit the front-end just as it learned
+ * of the sale.
+ */
 const arrivalErrorSeconds = 2;
 const lateBuyersMin = 5;
 
@@ -54,7 +57,7 @@ export function queueJudge(market: Market, recording: Recording, reached: Reache
   };
 }
 
-/** The seed that was published at last. Its hash was known from the start. */
+/** The seed that the sale finally revealed. Its hash was public from the start. */
 function seedOf({ shown, opensAt }: Sale, { calls, log }: Recording): string {
   const answers = callsOf(calls, "sale").filter(({ data }) => data?.name === shown.name);
   const seed = answers.findLast(({ data }) => data?.seed !== undefined)?.data?.seed;
@@ -97,8 +100,8 @@ function checkVisit(
 }
 
 /**
- * A pause of more than a quarter of an admission ends before the buyer's turn. Before the opening it ends before everybody's
- * turn, because it would otherwise reveal the lot.
+ * A polling pause longer than a quarter of the admission period must end before the buyer's turn. Before the opening,
+ * it must end before anybody's turn, because it would otherwise reveal the buyer's lottery number.
  */
 function checkPause(sale: Sale, visit: Visit, reached: Reached): void {
   const { rank = 0, retryIn = 0 } = visit.data ?? {};
@@ -108,7 +111,7 @@ function checkPause(sale: Sale, visit: Visit, reached: Reached): void {
   reached("a buyer's turn came after a long pause");
 }
 
-/** Who comes before the opening is in the draw. Later buyers follow in the order of their arrival. */
+/** Buyers who arrive before the opening are ranked by lottery. Later buyers follow in the order of their arrival. */
 function checkArrivals(sale: Sale, visits: readonly Visit[], recording: Recording, reached: Reached): void {
   const tickets = ticketsOf(recording);
   const secondAt = (ms: number): number =>

@@ -1,10 +1,13 @@
-/** Judges reads of the scarce goods: each shows the stock at its position, and at the newest that a client had seen before. */
+/**
+ * Checks reads of the scarce goods. A read must match the stock at its own log position, and at the newest position
+ * seen before it began.
+ */
 import { goods } from "./model-goods.ts";
 import type { Judge, Market } from "./model-market.ts";
 import { callsOf, demand, type Recording } from "./model-recording.ts";
 
 export function readJudge(market: Market, { calls }: Recording): Judge {
-  /** What could be bought of each item, from each position on at which that changed. */
+  /** For each item, the positions at which its available quantity changed, with the new quantity. */
   const pasts = new Map(
     Object.keys(goods).map((name) => [name, [{ position: 0, units: market.available(name) }]]),
   );

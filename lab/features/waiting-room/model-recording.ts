@@ -1,6 +1,6 @@
 /**
- * What the models of sales, waiting lists and late payments judge: the requests of simulated clients, the feed of changes,
- * and the log's ticks and thresholds. The feed puts all changes in order, so no model has to search for one.
+ * The input for the models of sales, waiting lists and late payments: the requests of simulated clients, the feed of
+ * changes, and the log's ticks and thresholds. The feed puts all changes in order, so no model has to search for one.
  */
 
 export interface Line {
@@ -88,7 +88,7 @@ export interface Payment {
   readonly totalMinor: number;
 }
 
-/** The kinds of requests that are judged: what is asked, and the data of a 200. */
+/** The kinds of requests that the models check, each with its parameters and the data of a 200 reply. */
 export interface Requests {
   readonly queue: [
     { readonly sale: string; readonly customer: string; readonly ticket?: string | undefined },
@@ -127,7 +127,7 @@ export interface Barrier {
 export interface Threshold {
   readonly sale: number;
   readonly below: number;
-  /** How many waiting buyers it passes. */
+  /** The number of waiting buyers that this threshold admits. */
   readonly count: number;
   readonly hasQueue: boolean;
   readonly barriers?: readonly Barrier[];
@@ -135,7 +135,7 @@ export interface Threshold {
 
 export interface LoggedCommand {
   readonly position: number;
-  /** When the first replica applied it, in virtual milliseconds. */
+  /** When the first replica applied the command, in virtual milliseconds. */
   readonly atMs: number;
   /** The market's time, in Unix milliseconds. */
   readonly time: number;
@@ -145,11 +145,11 @@ export interface LoggedCommand {
 }
 
 export interface Recording {
-  /** The names of the market's items, by their id less one. */
+  /** The names of the market's items. The index is the item's id minus one. */
   readonly names: readonly string[];
   readonly calls: readonly Call[];
   readonly feed: readonly FeedChange[];
-  /** Ascending, without gaps. */
+  /** The log's commands in order of position, without gaps. */
   readonly log: readonly LoggedCommand[];
   /** Whether every replica's wall clock was right throughout. */
   readonly hadTrueClocks: boolean;
@@ -158,7 +158,7 @@ export interface Recording {
 export const callsOf = <Kind extends keyof Requests>(calls: readonly Call[], kind: Kind) =>
   calls.filter((call): call is Extract<Call, { readonly kind: Kind }> => call.kind === kind);
 
-/** Throws unless the rule holds. `evidence` is shown with it. */
+/** Throws unless the rule holds. `evidence` is included in the error. */
 export function demand(holds: boolean, rule: string, ...evidence: readonly unknown[]): asserts holds {
   if (!holds) throw new Error([rule, ...evidence.map((each) => JSON.stringify(each))].join("\n"));
 }

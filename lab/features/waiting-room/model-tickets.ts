@@ -1,19 +1,19 @@
 /** What the answers of the queues say about each ticket. A ticket's text is not read. */
 import { callsOf, demand, type Recording } from "./model-recording.ts";
 
-/** A rank is so many times the second of arrival, plus the lot. */
+/** The number of possible lottery numbers. A rank is the arrival second times this constant, plus the lottery number. */
 export const lots = 2 ** 28;
 
 export const arrivalOf = (rank: number): number => Math.floor(rank / lots);
 
-/** 0 before the opening, 1 in its first second, and so on. */
+/** The arrival second: 0 before the opening, 1 in the first second after it, and so on. */
 export const secondOf = (time: number, opensAt: number): number =>
   Math.max(0, 1 + Math.floor((time - opensAt) / 1_000));
 
 export interface Ticket {
   readonly sale: string;
   readonly customer: string;
-  /** Unknown if no answer has shown it. */
+  /** The ticket's rank, or `undefined` if no answer has shown it. */
   rank: number | undefined;
 }
 

@@ -14,7 +14,7 @@ export function orderOperations({ feed, calls }: Recording): readonly Operation[
     if (order === undefined || !order.lines.some(({ name }) => name in goods)) return [];
     const lines = order.lines.map(({ name: item, quantity }) => ({ item, quantity }));
     const asked = { client, op: kind === "order-placed" ? "order" : "cancel", side: "buy", lines } as const;
-    // A read of the order shows this position too, so the request that made it is the first to have begun.
+    // A read of the order reports this position too, so take the earliest request: it is the one that placed the order.
     const [call] = byPosition.get(position)?.toSorted((a, b) => a.start - b.start) ?? [];
     if (call === undefined) return [{ ...asked, start: 0, end: null, status: null }];
     const [start, end] = [Math.floor(call.start * 1e6), Math.floor(call.end * 1e6)];

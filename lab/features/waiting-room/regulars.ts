@@ -33,7 +33,7 @@ export class Regulars {
     this.#checkout = checkout;
   }
 
-  /** Their orders are cancelled, so that the units come back. */
+  /** Lets a customer shop. The order is cancelled later, so that the units come back. */
   async shop(name: string = this.#store.clients.schedule.pick(wanted)): Promise<void> {
     const store = this.#store;
     const { schedule } = store.clients;
@@ -47,7 +47,7 @@ export class Regulars {
     return order && store.cancelLater(order);
   }
 
-  /** The units of a hold or an order break. The shop replaces them later, so that the goods do not run out. */
+  /** Writes off the units of a hold or an order as broken. The shop replaces them later, so that the goods do not run out. */
   async #writeOff({ id, number, lines }: Purchase): Promise<void> {
     const store = this.#store;
     const body = { restock: false };

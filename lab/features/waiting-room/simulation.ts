@@ -2,9 +2,9 @@
  * Some histories also sell scarce goods (model-goods.ts). Sales, waiting lists and late payments compete for the same units,
  * so the clients of all three features start here, and their models judge one recording.
  *
- * These histories differ from the others in three ways. The market forgets an ended hold almost at once, so that payments find
- * their holds in the journal. Wall clocks are corrected regularly, so that sales open. And the usual shoppers act less often,
- * which keeps the cost of a history.
+ * These histories differ from the others in three ways. The market forgets an ended hold almost at once, so that
+ * payments find their holds in the journal. Wall clocks are corrected regularly, so that sales open. And the usual
+ * shoppers act less often, which keeps a history's processor time about the same.
  */
 import type { barrierRules } from "../../../src/features/waiting-room/barriers.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
@@ -39,8 +39,9 @@ const situations = [
 type Situation = (typeof situations)[number];
 
 /**
- * The share among the histories without other clients that hold units, which expect that ended holds are remembered,
- * and without sale dates, whose clocks may be wrong by more than the year for which a queue counts arrivals.
+ * The share of eligible histories that sell scarce goods. A history is not eligible if it has other clients with holds,
+ * which expect ended holds to be remembered, or sale dates, whose clocks may be off by more than the year for which a
+ * queue counts arrivals.
  */
 const sellingShare = 0.55;
 const sellingSalt = 0x70_616964;
@@ -52,7 +53,10 @@ export const sells = (seed: number): boolean =>
   !hasDates(seed) &&
   seededRandom(seed ^ sellingSalt)() < sellingShare;
 
-/** In some histories a dozen buyers get the long pauses of a crowd, and the stock would let the queue outrun them. */
+/**
+ * In some histories a dozen buyers get the long polling pauses of a large crowd, with enough stock that their turn
+ * could come during a pause.
+ */
 const isCrowded = (seed: number): boolean => seed % 3 === 0;
 const crowdRules: typeof barrierRules.first = {
   barrierTicksMax: 20,
@@ -79,7 +83,7 @@ const items = Object.entries(goods).map(
 );
 
 const everyMs = { regular: 500, read: 200, terms: 1_500, clocks: 5_000 } as const;
-/** No further regulars come while so many clients are busy. */
+/** No further regular customers start while this many clients are running. */
 const runningMax = 40;
 
 export const simulation: Simulation<Situation> = {
@@ -131,7 +135,7 @@ class Selling implements Participant {
       });
     void store.run("seller", async () => {
       await seller.runSales();
-      // Then every entry that fits has its offer.
+      // After this wait, every entry that the stock can satisfy has its offer.
       await clients.http.wait(1_000 * offerWithinTicks);
     });
     repeat("regular", () => regulars.shop());

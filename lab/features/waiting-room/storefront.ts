@@ -34,7 +34,7 @@ export class Storefront {
     return `${prefix}-${++this.#lastNumber}`;
   }
 
-  /** The history does not end before the client does. Resolves when it has. */
+  /** Runs a client, and resolves when it has finished. The history does not end before that. */
   async run(prefix: string, client: (name: string) => Promise<unknown>): Promise<void> {
     const name = this.newName(prefix);
     this.running.add(name);
@@ -42,7 +42,7 @@ export class Storefront {
     this.running.delete(name);
   }
 
-  /** Waits for a random time within the bounds. Once the clients have stopped, everybody hurries. */
+  /** Waits for a random time within the bounds. Once the clients have stopped, the wait is shortened. */
   async pause(mostMs: number, leastMs = 0): Promise<void> {
     const { clients } = this;
     let leftMs = leastMs + clients.schedule.random() * (mostMs - leastMs);
@@ -52,7 +52,7 @@ export class Storefront {
     } while (leftMs > 0 && !clients.isStopped);
   }
 
-  /** Repeats the request under one key until it is answered. `port`: for the first attempt. */
+  /** Repeats the request under one key until it is answered. The first attempt goes to `port`. */
   async ask<Kind extends keyof Requests>(
     kind: Kind,
     asked: Requests[Kind][0],
@@ -71,7 +71,7 @@ export class Storefront {
     }
   }
 
-  /** Orders the lines, or holds them for so many seconds. */
+  /** Orders the lines, or holds them for `expiresIn` seconds. */
   claim(claim: Claim, expiresIn?: number, sign = (request: Request) => request): Promise<CallOf<"claim">> {
     const asked = { ...claim, reference: this.newName("claim") };
     return this.ask(
@@ -101,8 +101,8 @@ export class Storefront {
   }
 
   /**
-   * Runs a request that frees units between reads at all front-ends. Caches then have the slices, and must drop them if
-   * an offer takes cake.
+   * Runs a request that frees units between reads at all front-ends. Caches then contain the slices of cake, and must
+   * drop them if an offer takes cake.
    */
   async betweenReads(free: () => Promise<unknown>): Promise<void> {
     const readEverywhere = (): void => {
@@ -114,7 +114,7 @@ export class Storefront {
     readEverywhere();
   }
 
-  /** Is not repeated. */
+  /** Reads an item at one front-end, without retries. */
   async read(name: string, port: number): Promise<void> {
     const { clients } = this;
     const start = clients.schedule.now;

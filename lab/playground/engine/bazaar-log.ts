@@ -1,4 +1,7 @@
-/** Reads the end of a replica's write-ahead log from its simulated disk, so that it shows while the replica is down too. */
+/**
+ * Reads the end of a replica's write-ahead log from its simulated disk, so that the log can be shown while the replica
+ * is down too.
+ */
 import { type Command, decodeBatch } from "../../../src/app/schema.ts";
 import { logIndex, term } from "../../../src/lib/units.ts";
 import { count } from "../../../src/protocol/process-events.ts";

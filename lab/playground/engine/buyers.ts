@@ -1,4 +1,4 @@
-/** The clients of one system: the visitor and the crowd. They send each request once, and have the answers judged. */
+/** The clients of one system: the visitor and the crowd. They send each request once, and pass the answers to the checkers. */
 import { parseBody, parseItem, parseOrder, parseRefusal } from "../../../src/client/parse.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
 import { insufficientStock, type Operation } from "../../check/history.ts";
@@ -11,7 +11,7 @@ import { judge } from "./judge.ts";
 import { keepNewest } from "./newest.ts";
 import { addressOf, market } from "./shop.ts";
 
-/** Longer than either front-end tries. */
+/** The timeout is longer than the time for which either system's front-end retries. */
 const timeoutMs = 15_000;
 /** A buyer of the crowd rests for up to this long after each order. */
 const restMsMax = 4_000;
@@ -35,7 +35,7 @@ export class Buyers {
   readonly #http: HttpClient;
   readonly #narrate: Narrate;
   readonly #doubled: ReadonlySet<number> | undefined;
-  /** The requests that the checkers must know. After a violation, only those that show it. */
+  /** The requests that are passed to the checkers. After a violation, only the requests that prove it are kept. */
   readonly #history = new Set<BuyerRequest>();
   readonly #shown: Record<Sender, BuyerRequest[]> = { visitor: [], crowd: [] };
   /** The numbers of the buyers whose loops are running. */

@@ -31,7 +31,7 @@ export interface Implementation {
   exited?(name: ProcessName): void;
   /** Erases the disk of a replica that is down. */
   wipe(name: ProcessName): void;
-  /** Is called once for each frame, when it is sent. */
+  /** Describes a frame. It is called once for each frame, when the frame is sent. */
   describe(frame: SentFrame): Description;
   emitted?(name: ProcessName, event: ProcessEvent): void;
 

@@ -16,7 +16,7 @@ const record: RunRecord = {
 const linkOf = (changes: Partial<RunRecord> = {}): string =>
   encodeLink("0.5", { ...record, ...changes }) ?? "";
 
-test("a link holds the whole record, in characters that a URL leaves alone", () => {
+test("a link encodes the complete run in URL-safe characters", () => {
   assert.deepEqual(decodeLink("0.5", new URL(`file:///page#${linkOf()}`).hash.slice(1)), record);
   assert.equal(decodeLink("9.9", "story=leader-dies").story, "leader-dies");
 });
@@ -29,7 +29,7 @@ test("a link that is cut short or altered at any place is refused", () => {
   }
 });
 
-test("a correct checksum does not excuse impossible actions or times", () => {
+test("a link with impossible actions or times is refused even if its checksum is correct", () => {
   const only = (action: Action) => ({ actions: [{ atUs: 0, action }] });
   for (const changes of [
     only({ kind: "crowd", buyers: 1e6 }),

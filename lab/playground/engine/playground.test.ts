@@ -29,7 +29,7 @@ const outcomes: readonly (readonly [StoryName, bazaarCaptions: RegExp, published
   ["leader-returns", /is paused.*elect.*order-3 now follows/, /is 8, but .* leave 9\. One purchase/],
 ];
 
-longTest("the playground", async (t) => {
+longTest("the playground's engine simulates and checks both systems", async (t) => {
   const { ask, act, play, replay } = openPlayground(t);
 
   for (const [name, captions, verdict] of outcomes) {

@@ -11,12 +11,15 @@ export class Playground {
   #run: Run | undefined;
   #previous: Promise<unknown> = Promise.resolve();
 
-  /** `version` identifies the simulated code, in up to 40 letters, digits, dots and hyphens. Links work only with the same. */
+  /**
+   * `version` identifies the simulated code, in up to 40 letters, digits, dots and hyphens. Links work only with the
+   * version that created them.
+   */
   constructor(version: string) {
     this.#version = version;
   }
 
-  /** Never rejects. A request waits for the earlier ones. */
+  /** Handles requests one after another, and never rejects. */
   handle(request: Request): Promise<Response> {
     const response = this.#previous.then(() => this.#answer(request));
     this.#previous = response;

@@ -101,7 +101,7 @@ export class Run {
       );
   }
 
-  /** The systems in which time passes. */
+  /** The systems whose simulated clock is running. */
   get #moving(): readonly System[] {
     const story = this.#story;
     return story === undefined || story.state === "ended" ? Object.values(this.#systems) : story.playing;

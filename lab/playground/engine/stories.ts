@@ -29,7 +29,7 @@ interface Step {
 
 export interface Story extends Pick<StoryView, "introduction" | "assumption"> {
   readonly steps: readonly Step[];
-  /** An explanation ends the last caption, but only if the checkers have given the verdict that it explains. */
+  /** The explanations for the last caption. Each is appended only if the checkers have given the verdict that it explains. */
   readonly reasons: Readonly<Record<SystemName, Partial<Record<VerdictView["kind"], string>>>>;
 }
 

@@ -4,7 +4,7 @@ import type { StoryName, StoryView, SystemName } from "../protocol.ts";
 import { type Scene, type Script, stories } from "./stories.ts";
 import type { System } from "./system.ts";
 
-/** Only a system with a bug needs longer for a step. */
+/** The time limit for one step. Only a system with a bug exceeds it. */
 const stepMsMax = 20_000;
 
 /** The progress of one system. */
@@ -14,7 +14,7 @@ interface Part {
   readonly captions: string[];
   /** The narration of the current step. */
   readonly sentences: Set<string>;
-  /** `undefined`: the system has finished the current step. */
+  /** The running script, or `undefined` if the system has finished the current step. */
   script: Script | undefined;
 }
 

@@ -25,7 +25,10 @@ export interface Message {
   readonly payload: Payload;
 }
 
-/** Beyond this number, routine messages that wait at a cut are no longer shown, and then the oldest others. */
+/**
+ * The maximum number of in-flight messages shown. Routine messages that wait at a cut link are hidden first, then the
+ * oldest other messages.
+ */
 const inFlightMax = 80;
 const arrivedMax = 20;
 

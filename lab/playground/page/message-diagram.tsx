@@ -19,7 +19,7 @@ type Cubic = readonly [number, number, number, number];
 interface Link {
   readonly a: string;
   readonly b: string;
-  /** 0 is above the first row, 1 between the rows, and 2 below the second. */
+  /** The band in which the link is drawn: 0 is above the first row, 1 between the rows, and 2 below the second. */
   readonly band: number;
   readonly x: Cubic;
   readonly y: Cubic;

@@ -3,7 +3,7 @@ import type { Action, MessageView, Request, SystemView, View } from "../protocol
 import type { Ask } from "./start-worker.ts";
 import { systemNames } from "./systems.ts";
 
-/** Simulated time per real time. `follow` is that slow only while a message travels, and there is no crowd. */
+/** Simulated time per real time. The speed `follow` applies only while a message is in flight and there is no crowd. */
 export const speeds = {
   follow: { label: "Slow for messages", rate: 1 / 70 },
   real: { label: "Real time", rate: 1 },
@@ -13,11 +13,11 @@ export const speeds = {
 export type Speed = keyof typeof speeds;
 
 export interface PlayerState {
-  /** `undefined` until the first run has started. */
+  /** The latest view, or `undefined` until the first run has started. */
   readonly view: View | undefined;
   readonly speed: Speed;
   readonly isStopped: boolean;
-  /** The story or the replay runs to its end as fast as it can. */
+  /** Whether the story or the replay runs to its end as fast as it can. */
   readonly isSkipping: boolean;
   readonly showsRoutine: boolean;
   readonly waitsAfterSteps: boolean;
@@ -70,7 +70,7 @@ export class Player {
   /** Real time since the story's last step ended. */
   #restedMs = 0;
   #unanswered = 0;
-  /** The systems in which time passes. In a story one may wait for the other, even with a message in flight. */
+  /** The systems whose simulated clock is running. In a story one may wait for the other, even with a message in flight. */
   #moving = systemNames;
 
   constructor(ask: Ask, onChange: () => void) {
@@ -128,7 +128,7 @@ export class Player {
     return link !== undefined;
   }
 
-  /** Never ends. A hidden tab gets no frames, so its time stands still. */
+  /** Runs the animation loop forever. A hidden tab gets no frames, so its time stands still. */
   async play(): Promise<never> {
     for (let last = performance.now(); ; ) {
       await new Promise(requestAnimationFrame);

@@ -37,11 +37,11 @@ export interface Dialect {
   readonly quantityMax?: number;
   /** How the system refills items by itself, if it does. */
   readonly restock?: Restock;
-  /** `undefined`: the item does not exist. */
+  /** Looks up an item. The result is `undefined` if the item does not exist. */
   readonly item: Call<string, Omit<ShownItem, "name"> | undefined>;
   readonly search?: Call<ShownItem, readonly ShownItem[]>;
-  /** A text: the order is refused, for this reason. */
+  /** Places an order. If the result is a string, it is the reason of a refusal. */
   readonly order: Call<OrderRequest, ReportedOrder | string>;
-  /** `undefined`: the order does not exist. */
+  /** Queries an order. The result is `undefined` if the order does not exist. */
   readonly query?: Call<number, ReportedOrder | undefined>;
 }

@@ -30,7 +30,7 @@ interface Trouble {
   /** Deviations of the fake service. */
   readonly fault?: (order: number) => Fault | undefined;
   readonly twist?: (answer: Answer) => Answer;
-  /** The names of what there is, if not those that the system had. */
+  /** The names of the items, if they differ from the published system's. */
   readonly names?: readonly string[];
 }
 
@@ -91,13 +91,13 @@ for (const dialect of names) {
   });
 }
 
-test("a flask over other stocks than its own has those that our market is known to have", async (t) => {
+test("the flask dialect finds the items of Bazaar's `stocks` market on a server that lacks flask's own items", async (t) => {
   const { report } = await visit(t, "flask", {}, { names: ["FishCo", "BoarCo"] });
   assert(report.ordersPlaced > 20);
   assert.equal(shopExitCode(report), 0);
 });
 
-test("what flask denies with status 200 is recorded as refused, or as not found", async (t) => {
+test("flask's errors with status 200 are recorded as refused or not found", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-dialect-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const record = join(directory, "history.jsonl");
@@ -119,7 +119,7 @@ test("what flask denies with status 200 is recorded as refused, or as not found"
   assert.deepEqual([...new Set(kinds)].sort(), ["order 200", "order 409", "query 200", "query 404"]);
 });
 
-test("an order of unknown outcome is asked for again if the reply gives its key", async (t) => {
+test("an order with unknown outcome is retried if the reply includes its idempotency key", async (t) => {
   const unknown = { kind: "status", status: 504, headers: { "idempotency-key": "bz-7" } } as const;
   const { report, service } = await visit(
     t,
@@ -151,7 +151,7 @@ function textOf(body: unknown): string {
   return typeof body === "string" ? body : JSON.stringify(body);
 }
 
-test("what a dialect cannot say is refused with what to do instead", async (t) => {
+test("an option that a dialect does not support is refused with advice", async (t) => {
   const refuses = async (
     dialect: DialectName,
     options: Partial<ShopOptions>,
@@ -240,7 +240,7 @@ for (const [what, field, status, body, exitCode, shown] of [
   });
 }
 
-test("on a path that works, an HTML error page is a refusal or a lost order", async (t) => {
+test("on a path that has worked before, an HTML error page counts as a refusal or a lost order", async (t) => {
   for (const [field, exitCode] of [
     [confirmation, 0],
     ["number", 3],
@@ -256,7 +256,7 @@ test("on a path that works, an HTML error page is a refusal or a lost order", as
   }
 });
 
-test("an order is repeated after a 503 that invites it", async (t) => {
+test("an order is retried after a 503 with Retry-After", async (t) => {
   const busy = { kind: "status", status: 503, headers: { "retry-after": "0" } } as const;
   const { report } = await visit(
     t,

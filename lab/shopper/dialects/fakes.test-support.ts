@@ -1,6 +1,7 @@
 /**
  * In-memory fakes of the published systems, written from their documentation and independently of our client code, so
- * that the two do not share a mistake. That of flask behaves as its server does, which differs from its documents.
+ * that the two do not share a mistake. The flask fake behaves like flask's real server, which differs from its
+ * documents.
  */
 import type { Answer, SeenRequest } from "../../../src/client/fake-http.test-support.ts";
 import type {
@@ -21,7 +22,7 @@ const wrong = (code: number, message: string): Answer => ({
   body: { error: { code, message } },
 });
 
-/** `GET /orders/7` as `["GET /orders/", "7"]`; what stands behind the question mark is left out. */
+/** Splits `GET /orders/7` into `["GET /orders/", "7"]`, and drops the query string. */
 function callOf({ method, path }: SeenRequest): readonly [string, string, URLSearchParams] {
   const { pathname, searchParams } = new URL(path, "http://fake");
   const end = pathname.lastIndexOf("/") + 1;
@@ -60,7 +61,7 @@ const toystore: FakeSystem = {
       const toy = market.item(last);
       if (toy === undefined) return wrong(404, "product not found");
       const { name, quantity: qty, priceMinor, volume } = toy;
-      // What is answered from the cache has no price.
+      // A reply from the cache has no price.
       return ok(volume % 2 === 0 ? { name, qty, cost: priceMinor / 100 } : { name, qty });
     }
     if (call === "GET /orders/") {

@@ -124,7 +124,7 @@ function text(row: Values, name: string): string {
   return String(row[name]);
 }
 
-/** Accepts a number, also as text. */
+/** Reads a number, which the server may also send as text. */
 function decimal(row: Values, name: string): number {
   const digits = text(row, name).trim();
   if (!/^-?\d{1,16}(\.\d+)?$/.test(digits)) throw new MalformedReply(`{${name}} is not a number`);

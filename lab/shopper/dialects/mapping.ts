@@ -29,7 +29,7 @@ const text = v.pipe(
   v.regex(/^[^\p{Cc}\p{Cs}]+$/u, "must be printable, and not empty"),
 );
 
-/** Adds to a schema which placeholders its value may contain. */
+/** Extends a schema so that its value may contain only the given placeholders. */
 function allowing<Schema extends v.GenericSchema>(allowed: readonly string[], schema: Schema) {
   const unknownIn = (value: unknown) => placeholdersIn(value).find((name) => !allowed.includes(name));
   return v.pipe(

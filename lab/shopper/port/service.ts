@@ -13,7 +13,7 @@ export interface ShownItem {
   readonly quantity: number;
   readonly volume?: number | undefined;
   readonly priceMinor?: number | undefined;
-  /** The other items from which each unit takes. */
+  /** The other items whose stock each unit of this item consumes. */
   readonly uses?: readonly { readonly name: string }[];
 }
 
@@ -85,10 +85,10 @@ export interface Service {
   /** All items, or only those in `names` that exist. */
   list(names: readonly string[] | undefined): Promise<Listing>;
   item(name: string): Promise<ItemAnswer>;
-  /** Items like this one, including itself. */
+  /** Searches for similar items. The result includes the item itself. */
   readonly search: ((item: ShownItem) => Promise<SearchAnswer>) | undefined;
   order(request: OrderRequest, key: string): Promise<OrderAnswer>;
-  /** An order by its number. */
+  /** Queries an order by its number. */
   readonly query: ((number: number) => Promise<QueryAnswer>) | undefined;
   close(): void;
 }

@@ -41,7 +41,7 @@ export class CourseCluster implements SimulatedSystem {
   readonly catalog: SimProcess;
   readonly frontend: SimProcess;
   readonly frontendPort = frontendAddress.port;
-  /** No fault concerns their disks. */
+  /** This list is empty because no disk faults are injected into the published protocol. */
   readonly replicas = [];
   /** The trades in progress at each order replica, by its name. */
   readonly #executing = new Map<string, OrderReplica["executing"]>();
@@ -63,7 +63,7 @@ export class CourseCluster implements SimulatedSystem {
     this.catalog = this.#process(catalog, () =>
       startCourseCatalog({ ...common(catalog), role: "catalog", listen: catalog, market }),
     );
-    // Without a cache, clients see the effects on the stock; with one, also those of the cache.
+    // Without a cache, clients see errors in the stock directly. With a cache, they can also see stale reads.
     const cache = this.schedule.pick([0, 8]);
     this.frontend = this.#process(listen, (host) =>
       startCourseFrontend(

@@ -31,10 +31,10 @@ export class ViolationFound extends PromiseBroken {
   }
 }
 
-/** Each order of these items takes another power of four: see course-violations.ts. */
+/** Items with ample stock. Each order of an item has a different power of four as its quantity (see course-violations.ts). */
 const plenty = ["Lamp", "Rope", "Chair"];
 const ordersOfEach = 6;
-/** One unit of each, ordered by one client. */
+/** Items with a single unit each, which one client orders. */
 const single = ["Vase", "Clock", "Globe", "Mirror"];
 const clients = 3;
 

@@ -12,7 +12,7 @@ import { HttpClient, type Reply } from "../world/http-client.ts";
 export interface CourseOrderPlan {
   readonly item: string;
   readonly quantity: number;
-  /** Earliest virtual time. */
+  /** The earliest virtual time at which the order is sent. */
   readonly dueMs: number;
 }
 
@@ -24,7 +24,7 @@ export interface CourseShoppersOptions {
   readonly onOrder: () => void;
 }
 
-/** Longer than the front-end retries. */
+/** The client's timeout is longer than the time for which the front-end retries. */
 const timeoutMs = 20_000;
 const pauseMs = 150;
 /** Pause before a required read is retried. */
@@ -33,7 +33,7 @@ const againMs = 500;
 export class CourseShoppers {
   readonly #http: HttpClient;
   readonly #options: CourseShoppersOptions;
-  /** Ordered by end time. */
+  /** The recorded operations, ordered by end time. */
   readonly history: Operation[] = [];
   /** When orders were answered, in virtual milliseconds. */
   readonly answeredAt: number[] = [];
@@ -125,7 +125,7 @@ export class CourseShoppers {
     this.history.push({ ...answered, reason, ...value });
   }
 
-  /** Whether it was answered; a read without an answer is not recorded. */
+  /** Reads an item, and returns whether there was an answer. A read without an answer is not recorded. */
   async #readItem(client: number, item: string): Promise<boolean> {
     return await this.#read(
       `/${this.#options.resource}/${item}`,
@@ -138,7 +138,7 @@ export class CourseShoppers {
     );
   }
 
-  /** Whether it was answered. */
+  /** Reads an order, and returns whether there was an answer. */
   async #readOrder(client: number, number: number): Promise<boolean> {
     return await this.#read(`/orders/${number}`, { client, op: "query", number }, ({ status, body }) => {
       assert(status === 200 || status === 404, () => `order ${number}: ${status} ${body}`);

@@ -2,7 +2,7 @@
 import type { Machine } from "../machines/machine.ts";
 import type { Fault, Nemesis, SimulatedReplica, SimulatedSystem } from "./nemesis.ts";
 
-/** The replica on this machine, or any if there is none. */
+/** The replica on this machine, or a random replica if the machine has none. */
 function replicaAt({ system: { replicas, schedule } }: Nemesis, machine: Machine): SimulatedReplica {
   return replicas.find((replica) => replica.machine === machine) ?? schedule.pick(replicas);
 }
@@ -102,7 +102,7 @@ export const commonFaults = {
   },
 } satisfies Record<string, Fault>;
 
-/** Time for replicas to catch up before other disks hang; together they might be a majority. */
+/** Time for replicas to catch up before other disks hang; otherwise the lagging and the hung replicas might form a majority. */
 const calmMs = 3_000;
 
 /**

@@ -1,6 +1,7 @@
 /**
- * Jepsen's nemesis: injects faults into a simulated system as the seed decides, which kinds, how often, and whether at
- * moments where they do the most harm. The kinds are in common-faults.ts and market-faults.ts.
+ * Jepsen's nemesis: injects faults into a simulated system from a seed. The seed decides their kinds, their frequency,
+ * and whether they strike at the moments where they do the most harm. The kinds are in common-faults.ts and
+ * market-faults.ts.
  */
 
 import type { DiskTimes } from "../machines/disk-times.ts";
@@ -14,10 +15,10 @@ export interface SimulatedReplica {
   readonly machine: Machine;
   readonly disk: {
     readonly times: DiskTimes;
-    /** End its hangs, and let it work at normal speed. */
+    /** Ends the disk's hangs, and restores its normal speed. */
     recover(): void;
   };
-  /** Whether it believes that it leads. */
+  /** Whether the replica believes that it is the leader. */
   readonly leads: boolean;
 }
 
@@ -39,7 +40,7 @@ export interface SimulatedSystem {
 export type Fault = (nemesis: Nemesis, machine: Machine) => void;
 
 export interface FaultProfile {
-  /** Drawn uniformly; a fault that is listed twice is twice as likely. */
+  /** Faults are drawn uniformly from this list; a fault that is listed twice is twice as likely. */
   readonly faults: readonly Fault[];
   /** Average interval between faults. */
   readonly everyMs: number;
@@ -106,7 +107,7 @@ export class Nemesis {
     });
   }
 
-  /** A random duration, up to one of these. */
+  /** Draws a duration whose upper bound is a random one of the arguments. */
   durationMs(...most: readonly number[]): number {
     const { schedule } = this.system;
     return schedule.random() * schedule.pick(most) * (this.profile.duration ?? 1);

@@ -7,7 +7,7 @@
  */
 import type { Machine } from "./machine.ts";
 
-/** Milliseconds. Settable while the disk is in use. */
+/** A disk's latencies, in milliseconds. They may be changed while the disk is in use. */
 export interface DiskLatency {
   /** Time for a round of calls without a sync: minimum and maximum. */
   quickMs: readonly [least: number, most: number];
@@ -48,7 +48,7 @@ export class DiskTimes {
     if (this.#round.push(run) === 1) this.timer(this.#between(this.latency.quickMs), this.#endRound);
   }
 
-  /** `moreMs`: additional write time on a disk of normal speed. */
+  /** Calls `run` after the duration of a sync. `moreMs` is additional write time on a disk of normal speed. */
   sync(run: () => void, moreMs = 0): void {
     const { syncMs, stallChance, stallMs } = this.latency;
     const { schedule } = this.machine;
@@ -57,7 +57,7 @@ export class DiskTimes {
     this.timer(ms, () => this.#end(run));
   }
 
-  /** A timer of the process, not a delay of the disk. */
+  /** Sets a timer of the process, which disk faults do not delay. */
   timer(ms: number, run: () => void): void {
     this.machine.schedule.runOn(this.machine, ms, "input", run);
   }

@@ -185,7 +185,7 @@ test("calls after the end of the process are dropped", async () => {
   assert.deepEqual(await machine.files.list("/"), []);
 });
 
-test("a flipped bit is a torn tail in the last record and damage before it, and an empty log has no bit to flip", async () => {
+test("a flipped bit counts as a torn tail in the last record, and as corruption in an earlier record", async () => {
   const empty = new LogMachine(1);
   await empty.format();
   assert.equal(empty.disk.flipBit("last-record"), undefined);

@@ -95,7 +95,7 @@ export class SimDisk {
     this.files.capacity = this.files.usedBytes + bytes;
   }
 
-  /** End all of its faults, except for damage. */
+  /** Ends all faults of the disk. Damaged data stays damaged. */
   recover(): void {
     this.times.recover();
     this.setFreeBytes(Number.POSITIVE_INFINITY);

@@ -16,7 +16,7 @@ import type { Schedule } from "./schedule.ts";
 interface Group {
   readonly path: string;
   readonly offset: number;
-  /** Behind its last byte. */
+  /** The offset just after the group's last byte. */
   readonly end: number;
 }
 
@@ -37,7 +37,7 @@ function groupsOf(path: string, bytes: Uint8Array): Group[] {
 
 const numberOf = (path: string): number => segmentNumber(basename(path)) ?? 0;
 
-/** The groups of all segments, the oldest first, without those of logs that were set aside. */
+/** The groups of all segments, the oldest first, without those of logs that were quarantined. */
 export function allGroups(files: CrashFiles): Group[] {
   return files.paths
     .filter((path) => segmentNumber(basename(path)) !== undefined && !path.includes(".set-aside-"))
@@ -56,7 +56,10 @@ export function logBase(
   return JSON.parse(record) as { readonly index: number; readonly segment: number };
 }
 
-/** Whether the group has its checksum, which continues that of `previous`. A torn or damaged one does not. */
+/**
+ * Whether the group's checksum, which is chained to that of `previous`, is valid. It is invalid for a torn or damaged
+ * group.
+ */
 function isIntact(files: CrashFiles, group: Group, previous: Group): boolean {
   const chainOf = ({ path, offset }: Group): number =>
     viewOf(files.bytes(path)).getUint32(offset + groupField.chain, true);
@@ -77,7 +80,7 @@ export function flipBit(
   const groups = allGroups(files);
   const isSynced = ({ path, offset, end }: Group): boolean => files.isSynced(path, offset, end);
   const synced = (where === "middle" ? groups.slice(0, -1) : groups.slice(-1)).filter(isSynced);
-  // Half of the time near the end, in entries that may not be applied yet.
+  // Half of the time, the bit is near the end, in entries that may not be applied yet.
   const choice = schedule.chance(0.5) ? synced : synced.slice(-5);
   if (choice.length === 0) return undefined;
   const group = schedule.pick(choice);

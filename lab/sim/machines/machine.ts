@@ -21,7 +21,7 @@ export class Machine implements EventOwner {
   #offset = 0;
   /** Offset of the wall clock from true time. */
   wallOffsetMs = 0;
-  /** When it last changed. */
+  /** When the wall clock's offset last changed. */
   wallShiftedAt = Number.NEGATIVE_INFINITY;
   /**
    * Incremented when a process starts and when it ends, so that no event outlives its process. 0: no process has run
@@ -30,9 +30,9 @@ export class Machine implements EventOwner {
   generation = 0;
   isRunning = false;
   isPaused = false;
-  /** How often it was paused. */
+  /** How often the machine was paused. */
   pauses = 0;
-  /** Killing a process does not change this. */
+  /** Whether the machine has power. Killing a process does not change this. */
   hasPower = true;
   /** Called with each error that an event of the process throws. Without it, the error ends the simulation. */
   onError: ((error: unknown) => void) | undefined;
@@ -77,8 +77,8 @@ export class Machine implements EventOwner {
   }
 
   /**
-   * Run this now, or after a pause and everything that waits for its end; never if there is no process. `source`: see
-   * `Event`.
+   * Runs the callback now or, if the machine is paused, after the events that already wait. Without a process, the
+   * callback is dropped. `Event` explains `source`.
    */
   deliver(run: () => void, source?: object): void {
     if (!this.isRunning) return;

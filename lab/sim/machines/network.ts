@@ -70,7 +70,7 @@ export interface Tap {
   departed(message: () => void, arrivesMs: number): void;
 }
 
-/** Is told when a machine's process has ended. */
+/** A listener that is notified when a machine's process has ended. */
 export interface ExitListener {
   ended(): void;
 }
@@ -231,7 +231,7 @@ export class Network {
   }
 
   #release(channel: Channel): void {
-    // It was cut again meanwhile.
+    // The link may have been cut again meanwhile.
     if (this.isCut(channel.from, channel.to)) {
       this.#held.add(channel);
       return;

@@ -34,7 +34,7 @@ export class OneMachine {
   async #run(): Promise<void> {
     while (current === this) {
       await this.schedule.run(this.schedule.now + 1);
-      // Whatever a test does between two events, the process does.
+      // Test code that runs between two events counts as code of this machine's process.
       this.schedule.machine = this.machine;
       await new Promise((resolve) => setImmediate(resolve));
     }

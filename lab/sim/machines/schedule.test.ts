@@ -112,7 +112,7 @@ describe("a schedule", () => {
     assert.ok(went);
   });
 
-  test("runs the same events at once if they use no promises", () => {
+  test("runs the same events synchronously if they use no promises", () => {
     const schedule = new Schedule(1);
     const ran: number[] = [];
     schedule.after(5, () => ran.push(schedule.now));
@@ -149,7 +149,7 @@ describe("a schedule", () => {
 });
 
 describe("a machine's clock", () => {
-  test("runs at its own rate and begins anywhere", async () => {
+  test("runs at its own rate from an arbitrary starting value", async () => {
     const schedule = new Schedule(1);
     const machine = new Machine(schedule, { name: "fast", rate: 1.05 });
     const before = machine.clock;

@@ -22,15 +22,15 @@ export interface EventOwner {
 
 export interface Event {
   readonly at: number;
-  /** Orders events with equal times. */
+  /** A sequence number that breaks ties between events with equal times. */
   readonly number: number;
-  /** `undefined`: an event of the simulated world itself. */
+  /** The machine that owns the event, or `undefined` for an event of the simulated world itself. */
   readonly machine: EventOwner | undefined;
   readonly generation: number;
   readonly kind: EventKind;
   /** What the input came through, such as a connection; `undefined` for timers, disks and the process itself. */
   readonly source: object | undefined;
-  /** `undefined`: the event was cancelled. */
+  /** The event's callback, or `undefined` if the event was cancelled. */
   run: (() => void) | undefined;
 }
 
@@ -38,7 +38,7 @@ function isBefore(a: Event, b: Event): boolean {
   return a.at < b.at || (a.at === b.at && a.number < b.number);
 }
 
-/** Events between two turns of Node's own event loop, which reports unhandled rejections. */
+/** The number of events between two turns of Node's own event loop, which reports unhandled rejections. */
 const eventsPerTurn = 64;
 
 /** A generation that no machine ever has. */
@@ -58,7 +58,7 @@ export class Schedule {
   hash = 0x811c9dc5;
   /** Receives readable trace lines, if requested. */
   readonly #trace: ((line: string) => void) | undefined;
-  /** A binary heap. */
+  /** The pending events, as a binary heap. */
   readonly #events: Event[] = [];
   #scheduled = 0;
   #broken: unknown;
@@ -129,7 +129,10 @@ export class Schedule {
     });
   }
 
-  /** Like `run`, for simulated code that uses no promises: many times faster. */
+  /**
+   * Runs events synchronously until `end`. It is many times faster than `run`, but only for simulated code without
+   * promises.
+   */
   runNow(end: number): void {
     for (let event = this.#next(end); event !== undefined; event = this.#next(end)) {
       this.#take(event);

@@ -1,6 +1,7 @@
 /**
  * A replica's database file on a simulated disk. The production store runs unchanged: only its threads
- * (modules/store-threads.ts) and the functions that lock the directory and set damaged files aside (modules/replica-disk.ts) are replaced.
+ * (modules/store-threads.ts) and the functions that lock the directory and quarantine damaged files
+ * (modules/replica-disk.ts) are replaced.
  *
  * The file outlives its process. Its durable rows are in a memory store, which only the writer's thread changes.
  */
@@ -23,9 +24,9 @@ export class StoreFile {
   rows = new MemoryStore();
   /** The replica that created the file; `undefined` if there is none. */
   owner: Identity | undefined;
-  /** Why nobody can read the file, so that the next start must set it aside. */
+  /** Why the file is unreadable, if it is. The next start must then quarantine it. */
   damage: string | undefined;
-  /** The last damaged file that was set aside, until its replacement is refilled. */
+  /** The last damaged file that was quarantined, until its replacement is refilled. */
   refilling: SetAside | undefined;
   /** The disk has no space for the store. */
   full = false;
@@ -64,7 +65,7 @@ export class StoreFile {
     this.refilling = undefined;
   }
 
-  /** The process has ended. */
+  /** Called when the process that had the file open has ended. */
   release(): void {
     this.endTransaction();
     this.endTransaction = () => {};

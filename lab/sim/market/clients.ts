@@ -18,9 +18,9 @@ const openWritesMax = 200;
 const quotedChance = 0.2;
 
 export interface ClientEvents {
-  /** The market has carried out or refused a request. */
+  /** Called when the market has carried out or refused a request. */
   answered(operation: Operation): void;
-  /** A client sends so many orders in one request to the front-end on this port. */
+  /** Called when a client sends a request with `orders` orders to the front-end on this port. */
   sent(port: number, orders: number): void;
 }
 
@@ -39,7 +39,7 @@ export class Clients {
   /** Ports of the front-ends. */
   readonly ports: readonly number[];
   readonly items = new KnownItems();
-  /** Ordered by end time. */
+  /** The recorded operations, ordered by end time. */
   readonly history: Operation[] = [];
   /** When orders were answered, in virtual milliseconds. */
   readonly answeredAt: number[] = [];
@@ -55,7 +55,7 @@ export class Clients {
   readonly events: ClientEvents;
   #lastKey = 0;
   readonly #lastChanges = new Map<string, number>();
-  /** Clients begin nothing new. */
+  /** Once this is set, clients start no new operations. */
   isStopped = false;
   /** Sends no credentials, unless a feature replaces it. */
   sender: Sender = (port, request, timeoutMs) => this.http.request(port, request, timeoutMs);
@@ -75,7 +75,7 @@ export class Clients {
     return `key-${++this.#lastKey}`;
   }
 
-  /** Acts about every so many milliseconds, until the clients are stopped. */
+  /** Calls `act` about every `everyMs` milliseconds, until the clients are stopped. */
   repeat(everyMs: number, act: () => void): void {
     const { schedule, http } = this;
     schedule.runOn(http.machine, schedule.random() * 2 * everyMs, "timer", () => {
@@ -137,7 +137,7 @@ export class Clients {
       this.#lastChanges.set(name, Math.max(position, this.#lastChanges.get(name) ?? 0));
   }
 
-  /** The market carried out or refused a request. */
+  /** Called when the market carried out or refused a request. */
   answered(operation: Operation): void {
     this.events.answered(operation);
     if (!placesOrder(operation)) return;

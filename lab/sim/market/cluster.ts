@@ -41,7 +41,7 @@ export interface ClusterEvents extends Pick<ProcessEvents, "died" | "emitted"> {
 interface ClusterKind {
   /** Whether an external engine keeps the log. */
   readonly hasEngine: boolean;
-  /** Items for other clients than the shoppers. */
+  /** Extra items for the features' own clients, which the shoppers do not trade. */
   readonly otherItems: readonly ItemDefinition[];
   readonly locations: readonly LocationDefinition[];
   /** Added to the configuration of every front-end. */
@@ -88,7 +88,7 @@ export class SimCluster implements SimulatedSystem {
   readonly coverage: Coverage;
   /** The market with the items that the shoppers trade. */
   readonly definition: MarketDefinition;
-  /** The same with all of its items. */
+  /** The market with all of its items, including `otherItems`. */
   readonly wholeDefinition: MarketDefinition;
   /** A log entry holds only one or two orders, so that a batch spans several entries and its leader may die in between. */
   readonly hasSmallEntries: boolean;
@@ -105,7 +105,7 @@ export class SimCluster implements SimulatedSystem {
   readonly #invariants: Invariants;
   readonly #isolation: IsolationRules;
   readonly #highestPosition = { value: 0 };
-  /** The processes that have failed since the log was lost; `undefined`: it was not. */
+  /** The processes that have failed since the log was lost, or `undefined` if the log was not lost. */
   #failed: Set<SimProcess> | undefined;
 
   readonly hasEngine: boolean;

@@ -10,7 +10,7 @@ import type { MarketFaults } from "./market-faults.ts";
 
 type FaultKind = keyof typeof commonFaults | keyof MarketFaults["kinds"];
 
-/** Each history draws one of several values. */
+/** A group of related faults. Each field lists possible values, of which a history draws one. */
 interface Theme {
   /** Average interval between faults. */
   readonly everyMs: readonly number[];
@@ -24,7 +24,7 @@ interface Theme {
 }
 
 const themes = {
-  /** Promises that were made before data was durable. */
+  /** This theme targets acknowledgements that are sent before their data is durable. */
   durability: {
     everyMs: [800, 2_000],
     onEvent: [0, 0.05, 0.3],
@@ -32,11 +32,11 @@ const themes = {
     leader: [0, 0.5],
     all: 0.8,
   },
-  /** Frequent leader changes. */
+  /** This theme causes frequent leader changes. */
   elections: { everyMs: [150, 300, 800], onEvent: [0, 0.05, 0.2], onAnswer: [0, 0.01], leader: [0.3, 0.7] },
-  /** Replicas that have lost data. */
+  /** This theme produces replicas that have lost data. */
   losses: { everyMs: [800, 2_000], onEvent: [0, 0.05], onAnswer: [0, 0.02], leader: [0.2, 0.6] },
-  /** Processes with wrong assumptions about time. */
+  /** This theme targets processes with wrong assumptions about time. */
   time: {
     everyMs: [150, 400, 1_000],
     onEvent: [0, 0.1],
@@ -44,15 +44,15 @@ const themes = {
     leader: [0.2, 0.5],
     frontend: 0.4,
   },
-  /** Planned leadership transfers that some processes learn of late. */
+  /** This theme causes planned leadership transfers that some processes learn of late. */
   transfers: { everyMs: [1_500, 3_000], leader: [0.3], frontend: 0.6 },
-  /** Replicas that were down so long that the other logs do not reach back. */
+  /** This theme keeps replicas down until the others have compacted the entries that they lack. */
   absence: { everyMs: [800, 2_000], leader: [0, 0.4], all: 0.5 },
-  /** Faults that take long, and that others would end too early. */
+  /** This theme has long faults, which more frequent faults would end too early. */
   lasting: { everyMs: [5_000, 10_000] },
 } as const satisfies Record<string, Theme>;
 
-/** How often each theme draws each fault, compared to its others. */
+/** The relative weight of each fault in each theme. */
 const weights: Readonly<Record<FaultKind, Partial<Record<keyof typeof themes, number>>>> = {
   kill: { durability: 1, elections: 1, losses: 1, time: 1, transfers: 1 },
   "kill several": { absence: 1 },

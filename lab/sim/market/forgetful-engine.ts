@@ -1,7 +1,7 @@
 /**
  * The end of some histories on an external engine: it loses all of its data, or is restored from a backup that lacks
- * acknowledged orders. Then an operator tries what comes to mind. The market must take no further order, and each replica
- * that ran at the time must stop with all orders in its database.
+ * acknowledged orders. Then an operator restarts replicas at random, some with an empty directory. The market must take
+ * no further order, and each replica that ran at the time must stop with all orders in its database.
  */
 import { assert } from "../../../src/lib/assert.ts";
 import { backUpEngine, restoreEngine } from "../modules/engine.ts";
@@ -18,7 +18,7 @@ export interface RecoveredHistory {
   agree(): boolean;
 }
 
-/** Longer than the outages of the simulated engine, and several takeovers. */
+/** How long the market is watched after the loss. This covers the simulated engine's outages and several changes of leader. */
 const temptedMs = 15_000;
 
 export async function loseEngineData({ cluster, clients, until, agree }: RecoveredHistory): Promise<void> {
@@ -40,7 +40,7 @@ export async function loseEngineData({ cluster, clients, until, agree }: Recover
   })();
   await until("an order is placed after the engine's backup", () => isPlaced && agree());
   const { orders = 0, position = 0 } = cluster.replicas[0]?.process.running?.status() ?? {};
-  // Only what is older than about a second is certain to be noticed by a replica that has lost its own data.
+  // A replica that has lost its own data is only sure to notice missing entries that are older than about a second.
   await until("the supervisor knows of the order", () => cluster.highestPosition >= position);
 
   schedule.trace(

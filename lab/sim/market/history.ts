@@ -53,7 +53,7 @@ const changingShare = 0.3;
  */
 const hungDisksShare = 0.06;
 const hungDisksSalt = 0x68_756e67;
-/** Share of histories on an engine that end with its loss of data. Drawn separately too. */
+/** The share of histories on an external engine that end with the engine losing data. It is drawn from a separate generator. */
 const lossShare = 0.5;
 const lossSalt = 0x6c_6f7373;
 /**
@@ -63,7 +63,7 @@ const lossSalt = 0x6c_6f7373;
  */
 const answeredWithinMs = 8_000;
 const orderEveryMs = 250;
-/** Then the market has certainly started. */
+/** By this time the market has certainly started. */
 const startedAfterMs = 3_000;
 /** Share of the fault phase in which overtaken orders are the only fault, in histories that have them. */
 const calmShare = 0.3;
@@ -137,7 +137,7 @@ export class MarketHistory implements History {
     for (const participant of this.#participants) participant.start?.();
     if (faults && overtakesOrders(seed)) {
       overtakeOrders(this.#cluster, this.clients, this.#shoppers, () => schedule.now >= ms);
-      // Most faults end the leases, without which nothing is claimed.
+      // Faults begin later here: most of them end the leases, and a front-end without a lease claims no items.
       await schedule.run(schedule.now + ms * calmShare);
     }
     if (faults) {
@@ -155,7 +155,7 @@ export class MarketHistory implements History {
           this.#membershipChanger.start();
       }
     }
-    // The start alone may have taken longer.
+    // Startup alone may have taken longer than the planned fault phase.
     await schedule.run(Math.max(ms, schedule.now));
     schedule.trace(() => "== end of the fault phase");
     this.#nemesis.end();
@@ -261,7 +261,7 @@ export class MarketHistory implements History {
   /** Each replica recomputes its hash and sums from its own rows. */
   async #compareStates(): Promise<void> {
     const digests = new Map<string, Digest & { readonly computed: unknown }>();
-    // Copied, because a replica may still be joining.
+    // The list is copied, because a replica may still be joining.
     const replicas = [...this.#cluster.replicas];
     const ask = (process: SimProcess, afterMs: number): void => {
       this.#schedule.runOn(process.machine, afterMs, "timer", () => {

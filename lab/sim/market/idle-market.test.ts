@@ -96,7 +96,7 @@ for (const fault of faults)
       const figures = `seed ${seed}: ${JSON.stringify({ awake, idle })}`;
       t.diagnostic(figures);
       assert.ok(idle.stepsBefore < awake.stepsBefore / 2, figures);
-      // Election timeouts are random, and an awake follower's began with the last heartbeat.
+      // Election timeouts are random, and an awake follower's timeout began with the last heartbeat.
       assert.ok(idle.orderMs < awake.orderMs + 200, figures);
     }
   });

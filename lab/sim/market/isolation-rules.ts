@@ -7,15 +7,15 @@
 import type { Network } from "../machines/network.ts";
 import type { OrderReplica } from "./order-replica.ts";
 
-/** Allowed time, after the last message in flight has arrived. */
+/** The time within which an isolated leader must step down, counted from the arrival of the last message in flight. */
 const stepsDownMs = 1_000;
 const quietMs = 500;
 
 interface Isolation {
   readonly since: number;
-  /** Changes if the replica was paused or restarted, or the network was healed. */
+  /** A marker that changes if the replica was paused or restarted, or the network was healed. */
   readonly mark: string;
-  /** The term after it became quiet; it must not change any more. */
+  /** The replica's term once no more messages reach it. The term must not change after that. */
   term: number | undefined;
 }
 
@@ -32,7 +32,7 @@ export class IsolationRules {
     this.#broken = broken;
   }
 
-  /** Call this regularly. */
+  /** Checks both invariants. It must be called regularly. */
   check(): void {
     for (const replica of this.#replicas) {
       this.#checkLeader(replica);

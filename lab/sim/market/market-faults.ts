@@ -55,14 +55,14 @@ const damage = {
 
 const machineOf = ({ machine }: { readonly machine: Machine }): Machine => machine;
 
-/** A batch of so many orders may take several log entries. */
+/** A batch of this many orders may take several log entries. */
 const manyOrders = 5;
 
 /** Time without any sign of damage until a replica is trusted again. */
 const repairedAfterMs = 3_000;
 const repairPollMs = 500;
 
-/** Something to do when a client sends at least so many orders in one request, and there is a leader. */
+/** Something to do when a client sends at least a given number of orders in one request, and there is a leader. */
 interface WhenSent {
   readonly orders: number;
   readonly act: (frontend: Machine, leader: Machine) => void;
@@ -92,7 +92,7 @@ export class MarketFaults {
     for (const act of this.#whenAnswered.splice(0)) act();
   }
 
-  /** Called when a client sends so many orders in one request to this front-end. */
+  /** Called when a client sends `orders` orders in one request to this front-end. */
   onSent(frontend: Machine, orders: number): void {
     const waiting = this.#whenSent;
     if (waiting === undefined || orders < waiting.orders) return;
@@ -115,8 +115,9 @@ export class MarketFaults {
     "stop gracefully": (nemesis, machine) => this.#stopGracefully(nemesis, machine),
 
     /**
-     * Against a leader that does not wait for its predecessor's leases. On an external engine, the silence after a crash
-     * outlasts them anyway. So the leader resigns, just after a front-end was cut off that still answers from its cache.
+     * This fault targets a leader that does not wait for its predecessor's leases. On an external engine, the silence
+     * after a crash outlasts them anyway. So the leader resigns, just after a front-end was cut off that still answers
+     * from its cache.
      */
     "resign under a lease": (nemesis) => {
       const { schedule, network, frontends, machines } = this.#cluster;
@@ -131,8 +132,8 @@ export class MarketFaults {
     },
 
     /**
-     * Against a leader that answers reads without asking the engine whether it still leads. It is isolated with a
-     * front-end, and from the engine too, so it does not hear of its successor.
+     * This fault targets a leader that answers reads without asking the engine whether it still leads. It is isolated
+     * with a front-end, and from the engine too, so it does not hear of its successor.
      */
     "cut leader from engine": (nemesis) => {
       const { schedule, network, replicas, frontends, machines } = this.#cluster;
@@ -147,7 +148,7 @@ export class MarketFaults {
     "delay and isolate": (nemesis) => {
       const { schedule, coverage, network, frontends } = this.#cluster;
       const { machine } = schedule.pick(frontends);
-      // The last lease that it was granted took long to arrive.
+      // Delay the arrival of the last lease that the front-end was granted.
       coverage.reached("a machine that was slow to reach was cut off");
       network.slow(machine, 30 + schedule.random() * 170);
       // An order must wait for that lease to expire.
@@ -168,8 +169,8 @@ export class MarketFaults {
 
     /**
      * All disks fail together, as shared storage does. A log that treats a failed sync as a slow one loses what it does
-     * not write again. The next entry usually rewrites the same sector, so the syncs of an order fail, and the power as
-     * soon as that is answered.
+     * not write again. The next entry usually rewrites the same sector, so the syncs of an order fail, and the power
+     * fails as soon as the order is answered.
      */
     "fail all syncs": (nemesis) => {
       const { coverage, replicas } = this.#cluster;
@@ -215,9 +216,9 @@ export class MarketFaults {
     },
 
     /**
-     * Against everything that relies on overlapping majorities. Some replicas are partitioned and fall behind. Of the
-     * replicas that have the missing entries, one loses data or restarts, the others go down, and the lagging replicas
-     * come back.
+     * This fault targets everything that relies on overlapping majorities. Some replicas are partitioned and fall
+     * behind. Of the replicas that have the missing entries, one loses data or restarts, the others go down, and the
+     * lagging replicas come back.
      */
     "break quorum overlap": (nemesis) => {
       const { schedule, coverage, network, replicas } = this.#cluster;
@@ -228,9 +229,9 @@ export class MarketFaults {
       network.partition(lagging.map(machineOf), replicas.map(machineOf));
       const togetherMs = schedule.pick([2, 20, 300]);
       const awayMs = schedule.pick([600, 3_000]) * (0.5 + schedule.random());
-      // The leader or another replica.
+      // The faulty replica is sometimes the leader.
       const faulty = schedule.chance(0.3) ? holding.shift() : holding.pop();
-      // What it acknowledges before it is durable then stays volatile for a while.
+      // With a slow disk, data that the replica acknowledges too early stays volatile for longer.
       if (faulty !== undefined && schedule.chance(0.5)) faulty.disk.times.slowness = 20;
       const strike = (): void => {
         const soon = (act: () => void): void => nemesis.later(schedule.random() * togetherMs, act);
@@ -246,9 +247,9 @@ export class MarketFaults {
     },
 
     /**
-     * Against everything that relies on knowing the leader or the time. The leader and a front-end are isolated
-     * together, and one or both are paused until the others have elected a new leader. After they resume they must not
-     * answer from stale state.
+     * This fault targets everything that relies on knowing the leader or the time. The leader and a front-end are
+     * isolated together, and one or both are paused until the others have elected a new leader. After they resume they
+     * must not answer from stale state.
      */
     "pause isolated leader": (nemesis) => {
       const { schedule, coverage, network, replicas, frontends, catalogs, machines } = this.#cluster;
@@ -265,8 +266,8 @@ export class MarketFaults {
     },
 
     /**
-     * Against batches that are carried out in part: the leader dies in the middle of one, and so does the front-end, which
-     * would send the rest to the next leader.
+     * This fault targets batches that are carried out in part: the leader dies in the middle of one, and so does the
+     * front-end, which would send the rest to the next leader.
      */
     "interrupt batch": (nemesis) => {
       const { schedule, coverage } = this.#cluster;
@@ -280,9 +281,9 @@ export class MarketFaults {
     },
 
     /**
-     * Against everything that relies on an answer. The replicas carry out what a front-end sends, but it hears nothing
-     * of them until after it has given up. Sometimes it still hears the leader, which does not hear the others either,
-     * and resigns.
+     * This fault targets everything that relies on an answer. The replicas carry out what a front-end sends, but it
+     * hears nothing of them until after it has given up. Sometimes it still hears the leader, which does not hear the
+     * others either, and resigns.
      */
     "lose answers": (nemesis) => {
       const { schedule, coverage, network, replicas } = this.#cluster;
@@ -301,8 +302,8 @@ export class MarketFaults {
     },
 
     /**
-     * Against replicas that copy a stale state: one replica is isolated until the others have compacted the log entries
-     * that it lacks. Then another replica loses its database, and can at first reach only the stale one.
+     * This fault targets replicas that copy a stale state: one replica is isolated until the others have compacted the
+     * log entries that it lacks. Then another replica loses its database, and can at first reach only the stale one.
      */
     "offer stale copy": (nemesis) => {
       const { schedule, coverage, network, replicas } = this.#cluster;

@@ -25,7 +25,10 @@ export class MembershipChanger {
   #change: PendingChange | undefined;
   #stopped = false;
 
-  /** `allHealthy`: whether no replica may have lost data. Together with a removal, that could be one too many. */
+  /**
+   * `allHealthy` returns true if no replica may have lost data. A data loss together with a removal could break the
+   * majority.
+   */
   constructor(cluster: SimCluster, allHealthy: () => boolean) {
     this.#cluster = cluster;
     this.#allHealthy = allHealthy;

@@ -49,7 +49,7 @@ export interface OrderRequestLine extends OrderedLine {
 export interface OrderRequest {
   readonly side: "buy" | "sell";
   readonly lines: readonly OrderRequestLine[];
-  /** Sent in the short form, which allows one line and no ids. */
+  /** Whether the order is sent in the short form, which allows one line and no ids. */
   readonly short: boolean;
   readonly reference?: string;
 }
@@ -70,7 +70,7 @@ export function oneItem(item: string, side: OrderRequest["side"], quantity: numb
   return { side, lines: [{ item, quantity }], short: true };
 }
 
-/** Half of the time the first item, so that it is contended. */
+/** Picks the first item half of the time, so that it is contended. */
 export function pickItem(schedule: Schedule, { all }: KnownItems): KnownItem {
   return schedule.chance(0.5) ? present(all[0], "an item") : schedule.pick(all);
 }

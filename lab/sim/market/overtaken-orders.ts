@@ -1,7 +1,7 @@
 /**
- * Against reads that ignore claims (docs/design/caches.md). A front-end takes an order, and hears the leader late, but not
- * so late that it loses its lease. A client sees the order's effect at another front-end, and at once asks the first.
- * This hardly ever occurs by chance.
+ * This scenario targets reads that ignore claims (docs/design/caches.md). A front-end takes an order, and hears the
+ * leader late, but not so late that it loses its lease. A client sees the order's effect at another front-end, and at
+ * once asks the first. This hardly ever occurs by chance.
  */
 import type { Clients } from "./clients.ts";
 import type { SimCluster } from "./cluster.ts";
@@ -10,10 +10,10 @@ import { readItem, readList, readOrder } from "./reads.ts";
 import type { Shoppers } from "./shoppers.ts";
 
 const everyMs = 200;
-/** Less than a front-end may take for an acknowledgement. */
+/** The added delay. It is shorter than the time that a front-end has to acknowledge an invalidation. */
 const lagMs = 80;
 
-/** Whether the history of this seed has such orders. */
+/** Whether the history of this seed has overtaken orders. */
 export const overtakesOrders = (seed: number): boolean => seed % 3 === 0;
 
 export function overtakeOrders(

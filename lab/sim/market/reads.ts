@@ -16,7 +16,7 @@ const byIdChance = 0.2;
 const bySkuChance = 0.2;
 const byPartChance = 0.5;
 
-/** `undefined`: there was no answer. Reads without an answer are not recorded. */
+/** Sends a GET request. Resolves to `undefined` if there was no answer; such reads are not recorded. */
 export async function get(clients: Clients, port: number, url: string): Promise<Reply | undefined> {
   const outcome = await clients.request(port, { method: "GET", url });
   if (outcome.kind !== "reply") clients.coverage.reached("a read was not answered");

@@ -16,7 +16,7 @@ import type { Write } from "./writes.ts";
 export interface WriteOptions {
   readonly client: number;
   readonly write: Write;
-  /** `undefined`: the front-end assigns a key, which is known after its answer. */
+  /** The idempotency key. If it is `undefined`, the front-end assigns a key and returns it in the answer. */
   readonly key: string | undefined;
   /** Never abandon the request. */
   readonly isRequired?: boolean;

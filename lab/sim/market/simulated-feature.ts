@@ -14,7 +14,7 @@ export interface Simulation<Situation extends string = string> {
   locations?(seed: number): readonly LocationDefinition[];
   /** What the operator gives to every front-end in this history: tokens, and the values of the feature's flags. */
   frontendSettings?(seed: number): object;
-  /** Other values for the newest rules in this history, for limits that it could not reach otherwise. */
+  /** Overrides values of the newest rules, so that this history can reach limits that are otherwise too high. */
   rules?(seed: number): object;
   /** Called for each history, before the processes start. */
   join(scene: Scene<Situation>): Participant;
@@ -34,26 +34,29 @@ export interface Scene<Situation extends string> {
 
 /** A request that the shoppers sometimes send instead of an order. */
 export interface ShopperAction {
-  /** One random number chooses among the actions of all features, in this order. Another order changes every history. */
+  /** One random number chooses among the actions of all features, in this order. Changing the order changes every history. */
   readonly rank: number;
   readonly chance: number;
   run(client: number): void;
 }
 
-/** A feature in one history. */
+/** A feature's hooks for one simulated history. */
 export interface Participant {
-  /** What its model needs in the header of the history. */
+  /** What the feature's model needs in the header of the history. */
   readonly header?: Partial<HistoryHeader>;
   /** Items whose stock the feature explains itself. The checkers then take their first state to be unknown. */
   readonly ownItems?: readonly string[];
-  /** The shoppers act so many times less often, so that the history costs no more with the feature's clients. */
+  /** The factor by which the shoppers act less often, to offset the processor time of the feature's clients. */
   readonly slowsShoppers?: number;
-  /** Starts its own clients. They end when `clients.isStopped`. */
+  /** Starts the feature's own clients. They end when `clients.isStopped`. */
   start?(): void;
-  /** What its clients still have to do, once the faults have ended and the others have stopped. That must end in time. */
+  /**
+   * Describes what the feature's clients still have to do after the faults and the other clients have stopped. They
+   * must finish in time.
+   */
   unfinished?(): string | undefined;
   readonly actions?: readonly ShopperAction[];
-  /** The market has carried out or refused a request of any client. */
+  /** Called when the market has carried out or refused a request of any client. */
   answered?(operation: Operation): void;
   /**
    * Each acknowledged order is offered to the features, the last one first, until one returns `true`. Only that feature
@@ -64,6 +67,6 @@ export interface Participant {
   problem?(rows: ReplicaRows): string | undefined;
   /** What is wrong with a replica's rows at the end, when all requests are answered and the replicas agree. */
   finalProblem?(rows: ReplicaRows): string | undefined;
-  /** At the end, reads what the checkers need to know of its state. */
+  /** At the end, reads what the checkers need to know of the feature's state. */
   readEverything?(): Promise<void>;
 }

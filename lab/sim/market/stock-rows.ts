@@ -9,7 +9,7 @@ export interface Units {
   readonly id: number;
   readonly location: string;
   readonly quantity: number;
-  /** They are of an item without a stock of its own. */
+  /** Whether the units belong to an item without a stock of its own. */
   readonly isUnstocked?: boolean;
 }
 
@@ -46,7 +46,10 @@ export type Place = Record<Counter, number> & {
   readonly name: string;
 };
 
-/** The item at each location, with a name for messages. `default` has what the others that sell leave of its sums. */
+/**
+ * The item at each location, with a name for messages. The location `default` has the item's totals minus those of the
+ * other selling locations.
+ */
 export function placesOf({ id, name, places = [], ...sums }: ItemRow): readonly Place[] {
   const rest = (counter: Counter): number =>
     places.reduce((units, place) => units - (place.isAside ? 0 : place[counter]), sums[counter] ?? 0);
@@ -62,7 +65,7 @@ export function placesOf({ id, name, places = [], ...sums }: ItemRow): readonly 
 }
 
 interface Traded {
-  /** What customers have. What they sold to the market is negative. */
+  /** The units that customers have. Units that they sold to the market count as negative. */
   readonly kept: readonly Units[];
   /** What each return gave back, and where it was sent; nowhere, if it was written off. */
   readonly returned: readonly { readonly units: Units; readonly to: string | undefined }[];

@@ -16,7 +16,7 @@ export interface Write {
   readonly others: readonly ClientRequest[];
   /** Reads the history's fields from the data of an answer with status 200. */
   readonly told: (data: unknown) => Pick<Operation, "number" | "value" | "lines" | "hold" | "linked">;
-  /** The same from the error of a refusal, if its reason and its item do not say enough. */
+  /** Reads the history's fields from the error of a refusal, if its reason and item do not say enough. */
   readonly refused?: (error: unknown) => Pick<Operation, "linked">;
 }
 

@@ -3,7 +3,10 @@ import type { Command } from "../../../src/app/schema.ts";
 import { applyBatch as applyUnwatched } from "../../../src/market/core/apply.ts";
 import type { Item } from "../../../src/market/state/market.ts";
 
-/** Called each time that a replica has applied an entry. `position`: that of its first command. The others are the market's. */
+/**
+ * Called each time that a replica has applied an entry. `position` is that of the entry's first command. The remaining
+ * arguments come from the market's state.
+ */
 type Watcher = (commands: readonly Command[], position: number, time: number, items: readonly Item[]) => void;
 
 let watcher: Watcher | undefined;

@@ -8,12 +8,12 @@ import type { Event, Schedule } from "../machines/schedule.ts";
 
 let schedule: Schedule | undefined;
 
-/** Only one world is active at a time. */
+/** Activates a simulated world. Only one world is active at a time. */
 export function enterWorld(entered: Schedule | undefined): void {
   schedule = entered;
 }
 
-/** False while production modules are being loaded. */
+/** Whether a simulated world is active. None is while production modules are being loaded. */
 export function hasWorld(): boolean {
   return schedule !== undefined;
 }

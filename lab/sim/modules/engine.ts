@@ -1,7 +1,8 @@
 /**
- * Replaces the connection to an external engine (src/replication/external/open-engine.ts). All processes of a world share one engine in
- * memory. It is linearizable, as the real ones are. Their network is not kind: requests and answers are late or lost, a
- * write may arrive again long after its sender gave up, and a machine may not reach the engine for seconds.
+ * Replaces the connection to an external engine (src/replication/external/open-engine.ts). All processes of a world
+ * share one engine in memory. It is linearizable, as the real ones are. The network to it is unreliable: requests and
+ * answers are late or lost, a write may arrive again long after its sender gave up, and a machine may not reach the
+ * engine for seconds.
  */
 import type { LogIndex } from "../../../src/lib/units.ts";
 import {
@@ -21,7 +22,7 @@ const repeatChance = 0.02;
 const repeatedWithinMs = 4_000;
 const outageChance = 0.000_5;
 const outageMs = 5_000;
-/** When a request without an answer fails. */
+/** The time after which an unanswered request fails. */
 const timeoutMs = 1_000;
 
 interface Watcher {
@@ -34,7 +35,7 @@ class SharedEngine {
   record: LogRecord | undefined;
   chunks: readonly Chunk[] = [];
   readonly texts = new Map<string, string>();
-  /** How often its data was replaced. */
+  /** How often the engine's data was replaced. */
   restores = 0;
   readonly watchers = new Set<Watcher>();
   /** Until when a machine does not reach the engine. */
@@ -70,7 +71,7 @@ export function backUpEngine(): EngineBackup {
   return { record: shared.record, chunks: shared.chunks, texts: new Map(shared.texts) };
 }
 
-/** `undefined`: the engine is empty afterwards. Requests from before do not arrive any more. */
+/** Restores the engine from a backup, or empties it if `backup` is `undefined`. Requests in flight are dropped. */
 export function restoreEngine(backup: EngineBackup | undefined): void {
   const { record, chunks = [], texts = new Map() } = backup ?? {};
   Object.assign(shared, { record, chunks, texts, restores: shared.restores + 1 });

@@ -137,7 +137,7 @@ class HttpExchange {
     net.carry(this.#there, arrive, { kind: "http", request });
   }
 
-  /** The process that had the request has ended. */
+  /** Called when the process that had the request has ended. */
   ended(): void {
     if (this.#there.to.hasPower) this.#answer({ kind: "lost" });
   }
@@ -177,7 +177,7 @@ export class Server extends EventEmitter {
     this.#handler = handler;
   }
 
-  /** Like Node's `listen`. */
+  /** Registers the server on a simulated port, with the interface of Node's `listen`. */
   listen({ port }: { readonly port: number }, listening?: () => void): this {
     const machine = this.#machine;
     const taken = !this.#network.listen(port, machine, this);

@@ -125,7 +125,7 @@ describe("a simulated connection", () => {
     assert.equal(world.received, "");
   });
 
-  test("with keep-alive ends when the peer's machine has restarted", async () => {
+  test("is closed by keep-alive when the peer's machine has restarted", async () => {
     world.listen();
     world.dial();
     await world.wait(10);
@@ -140,7 +140,7 @@ describe("a simulated connection", () => {
     assert.ok(world.told.includes("client: closed"));
   });
 
-  test("that one side has closed ends for the other side when it sends", async () => {
+  test("ends for a sender whose peer has already closed it", async () => {
     world.listen();
     world.dial();
     await world.wait(10);
@@ -154,7 +154,7 @@ describe("a simulated connection", () => {
     assert.deepEqual(world.told.slice(-2), ["client: ECONNRESET", "client: closed"]);
   });
 
-  test("to a paused process is accepted by its operating system, and data waits for the process", async () => {
+  test("is accepted even if the server's process is paused, and its data waits until the process resumes", async () => {
     world.listen();
     await world.wait(10);
     world.server.pause();

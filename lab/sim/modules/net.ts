@@ -21,7 +21,7 @@ const theNetwork = (): Network => present(network, "a network that is simulated"
 /** Capacity of both kernels' socket buffers; further data waits in the process. */
 const systemBytes = 256 * 1024;
 export const frameHeaderBytes = 5;
-/** The default of libuv. */
+/** The number of TCP keep-alive probes, which is libuv's default. */
 const keepAliveProbes = 10;
 /** The cluster name of all processes in a simulated world. */
 export const simulatedCluster = "simulated";
@@ -37,7 +37,7 @@ export class Socket extends EventEmitter {
   #channel: Channel;
   #peer: Socket | undefined;
   #bytesUnderWay = 0;
-  /** Whether it carries Raft messages, which may be lost; unknown before the first write. */
+  /** Whether the socket carries Raft messages, which may be lost; unknown before the first write. */
   #raft: boolean | undefined;
   destroyed = false;
   allowHalfOpen = false;
@@ -115,7 +115,7 @@ export class Socket extends EventEmitter {
     return this;
   }
 
-  /** The process has ended. */
+  /** Called when the socket's process has ended. */
   ended(): void {
     if (this.destroyed) return;
     this.destroyed = true;

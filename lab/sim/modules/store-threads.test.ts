@@ -72,7 +72,7 @@ describe("a store on a simulated disk", () => {
     await store.close();
   }
 
-  it("has exactly the state after some entry after a crash, at least the last flushed one", async () => {
+  it("recovers from a crash to the exact state after some entry, no older than the last flush", async () => {
     let lost = 0;
     let kept = 0;
     for (let seed = 1; seed <= 25; seed++) {
@@ -102,7 +102,7 @@ describe("a store on a simulated disk", () => {
     assert.ok(lost > 20 && kept > 5, `${lost} times something was not flushed, ${kept} times more was there`);
   });
 
-  it("continues a copy of which every step that resolved is there", async () => {
+  it("resumes a state copy without losing any completed step", async () => {
     const source = openMemoryStore();
     appendRange(sampleRows(), 0, 300, [source]);
     const snapshot = await source.openSnapshot();
@@ -141,7 +141,7 @@ describe("a store on a simulated disk", () => {
     await machine.store();
   });
 
-  it("is set aside if it is damaged, and says so until it is refilled", async () => {
+  it("is quarantined if it is damaged, and reports that until it is refilled", async () => {
     await fill();
     machine.disk.store.corrupt();
     await assert.rejects(machine.open({ create: true }), (error) => error instanceof StoreDamage);
@@ -153,7 +153,7 @@ describe("a store on a simulated disk", () => {
     assert.deepEqual((await machine.open()).setAside, setAside);
   });
 
-  it("stops its process if that touches what is damaged, by a read or a transaction", async () => {
+  it("stops its process when a read or a transaction touches damaged data", async () => {
     await fill();
     const store = await machine.store();
     machine.disk.store.corrupt();
@@ -164,7 +164,7 @@ describe("a store on a simulated disk", () => {
     assert.ok((await machine.open()).setAside !== undefined);
   });
 
-  it("is empty, and nothing was set aside, if the disk was emptied", async () => {
+  it("starts empty after the disk was wiped, and quarantines nothing", async () => {
     await fill();
     machine.disk.loseEverything();
     const { store, setAside } = await machine.open();
@@ -172,7 +172,7 @@ describe("a store on a simulated disk", () => {
     assert.equal((await store.load()).state, undefined);
   });
 
-  it("is refused if it is another replica's, or has a state in a cluster that is being created", async () => {
+  it("refuses to open if it belongs to another replica, or already has state while its cluster is being created", async () => {
     await fill();
     const other = { cluster: "sample", replica: 2 };
     await assert.rejects(machine.open({ identity: other }), fails("wrong-data", /belongs to replica 1/));
@@ -180,7 +180,7 @@ describe("a store on a simulated disk", () => {
     assert.equal((await machine.store()).flushed, 50);
   });
 
-  it("stops its process, and refuses whatever waits, when a transaction fails", async () => {
+  it("stops its process and rejects pending calls when a transaction fails", async () => {
     const store = await machine.store();
     machine.disk.store.failsToWrite = true;
     appendRange(sampleRows(), 0, 2, [store]);
@@ -191,7 +191,7 @@ describe("a store on a simulated disk", () => {
     assert.equal((await machine.store()).flushed, 0);
   });
 
-  it("waits for space on a full disk, answers reads, says so, and has lost nothing", async () => {
+  it("reports a full disk and keeps answering reads, and loses nothing while it waits for space", async () => {
     const store = await machine.store();
     const model = openMemoryStore();
     const entries = sampleRows();
@@ -211,7 +211,7 @@ describe("a store on a simulated disk", () => {
     await assertSameState(store, model);
   });
 
-  it("leaves what has no place to the log when it is closed, also if that is found out only then", async () => {
+  it("can be closed on a full disk, and leaves its unwritten changes to the log", async () => {
     for (const isKnown of [true, false]) {
       machine = new StoreMachine(4);
       const store = await machine.store();
@@ -229,7 +229,7 @@ describe("a store on a simulated disk", () => {
     }
   });
 
-  it("waits for space to be created at all", async () => {
+  it("waits for space if the disk is full when it is created", async () => {
     machine.disk.store.full = true;
     const opening = machine.store();
     await machine.pass(2_000);

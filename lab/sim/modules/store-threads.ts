@@ -51,7 +51,7 @@ class SimulatedThread extends EventEmitter {
   readonly #calls: Readonly<Record<string, (...args: never[]) => unknown>>;
   /** The delay before the writer tries again on a full disk; `undefined`: this is a reader. */
   readonly #retryMs: number | undefined;
-  /** The first one is being carried out. */
+  /** The queued calls. The first one is in progress. */
   readonly #messages: (Call | "close")[] = [];
   #isFull = false;
 
@@ -225,7 +225,7 @@ function readerCalls(rows: MemoryStore): Asynchronous<Queries> {
       return answers.flatMap((answer, place) => (answer === undefined ? [] : [[place, answer] as const]));
     },
     keysAfter: (after) => {
-      // Few, so that reading them overlaps with orders.
+      // Only a few answers are read at a time, so that the reading overlaps with orders.
       const answers = rows.answersAfter(after).slice(0, 50);
       const keys = Buffer.concat(answers.flatMap(({ id }) => (id.kind === "key" ? hashToBlob(id.key) : [])));
       const last = answers.at(-1)?.position;

@@ -53,7 +53,7 @@ test("an order is doubled if it is in the logs under two numbers and a client co
   assert.deepEqual(violationsIn(orders, finalState), [], "nobody saw it");
 });
 
-test("stock is unrecorded if it was taken more often than the logs show, and a refusal is wrong if they show the order", () => {
+test("stock taken without a logged order is a violation, and so is the refusal of a logged order", () => {
   const refused: Operation = {
     client: 1,
     op: "order",

@@ -14,7 +14,7 @@ import { checkLinearizable } from "../../check/linearizable.ts";
 import { type Faulty, minimize } from "../../check/minimize.ts";
 import { timeline } from "../../check/timeline.ts";
 
-/** Each kind with its effect on clients. */
+/** Each kind of violation, with its effect on clients. */
 export const violations = {
   lost: "an order that was acknowledged is not found, or its number belongs to another order",
   doubled: "one order was applied twice, under two numbers",
@@ -27,7 +27,7 @@ export type ViolationKind = keyof typeof violations;
 
 export interface ProvenViolation {
   readonly kind: ViolationKind;
-  /** The smallest history that proves it. */
+  /** The smallest history that proves the violation. */
   readonly recording: Recording;
 }
 
@@ -45,10 +45,10 @@ export interface FinalState {
   readonly taken: ReadonlyMap<string, number>;
 }
 
-/** The quantity of an item's order number `digit`, from 0. */
+/** The quantity of an item's nth order, where n is `digit` and counts from 0. */
 export const quantityOf = (digit: number): number => 4 ** digit;
 
-/** Search limit for one item: a history that needs more is not small. */
+/** The search limit for one item. A history that exceeds it is too large to be a useful proof. */
 const configurationsMax = 50_000;
 
 function verdictOn(recording: Recording) {
@@ -97,9 +97,9 @@ export function findViolations(whole: Recording, finalState: FinalState): Proven
 
 /** The effects of one order. */
 interface Effects {
-  /** How often its units were taken from the stock. */
+  /** How often the order's units were taken from the stock. */
   readonly taken: number;
-  /** Different order numbers in the logs. */
+  /** How many different numbers the order has in the logs. */
   readonly numbers: number;
 }
 

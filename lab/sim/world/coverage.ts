@@ -20,7 +20,10 @@ export const situations = {
     "a minority's disks hung, and nothing else happened",
     "a disk was slow",
   ],
-  /** The whole system: more faults, their consequences, and what clients saw. Features declare theirs. */
+  /**
+   * Situations of the whole system: more faults, their consequences, and what clients saw. Features declare their own
+   * situations.
+   */
   market: [
     "a machine lost its power",
     "all order machines lost their power at once",
@@ -87,7 +90,7 @@ export const situations = {
     "a last known value was shown",
     "items were searched",
   ],
-  /** The log alone (test/cluster). */
+  /** Situations of the replicated log when it is simulated alone (test/cluster). */
   log: [
     "elected",
     "elected although a voter abstained",

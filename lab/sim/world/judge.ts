@@ -5,7 +5,7 @@ import type { Recording } from "../../check/history.ts";
 import { checkLinearizable } from "../../check/linearizable.ts";
 import { timeline } from "../../check/timeline.ts";
 
-/** Violations described in full. */
+/** The maximum number of violations described in full. */
 const toldMax = 3;
 
 /** Check by positions; `undefined` if the history is correct. */
@@ -18,7 +18,7 @@ export function judgeByPosition(history: Recording): string | undefined {
   return [`${verdict.violationsTotal} violations`, ...told].join("\n");
 }
 
-/** Search for a linearization, without positions; `undefined` if none is excluded, or if the search was given up. */
+/** Search for a linearization, without positions; `undefined` if one exists, or if the search was given up. */
 export function judgeBySearch(history: Recording): string | undefined {
   const { contradictions } = checkLinearizable(history);
   const told = contradictions.slice(0, toldMax).map((contradiction) => {

@@ -18,9 +18,9 @@ export const fatalErrors = new Set<unknown>();
 
 export interface ProcessEvents {
   emitted(process: SimProcess, event: ProcessEvent): void;
-  /** It called `host.fatal`, or an uncaught error ended it. */
+  /** Called when the process has called `host.fatal`, or an uncaught error has ended it. */
   died(process: SimProcess, error: unknown): void;
-  /** It cannot start from the data on its disk; only an operator can help. */
+  /** Called when the process cannot start from the data on its disk; only an operator can help. */
   refused(process: SimProcess, error: OperatingFailure): void;
   /** The highest position that any replica has reported. All simulated supervisors know it at once. */
   readonly highestPosition?: { value: number };

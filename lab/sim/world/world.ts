@@ -40,12 +40,12 @@ export interface HistoryOptions {
 /** A simulated system with its clients. */
 export interface History {
   readonly clients: {
-    /** Ordered by end time. */
+    /** The recorded operations, ordered by end time. */
     readonly history: readonly Operation[];
     /** When orders were answered, in virtual milliseconds. */
     readonly answeredAt: readonly number[];
   };
-  /** Rejects if a promise was broken. */
+  /** Runs the history. Rejects if a promise was broken. */
   live(): Promise<void>;
 }
 

@@ -14,7 +14,7 @@ interface Bought {
   readonly number: number;
   readonly customer: string;
   readonly lines: readonly Line[];
-  /** What has not been returned. */
+  /** The order's units that have not been returned. */
   readonly left: Line[];
 }
 
@@ -40,7 +40,7 @@ export class Customers {
     this.#remember(purchase, await this.#shop.write(client, { kind: "order", ...purchase }));
   }
 
-  /** The order may be appended to the log while a change of its item's uses waits there. */
+  /** Places an order that may enter the log while an edit of the item's `uses` is appended but not yet applied. */
   async #orderDuringEdit(client: number, purchase: Purchase): Promise<void> {
     const edit = drawUses(this.#shop);
     const lines = [{ item: edit.item, quantity: 1 }];
@@ -130,7 +130,7 @@ export class Customers {
       await change();
     }
     const pay = () => confirm(schedule.chance(0.8) ? known.at(-1) : schedule.pick(known));
-    // Two requests at once meet in the log before the first is applied.
+    // Two concurrent requests can both be in the log before the first is applied.
     const plan = schedule.pick([[pay], [pay], [change, pay], [change, release], []]);
     await Promise.all(plan.map((step) => step()));
     if (expiresIn <= 2) await this.#watch(client, hold);

@@ -17,7 +17,7 @@ function rowsWithFreeAtNorth(quantity: number) {
   return madeUpRows({ items: [{ ...lamp, places }] }, [], [order]);
 }
 
-test("right sums do not hide units that were booked at the wrong location", () => {
+test("units booked at the wrong location are detected even if the item's totals are correct", () => {
   assert.equal(accountingProblem(rowsWithFreeAtNorth(1)), undefined);
   assert.match(
     accountingProblem(rowsWithFreeAtNorth(4)) ?? "",
@@ -25,7 +25,7 @@ test("right sums do not hide units that were booked at the wrong location", () =
   );
 });
 
-test("right sums do not hide a location that is oversold", () => {
+test("an oversold location is detected even if the item's totals are correct", () => {
   assert.equal(oversoldProblem(rowsWithFreeAtNorth(7)), undefined);
   assert.match(oversoldProblem(rowsWithFreeAtNorth(8)) ?? "", /Lamp at default is oversold/);
 });

@@ -1,4 +1,4 @@
-/** The accounting promise for every item at every location, checked in the rows of one replica. `undefined`: all is well. */
+/** Checks in one replica's rows that every unit of every item is accounted for at every location. */
 import { itemsTable } from "../../../../src/market/tables/rows.ts";
 import type { ReplicaRows } from "../../../sim/market/replica-rows.ts";
 import { placesOf, Tally, tradedUnits } from "../../../sim/market/stock-rows.ts";
@@ -8,7 +8,7 @@ export function oversoldProblem(rows: ReplicaRows): string | undefined {
   return oversold && `${oversold.name} is oversold: there are ${oversold.quantity} of it`;
 }
 
-/** What was supplied is free, held, or with a customer. */
+/** Checks that every supplied unit is free, held, or with a customer. Returns the problem, if any. */
 export function accountingProblem(rows: ReplicaRows): string | undefined {
   const kept = new Tally();
   kept.add(tradedUnits(rows).kept);

@@ -23,7 +23,10 @@ function needsOf({ items }: Stock, item: string): readonly (readonly [string, nu
   return Object.entries({ ...(hasStock && { [item]: 1 }), ...uses });
 }
 
-/** Takes the units from the free ones. `kept`: lines to which the purchase adds. They are in none of the stock's holds. */
+/**
+ * Allocates free units to a purchase. `kept` are the existing lines that the purchase extends; no hold in `stock`
+ * contains them.
+ */
 export function allocate(stock: Stock, purchase: Purchase, kept: readonly Line[] = []): Allocation {
   const { from = sellingLocations(stock), split = true } = purchase;
   const needs = purchase.lines.flatMap(({ item, quantity }) =>

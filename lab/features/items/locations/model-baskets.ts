@@ -17,7 +17,10 @@ const shownHold = (id: string, { version, lines }: Hold, state = "active"): Link
   return { hold: id, state, version, lines };
 };
 
-/** The market may group and order equal units in several ways, so the hold keeps the lines as the answer `told` them. */
+/**
+ * The market may group and order equal units in several ways, so the hold stores the lines as the answer reported them
+ * in `told`.
+ */
 export function keepHold(stock: Stock, id: string, hold: Hold, told: LinkedAnswer): Decision {
   const holds = new Map(stock.holds).set(id, { ...hold, lines: told.lines ?? hold.lines });
   return { answers: [shownHold(id, hold)], stock: { ...stock, holds } };
@@ -79,7 +82,10 @@ export function decideOnHold(
   }
 }
 
-/** The first units of an item stay as they are. Further ones are bought as if the dropped ones were free. */
+/**
+ * Changes a hold's lines. Units that the hold keeps stay where they are. Extra units are allocated as if the dropped
+ * units were free.
+ */
 function changeLines(
   stock: Stock,
   request: RequestOf<"change-hold">,

@@ -2,7 +2,7 @@
 import type { Line, LinkedAnswer } from "../../../check/linked-history.ts";
 import { type Purchase, pair, type Stock, sum } from "./model-stock.ts";
 
-/** `kept`: lines to which the purchase adds. They are in none of the stock's holds. */
+/** `kept` are the existing lines that the purchase extends; no hold in `stock` contains them. */
 export function limitRefusals(
   stock: Stock,
   purchase: Purchase,

@@ -6,11 +6,11 @@ export type Purchase = Omit<RequestOf<"order">, "kind">;
 export interface Hold extends Omit<Purchase, "lines"> {
   readonly lines: readonly Line[];
   readonly version: number;
-  /** It cannot expire before this time. */
+  /** The hold cannot expire before this time. */
   readonly until: number;
 }
 
-/** Whoever changes a part replaces it, so states share the parts that are equal. */
+/** The model's state. It is immutable, so successive states share their unchanged parts. */
 export interface Stock {
   readonly locations: LinkedStart["locations"];
   readonly items: ReadonlyMap<
@@ -25,7 +25,7 @@ export interface Stock {
   /** The bought units, by product and customer. */
   readonly bought: Counts;
   readonly holds: ReadonlyMap<string, Hold>;
-  /** How each of the others ended. */
+  /** The final state of each hold that is no longer active. */
   readonly ended: ReadonlyMap<string, string>;
 }
 
@@ -41,7 +41,7 @@ type Amount = readonly [key: string, units: number];
 export const pair = (first: string, second: string): string => `${first}\n${second}`;
 export const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
-/** Zeros are left out. */
+/** Adds the amounts to the counts, and omits counts that become zero. */
 export function plus(counts: Counts, amounts: readonly Amount[], sign = 1): Counts {
   const result = new Map(counts);
   for (const [key, units] of amounts) {
@@ -84,7 +84,7 @@ export const takenBy = (lines: readonly Line[], target?: string): readonly Amoun
     ),
   );
 
-/** Where the line's units of an item are. Those of an item without a stock count at `default`. */
+/** The location of each of the line's units of an item. If the item has no stock of its own, the location is `default`. */
 export function unitsOf(line: Line, item: string): readonly string[] {
   if (Object.hasOwn(line.takes, item)) return line.takes[item] ?? [];
   return line.item === item ? Array.from({ length: line.quantity }, () => "default") : [];

@@ -138,7 +138,10 @@ function decide(stock: Stock, request: LinkedRequest, { start, told, maxQuantity
 
 type Factors = readonly (readonly [name: string, factor: number])[];
 
-/** Changes each item at each location by the product of their factors: all of them, or none. */
+/**
+ * Changes the stock of each item at each location by the item's factor times the location's. Either all changes apply
+ * or none.
+ */
 function adjust(stock: Stock, items: Factors, locations: Factors, maxQuantity: number): Decision {
   const selling = sum(locations.map(([at, factor]) => (sellingLocations(stock).includes(at) ? factor : 0)));
   const refusals = items.flatMap(([name, units]): LinkedAnswer[] => {
@@ -157,7 +160,7 @@ function adjust(stock: Stock, items: Factors, locations: Factors, maxQuantity: n
   return done({ ...stock, free: plus(stock.free, changes) });
 }
 
-/** An item that uses nothing has a stock of its own from then on. */
+/** Edits an item. If it no longer uses other items, it gets a stock of its own. */
 function edit(stock: Stock, { kind: _, ...change }: RequestOf<"edit">): Decision {
   const before = stock.items.get(change.item);
   if (before === undefined) return { answers: [{ reason: "item-not-found" }] };

@@ -18,7 +18,7 @@ import { sum } from "./model-stock.ts";
 export type Read = RequestOf<"read" | "read-product" | "read-hold" | "read-holds">;
 export type LinkedWrite = Exclude<LinkedRequest, Read>;
 
-/** What a request about an order or a hold needs besides. `line`: the index of the line that is returned. */
+/** The extra data for a request about an existing order or hold. `line` is the index of the line that is returned. */
 export interface Subject {
   readonly number?: number | undefined;
   readonly lines?: readonly Line[];
@@ -172,7 +172,7 @@ function refusalOf(error: unknown): LinkedAnswer {
 const withoutPrices = (lines: RequestOf<"order">["lines"] = []): RequestOf<"order">["lines"] =>
   lines.map(({ item, quantity }) => ({ item, quantity }));
 
-/** Orders and cancellations are also recorded as such, for the rules of order numbers. */
+/** Orders and cancellations are also recorded as plain operations, so that their order numbers are checked. */
 function askedOf(change: LinkedWrite, { number = -1, lines }: Subject): Write["asked"] {
   if (change.kind === "order") return { op: "order", side: "buy", lines: change.lines };
   if (change.kind === "confirm")
@@ -207,7 +207,7 @@ export async function writeLinked(
   }
 }
 
-/** `undefined`: there was no answer. */
+/** Sends a read. Resolves to `undefined` if there was no answer. */
 export async function readLinked(
   clients: Clients,
   client: number,

@@ -39,9 +39,12 @@ const derivedReads: readonly Read[] = [
   { kind: "read-product", product: "Concert" },
 ];
 
-/** The lowest maximum stock of a simulated market. A transfer beyond it is malformed, not refused. */
+/**
+ * The lowest maximum stock of a simulated market. A larger transfer would be rejected as malformed before it reached
+ * the log.
+ */
 const damagedMax = 40;
-/** These clients have numbers of their own. */
+/** Clients of linked items are numbered from here, apart from other clients. */
 const firstClient = 4_000_000;
 
 export class Shop {
@@ -70,7 +73,10 @@ export class Shop {
     }
   }
 
-  /** Reads something before and after, so that a cache has it and must drop it. `undefined`: the clients have stopped. */
+  /**
+   * Sends a write between two reads, so that a cache must invalidate its entry. Resolves to `undefined` if the clients
+   * have stopped.
+   */
   async write(client: number, change: LinkedWrite, subject?: Subject): Promise<Operation | undefined> {
     const { clients } = this;
     if (clients.isStopped) return undefined;
@@ -111,7 +117,7 @@ export class Shop {
     });
   }
 
-  /** A location for at most so many units of one item. */
+  /** Chooses a location to receive up to `units` units of one item. */
   target(units: number): string {
     const { schedule } = this.clients;
     if (this.#damaged + units >= damagedMax || schedule.chance(0.8)) return schedule.pick(this.selling);

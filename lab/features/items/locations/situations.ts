@@ -1,4 +1,4 @@
-/** What a run of many histories must reach with linked items. */
+/** The situations with linked items that a run of many simulated histories must cover. */
 import type { Line, LinkedAnswer, LinkedRequest } from "../../../check/linked-history.ts";
 
 type Answer = LinkedAnswer & { readonly isHit?: boolean };
