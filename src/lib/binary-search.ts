@@ -1,6 +1,6 @@
 /**
- * The first integer in [from, to) for which `isLater` is true; `to` if there is none. It must be true for all integers
- * after that one.
+ * The first integer in [from, to) for which `isLater` is true; `to` if there is none. `isLater` must also be true for
+ * all integers after that one.
  */
 export function firstWhere(from: number, to: number, isLater: (index: number) => boolean): number {
   let [low, high] = [from, to];

@@ -100,7 +100,7 @@ test("a length can be filled in afterwards", () => {
   assert.deepEqual([reader.u8(), reader.u32(), reader.string()], [9, 0xfedc_ba98, "behind it"]);
 });
 
-test("a part of another writer is appended, short or long", () => {
+test("a writer appends a short or long byte range of another writer", () => {
   const content = fc.uint8Array({ maxLength: 300, size: "max" });
   fc.assert(
     fc.property(content, fc.nat(), fc.nat(), (bytes, a, b) => {

@@ -86,7 +86,7 @@ export class ByteWriter {
     this.#length += 4;
   }
 
-  /** A non-negative safe integer, 1 to 8 bytes. */
+  /** Appends a non-negative safe integer as 1 to 8 bytes. */
   varint(value: number): void {
     // Most values take one byte. This method is small enough for V8 to inline it.
     if (value < 0x80 && this.#length < this.#bytes.length) this.#bytes[this.#length++] = value;
@@ -119,14 +119,14 @@ export class ByteWriter {
     this.#length = at + 1;
   }
 
-  /** Bytes without a length prefix: the reader must know their length. */
+  /** Appends bytes without a length prefix: the reader must know their length. */
   raw(bytes: Uint8Array): void {
     this.#reserve(bytes.length);
     this.#bytes.set(bytes, this.#length);
     this.#length += bytes.length;
   }
 
-  /** The bytes of another writer from the offset `from` up to `to`, without a length prefix. */
+  /** Appends the bytes of another writer from the offset `from` up to `to`, without a length prefix. */
   part(other: ByteWriter, from: number, to: number): void {
     const source = other.#bytes;
     if (to - from > loopedBytesMax) return this.raw(source.subarray(from, to));

@@ -63,7 +63,7 @@ for (const [what, codec, value, bytes] of [
   ["a record without its extension", insured, { grams: 5, size: "small", balance: 3 }, [0, 5, 3]],
   ["an extended record", insured, { grams: 5, size: "small", balance: 3, worth: 9 }, [0, 0, 1, 9, 0, 5, 3]],
 ] as [string, Codec<unknown>, unknown, number[]][]) {
-  test(`${what} has one encoding`, () => {
+  test(`${what} is encoded to the expected bytes and decoded again`, () => {
     assert.deepEqual(encode(codec, value), bytes);
     assert.deepEqual(codec.read(new ByteReader(Uint8Array.from(bytes))), value);
   });
@@ -86,7 +86,7 @@ for (const [what, codec, bytes] of [
   });
 }
 
-test("flags and codes that would be lost or confused are refused when they are described", () => {
+test("declaring a codec with conflicting or unusable flags or codes throws", () => {
   const number = varint();
   assert.throws(() => record("x", { a: optional(65_536, number) }), /a has a flag above 32768/);
   assert.throws(() => record("x", { a: optional(128, number), b: optional(256, number) }), /128 to be free/);

@@ -69,7 +69,7 @@ export const bytes: Codec<Uint8Array> = {
 
 const typeOf = (value: unknown): "boolean" | "text" => (typeof value === "boolean" ? "boolean" : "text");
 
-/** One of these values, as its index in a byte. */
+/** Encodes one of the given values as its index in the list, in one byte. */
 export function choice<const T extends string | boolean>(values: readonly T[]): Codec<T> {
   return {
     type: typeOf(values[0]),
@@ -171,7 +171,7 @@ export function added<T>(codec: Codec<T>): OptionalCodec<T> {
   };
 }
 
-/** Values up to the end of a message. */
+/** A list without a length prefix, which extends to the end of the message. */
 export function untilEnd<T>(codec: Codec<T>): Codec<readonly T[]> {
   return {
     write(writer, values) {
@@ -200,7 +200,8 @@ export function list<T>(
     },
     read(reader) {
       const count = length.read(reader);
-      // Starts with an element where there must be one: an array that grows from nothing reserves much more space.
+      // A list that cannot be empty starts as a one-element array, because V8 reserves much more space when an empty
+      // array grows.
       const values = low === 0 ? [] : [codec.read(reader)];
       while (values.length < count) values.push(codec.read(reader));
       return values;
@@ -209,8 +210,8 @@ export function list<T>(
 }
 
 /**
- * A list of 1 to `high` values that have gained fields after a release. If all are plain, it has the bytes of a list of
- * `plain`. Otherwise a 0 comes first, which no such list begins with.
+ * A list of 1 to `high` values whose type gained fields after a release. If no value uses the new fields, the list is
+ * encoded as before, with the codec `plain`. Otherwise it begins with a 0, which the old encoding never does.
  */
 export function extendedList<T>(
   plain: Codec<NoInfer<T>>,
@@ -247,7 +248,7 @@ export function nullable<T>(codec: Codec<T>): Codec<T | null> {
 /** The codecs of a record's fields, in encoding order. */
 export type AnyFields = Readonly<Record<string, Codec<unknown> & { readonly isOptional?: true }>>;
 
-/** Shows an intersection as one object. */
+/** Flattens an intersection type into a single object type. */
 export type Flat<T> = { [Name in keyof T]: T[Name] };
 
 type IsOptional = { readonly isOptional: true };
@@ -328,7 +329,7 @@ export function record<F extends AnyFields>(what: string, fields: F): Codec<Reco
   for (const [i, { flags = 0, isOptional }] of codecs.entries()) {
     const name = names[i];
     const [codec, value, field] = [`codec${i}`, `value.${name}`, `field${i}`];
-    // An optional codec without flags writes something for an absent value, too.
+    // An optional field without a flag is encoded even if its value is absent.
     const hasFlag = isOptional && flags !== 0;
     const present = hasFlag ? `${value} !== undefined && ` : "";
     if (flags !== 0) flagsOf.push(`(${present}${codec}.flagsOf(${value}))`);
@@ -337,7 +338,7 @@ export function record<F extends AnyFields>(what: string, fields: F): Codec<Reco
       `const ${field} = ${hasFlag ? `(flags & ${flags}) === 0 ? undefined :` : ""} ${codec}.read(reader, flags);`,
     );
     if (hasFlag) optional.push(`if (${field} !== undefined) ${value} = ${field};`);
-    // Stays between the others, because the store writes refusals as JSON.
+    // This field keeps its place in the order of properties, because the store writes refusals as JSON.
     else if (isOptional) required.push(`...(${field} !== undefined && { ${name}: ${field} })`);
     else required.push(`${name}: ${field}`);
   }
@@ -360,8 +361,8 @@ export function record<F extends AnyFields>(what: string, fields: F): Codec<Reco
 }
 
 /**
- * Adds optional fields to a released record that has no free flag. A value that has any of them begins with `zeros` zero
- * bytes, with which no encoding of `base` may begin. Other values keep their bytes.
+ * Adds optional fields to a released record that has no free flag. A value that has any of them begins with `zeros`
+ * zero bytes, with which no encoding of `base` may begin. The encoding of other values does not change.
  */
 export function extendedRecord<T extends object, F extends Readonly<Record<string, OptionalCodec<unknown>>>>(
   base: Codec<T>,
@@ -421,19 +422,19 @@ export function variants<T>(
   );
 }
 
-/** One of the types that a `union` tells apart by their names. */
+/** One variant of a tagged `union`. */
 export interface Member<T> {
   readonly name: string;
   /** The first byte of the member's encoding. */
   readonly code: number;
   readonly codec: Codec<T>;
-  /** A second form with a first byte of its own, for the values to which it applies. */
+  /** An alternative encoding with its own first byte, which some of the member's values use. */
   readonly other?: { readonly code: number; readonly codec: Codec<T>; applies(value: T): boolean };
 }
 
 /**
- * Like `record`, but generates its code at the first use. Unions have hundreds of members, of which most threads use few, and
- * generating all would take a sixth of each start.
+ * Creates a `record` codec whose code is generated on first use. Unions have hundreds of members, of which most threads
+ * use few, and generating all would take a sixth of each start.
  */
 function lazyRecord<F extends AnyFields>(what: string, fields: F): Codec<RecordOf<F>> {
   flagsUsedBy(what, fields);
@@ -442,8 +443,8 @@ function lazyRecord<F extends AnyFields>(what: string, fields: F): Codec<RecordO
     generated ??= Object.assign(codec, record(what, fields));
     return generated;
   };
-  // With `fields` last, this object would share its hidden class with all records. Replacing its methods would then stop V8
-  // from treating theirs as constants.
+  // If `fields` came last, this object would share its hidden class with all record codecs. Replacing its methods would
+  // then stop V8 from treating the methods of those codecs as constants.
   const codec: Codec<RecordOf<F>> = {
     fields,
     write: (writer, value) => load().write(writer, value),
@@ -452,7 +453,7 @@ function lazyRecord<F extends AnyFields>(what: string, fields: F): Codec<RecordO
   return codec;
 }
 
-/** An object whose field `tag` is `name`. */
+/** Declares a member of a union: an object whose field `tag` has the value `name`. */
 export function member<const Tag extends string, const Name extends string, F extends AnyFields>(
   tag: Tag,
   name: Name,
@@ -462,7 +463,7 @@ export function member<const Tag extends string, const Name extends string, F ex
   return { name, code, codec: lazyRecord(name, { [tag]: constant(name), ...fields }) as Codec<never> };
 }
 
-/** The type of a member, or of several. */
+/** The value type of one or more members of a union. */
 export type ValueOf<M> = M extends { readonly codec: Codec<infer T> } ? T : never;
 
 /** A tagged union, encoded as the member's code and then its value. The same member may be listed twice. */
@@ -493,8 +494,8 @@ export function union<M extends Member<unknown>>(
 }
 
 /**
- * Adds optional fields to a member that has no flag left, or no flags at all. A value that has any of them gets the first
- * byte `code`, and they follow as a record of their own. Other values keep their bytes.
+ * Adds optional fields to a member that has no flag left, or no flags at all. A value that has any of them gets the
+ * first byte `code`, and the new fields follow as a separate record. The encoding of other values does not change.
  */
 export function later<T extends object, F extends Readonly<Record<string, OptionalCodec<unknown>>>>(
   base: Member<T>,

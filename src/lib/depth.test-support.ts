@@ -1,6 +1,6 @@
 /**
- * How much the tests try: `quick` under `npm test`, `standard` under `npm run test:all` and `node --test`, and `full` under
- * `npm run prove`. scripts/test.ts says so in `BAZAAR_TEST_DEPTH`.
+ * How thorough the tests are: `quick` under `npm test`, `standard` under `npm run test:all` and `node --test`, and
+ * `full` under `npm run prove`. scripts/test.ts passes the depth in `BAZAAR_TEST_DEPTH`.
  */
 import { type TestContext, test } from "node:test";
 
@@ -14,10 +14,10 @@ export function byDepth<Size>(quick: Size, standard: Size, full: Size = standard
   return depth === "full" ? full : standard;
 }
 
-/** Like `test`, for one that is costly and has no small form. `npm test` leaves it out. */
+/** Declares a costly test that cannot be scaled down. `npm test` leaves it out. */
 export const longTest: (name: string, body: (t: TestContext) => void | Promise<void>) => unknown = isQuick
   ? () => {}
   : test;
 
-/** Like `test`, for a costly variant of a behaviour that another test covers. Only `npm run prove` runs it. */
+/** Declares a costly variant of a test whose behaviour is covered elsewhere. Only `npm run prove` runs it. */
 export const fullTest: typeof longTest = depth === "full" ? test : () => {};

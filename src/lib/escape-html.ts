@@ -1,4 +1,4 @@
-/** Text from outside, such as the names of items, in HTML and SVG: it is shown as it is, and never read as markup. */
+/** Escapes untrusted text, such as item names, so that HTML and SVG never interpret it as markup. */
 const entities: Readonly<Record<string, string>> = {
   "&": "&amp;",
   "<": "&lt;",

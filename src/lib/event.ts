@@ -1,6 +1,6 @@
 /**
- * The description of a kind of event, which `watch` shows and the supervisor logs. The fields of the event are those that
- * its text takes. Texts are for readers who see a replicated system at work for the first time.
+ * The description of a kind of event, which `watch` shows and the supervisor logs. The event's fields are inferred from
+ * the parameter of its `text` function. Texts are for readers who see a replicated system at work for the first time.
  */
 
 type Tone = "good" | "bad" | "notable" | "quiet";
@@ -19,7 +19,7 @@ export interface EventKind<Fields = never> {
 
 export type EventKinds = Readonly<Record<string, EventKind>>;
 
-/** The events of these kinds. */
+/** The union of the event types that `Kinds` describes. */
 export type EventOf<Kinds extends EventKinds> = {
   [Kind in keyof Kinds]: { readonly kind: Kind } & Readonly<Parameters<Kinds[Kind]["text"]>[0]>;
 }[keyof Kinds];

@@ -8,7 +8,7 @@ function write(writer: ByteWriter, hash: Hash128): void {
   for (const word of hash) writer.u32(word);
 }
 
-test("it is MurmurHash3 x86_128, by the verification value of its author's test suite", () => {
+test("hash128 matches SMHasher's verification value for MurmurHash3 x86_128", () => {
   // SMHasher hashes the keys of 0 to 255 bytes 0, 1, 2… under the seeds 256 to 1, and then all their hashes.
   const key = Uint8Array.from({ length: 256 }, (_, i) => i);
   const hashes = new ByteWriter();

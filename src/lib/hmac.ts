@@ -9,10 +9,10 @@ const digestBytes = 32;
 /** A longer text gets a buffer of its own. */
 const textBytesMax = 1_024;
 
-/** The default encoding is `hex`. */
+/** Computes the HMAC of a text. The default encoding of the result is `hex`. */
 export type Hmac = (text: string, encoding?: "hex" | "base64url") => string;
 
-/** Prepares a key for many texts. Texts, and a key that is one, are taken as UTF-8. */
+/** Returns a function that computes HMACs with this key. Strings, including the key, are encoded as UTF-8. */
 export function hmacWith(key: string | Buffer): Hmac {
   const bytes = Buffer.byteLength(key) > blockBytes ? hash("sha256", key, "buffer") : Buffer.from(key);
   const inner = Buffer.alloc(blockBytes + textBytesMax, 0x36);
@@ -31,7 +31,7 @@ export function hmacWith(key: string | Buffer): Hmac {
   };
 }
 
-/** Compares in a time that does not depend on where the texts differ. */
+/** Compares two signatures in constant time. */
 export function isSameSignature(given: string, expected: string): boolean {
   const [a, b] = [Buffer.from(given), Buffer.from(expected)];
   return a.length === b.length && timingSafeEqual(a, b);

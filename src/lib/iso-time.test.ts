@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseIsoTime } from "./iso-time.ts";
 
-test("a time is read as people, databases and shops write it", () => {
+test("ISO 8601 times are parsed in the variants that people, databases and shops write", () => {
   for (const text of [
     "2027-03-01T08:00:00.000Z",
     "2027-03-01t08:00z",
@@ -15,11 +15,11 @@ test("a time is read as people, databases and shops write it", () => {
     assert.equal(parseIsoTime(text), Date.UTC(2027, 2, 1, 8), text);
 });
 
-test("a time without an offset, or one that no calendar has, is refused", () => {
+test("a time without a UTC offset or with an impossible date is refused", () => {
   for (const text of [
     "2027-03-01",
     "2027-03-01 09:00:00",
-    // What is left of `+0100` in a query string that does not escape the plus.
+    // This is how `+0100` arrives in a query string that does not escape the plus.
     "2027-03-01 09:00:00 0100",
     "2027-03-01 09:00:00+010",
     "2027-03-01 09:00:00+0160",

@@ -3,7 +3,7 @@
 /** A day, a time of day and an offset. Databases and shops print a space for the `T`, and `+0100` or `+01`. */
 const pattern = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?) ?(?:Z|([+-]\d\d)(?::?(\d\d))?)$/i;
 
-/** The end of the year 9999, in Unix milliseconds. Later times have longer texts. */
+/** The end of the year 9999, in Unix milliseconds. Later years need more than four digits. */
 export const isoTimeMax = 253_402_300_799_999;
 
 /** The advice in the error message for an invalid time. */

@@ -1,4 +1,4 @@
-/** The fields of a JSON object, which the caller must check; `undefined` for any other text. */
+/** Parses a JSON object, whose fields the caller must validate. Returns `undefined` if the text is not a JSON object. */
 export function parseJsonObject(text: string): Readonly<Record<string, unknown>> | undefined {
   try {
     const value = JSON.parse(text);

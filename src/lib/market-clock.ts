@@ -1,9 +1,9 @@
 /**
- * The time of day that a market records and decides by. It is the machine's, except in a market of `bazaar/testing`, whose
- * entry point installs a test clock. No flag or request can do that.
+ * The wall-clock time that a market uses for timestamps and decisions. It is the machine's time, except in a market of
+ * `bazaar/testing`, whose entry point installs a test clock. No flag or request can do that.
  */
 
-/** Commits `count` ticks, and resolves when they and the work that they made due are applied. */
+/** Commits `count` ticks. Resolves when the ticks and all work that became due have been applied. */
 export type SkipTicks = (count: number) => Promise<void>;
 
 export interface TestClock {
@@ -21,5 +21,5 @@ export function installTestClock(clock: TestClock): void {
   Reflect.set(globalThis, key, clock);
 }
 
-/** Unix milliseconds. */
+/** The market's current time, in Unix milliseconds. */
 export const marketNow = (): number => Date.now() + (testClock()?.offsetMs ?? 0);

@@ -11,7 +11,10 @@ export const programFolder = new URL(
   import.meta.url,
 );
 
-/** Like `new URL(source, from)`, for the name of a source file. `from` is the URL of the calling module. */
+/**
+ * Resolves the name of a source file to the URL of its module, which may be compiled. `from` is the URL of the calling
+ * module.
+ */
 export function moduleUrl(source: string, from: string): URL {
   return new URL(from.endsWith(".js") ? source.replace(/\.ts$/, ".js") : source, from);
 }

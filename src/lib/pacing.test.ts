@@ -11,7 +11,7 @@ function change(changes: ChangeMonitor, nowMs: number, tookMs: number): boolean 
   return changes.isContended(nowMs);
 }
 
-test("changes are contended after a slow one, until they stop or have been fast for a while", () => {
+test("one slow write starts contention, which ends when writes stop or stay fast for a while", () => {
   const changes = new ChangeMonitor();
   assert.equal(changes.isContended(0), false);
   assert.deepEqual([change(changes, 0, 1), change(changes, 0, slowMs)], [false, true]);
@@ -19,7 +19,7 @@ test("changes are contended after a slow one, until they stop or have been fast 
   assert.deepEqual([change(changes, contendedMs - 1, 1), change(changes, contendedMs, 1)], [true, false]);
 });
 
-test("changes that always take long do not count as slow, once faster ones are forgotten", () => {
+test("consistently slow writes stop counting as contention once the faster baseline has expired", () => {
   const { fastestRememberedMs: periodMs, slowFactor } = pacingLimits;
   const changes = new ChangeMonitor();
   const isSlow = (nowMs: number, tookMs: number): boolean => change(changes, nowMs, tookMs);
@@ -29,11 +29,11 @@ test("changes that always take long do not count as slow, once faster ones are f
   );
 });
 
-test("a very long change is slow even if none was faster", () => {
+test("a very slow write counts as contention even without a faster baseline", () => {
   assert.ok(change(new ChangeMonitor(), 0, alwaysSlowMs));
 });
 
-test("heavy work counts like a slow change only if changes were coming in", () => {
+test("heavy background work counts as contention only while single writes are arriving", () => {
   const changes = new ChangeMonitor();
   changes.heavyWorkRuns(0);
   assert.equal(change(changes, 1, 1), false);
@@ -77,6 +77,6 @@ const cases: readonly [string, number, readonly UnfinishedWork[], number][] = [
 for (const [name, nowMs, queue, factor] of cases)
   test(`the pause after a step: ${name}`, () => assert.equal(pauseMsAfter(nowMs, 1, 1, queue), factor));
 
-test("the pause after a step that was longer than all remaining work fits into the spare time", () => {
+test("the pause after a step does not exceed the spare time, even if little work remains", () => {
   assert.equal(pauseMsAfter(700, 700, 700, [batch(50)]), patienceMs - 700 - 50);
 });

@@ -23,13 +23,22 @@ export const pacingLimits = {
   pauseFactor: 8,
   /** The longest pause: a step may have been long only because it waited for a new leader. */
   pauseMsMax: 1_000,
-  /** The duration assumed for a search. Its real duration is mostly the wait for a catalog to have the newest change. */
+  /**
+   * The duration assumed for a search. Its real duration is mostly spent waiting for a catalog to receive the newest
+   * change.
+   */
   searchStepMs: 1,
   /** The pause between the steps of parsing a batch, and of sending its reply. These steps are not timed. */
   untimedPauseMs: 3,
-  /** Work is planned to end within this time, if that leaves half of it for pauses: clients may retry after two seconds. */
+  /**
+   * Pauses are shortened so that work ends within this time, because clients may retry after two seconds. This applies
+   * only if the work itself needs at most half of this time.
+   */
   patienceMs: 1_500,
-  /** Other work is planned to end this long before its deadline, because later steps may be slower. */
+  /**
+   * Work that is too long for `patienceMs` is planned to end this long before its deadline, because later steps may be
+   * slower.
+   */
   reserveMs: 2_000,
 } as const;
 
@@ -87,7 +96,7 @@ export interface UnfinishedWork {
 
 /**
  * How long to pause after a step that took `tookMs` for `stepWork`, so that all of `queue` still ends in time at that
- * speed. `queue` is in the order in which it is done.
+ * speed. `queue` lists the work in execution order.
  */
 export function pauseMsAfter(
   nowMs: number,
@@ -114,18 +123,21 @@ export function pauseMsAfter(
 export interface PacedWork {
   /** At full speed, steps start while less work than this is running. */
   readonly concurrent: number;
-  /** For steps that mostly wait: each counts as this long from its start, and they may overlap. */
+  /** Set for steps that mostly wait: each step is assumed to take this long, and steps may overlap. */
   readonly assumedStepMs?: number;
   /** The work that has deadlines, for `pauseMsAfter`. */
   readonly unfinished?: (nowMs: number) => readonly UnfinishedWork[];
 }
 
-/** Decides when the next step of one kind of background work may start. It has no timer: ask again at every tick. */
+/**
+ * Decides when the next step of one kind of background work may start. It has no timer: the caller must check again at
+ * every tick.
+ */
 export class Pacer {
   readonly #changes: ChangeMonitor;
   readonly #kind: PacedWork;
   #running = 0;
-  /** Steps that overlap are timed as one: the work started since nothing was running, and when that was. */
+  /** Overlapping steps are timed as one step. This is their total work, and the time at which the first of them started. */
   #step = { work: 0, startedMs: 0 };
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
 

@@ -1,3 +1,3 @@
-/** A word for a POSIX shell. */
+/** Quotes a string, if necessary, so that a POSIX shell reads it as one word. */
 export const shellWord = (word: string): string =>
   /^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;

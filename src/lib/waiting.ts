@@ -15,7 +15,7 @@ export async function poll<T>(
   }
 }
 
-/** The result of `work`, or `late` if it takes longer than `ms`. Late work is not cancelled. */
+/** Returns the result of `work`, or the value `late` if the work takes longer than `ms`. The work is not cancelled. */
 export function within<T>(ms: number, work: Promise<T>): Promise<T | "late"> {
   const late = Promise.withResolvers<"late">();
   const timer = setTimeout(() => late.resolve("late"), ms);

@@ -7,11 +7,11 @@ export interface Flag<Value = unknown> {
   /** A phrase for `--help`, without a capital letter or a full stop. */
   readonly help: string;
   /**
-   * What stands for the value in `--help`, such as `N`; `undefined`: the flag is a switch, which takes none.
-   * With `FILE` or `DIR` in it, a relative path in a settings file starts at that file's directory.
+   * The placeholder for the value in `--help`, such as `N`. A switch takes no value and has no placeholder. If the
+   * placeholder contains `FILE` or `DIR`, a relative path in a settings file is resolved against that file's directory.
    */
   readonly placeholder?: string;
-  /** May be given several times. The value is then a list. */
+  /** The flag may be given several times. Its value is then a list. */
   readonly isRepeatable?: true;
   /** The allowed range of a numeric flag. */
   readonly range?: Range;
@@ -46,7 +46,7 @@ export function text<Default extends string | undefined = undefined>(
   return { help, placeholder, default: byDefault as Default, parse: parseText };
 }
 
-/** A text that may be given several times. */
+/** A string flag that may be given several times. */
 export function texts(placeholder: string, help: string): Flag<readonly string[]> {
   return {
     help,

@@ -1,4 +1,4 @@
-/** The names by which subcommands and the console address several processes, or the one that leads. */
+/** The names by which subcommands and the console address a group of processes, or the leader. */
 
 export const processGroups = ["leader", "followers", "frontends", "catalogs", "all"] as const;
 

@@ -7,15 +7,15 @@
 import type { Flag, FlagValues } from "./flags.ts";
 
 export interface Setting<Value = unknown> extends Flag<Value> {
-  /** The name of the flag, without dashes at its beginning. */
+  /** The name of the flag, without the leading dashes. */
   readonly flag: string;
-  /** `up --log course` has no features. It ignores such a setting, and refuses any other. */
+  /** If set, `up --log course`, which runs without features, ignores this setting instead of refusing it. */
   readonly isIgnorable?: true;
 }
 
 export type Settings = Readonly<Record<string, Setting>>;
 
-/** The values of these settings in a front-end's configuration. A missing one has the default of its flag. */
+/** Reads these settings from a front-end's configuration. A missing setting gets the default of its flag. */
 export function settingsOf<Own extends Settings>(settings: Own, config: object): FlagValues<Own> {
   const values = Object.entries(settings).map(([key, flag]) => [
     key,
@@ -40,20 +40,23 @@ export const secretVariables: readonly string[] = [
 /** The variable that tells child processes from which file they may read the secret `name` again. */
 export const sourceFileVariable = (name: string): string => `${name}_SOURCE_FILE`;
 
-/** Shown in the place of a secret. */
+/** The placeholder that is shown instead of a secret. */
 export const hidden = "(hidden)";
 
 /** A setting as `config` shows it. It contains no secret and no password. */
 export interface SettingInForce {
   /** A flag without its dashes, or a variable that has no flag. */
   readonly name: string;
-  /** `null`: not set. */
+  /** The value, or `null` if the setting is not set. */
   readonly value: string | number | boolean | readonly string[] | null;
   readonly source: "flag" | "variable" | "file" | "stored" | "default";
   /** The flag, variable or file that the value came from. */
   readonly origin?: string;
 }
 
-/** Whether a variable belongs to an operator's market. A market that a test or a subcommand starts for itself must not get it. */
+/**
+ * Whether an environment variable configures the operator's own market. Temporary markets that tests or subcommands
+ * start must not inherit such variables.
+ */
 export const isOperatorsVariable = (name: string): boolean =>
   /^BAZAAR_(?!TEST_|SIM_)|^AWS_\w+_FILE$/.test(name);

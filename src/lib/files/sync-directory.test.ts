@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { makeDirectory } from "./sync-directory.ts";
 
-test("each created level is durable in its parent, and existing ones are not changed", (t) => {
+test("makeDirectory syncs the parent of each directory that it creates, and leaves existing directories unchanged", (t) => {
   const directory = realpathSync(mkdtempSync(join(tmpdir(), "bazaar-made-")));
   t.after(() => rmSync(directory, { recursive: true }));
   const data = join(directory, "shop", "data");

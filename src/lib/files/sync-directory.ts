@@ -24,7 +24,7 @@ export function makeDirectory(dir: string, mode?: number): readonly string[] {
   for (let level = resolve(dir); !existsSync(level); level = dirname(level)) missing.unshift(level);
   // Node's recursive `mkdir` never returns if a file system refuses a new directory with ENOENT, as /proc does.
   for (const level of missing) makeLevel(level, mode);
-  // Throws if something else than a directory is there.
+  // This throws if the path exists but is not a directory.
   mkdirSync(dir, { recursive: true });
   const parents = missing.map((level) => dirname(level));
   for (const parent of parents) syncReadable(parent);
@@ -40,7 +40,7 @@ function makeLevel(level: string, mode: number | undefined): void {
   }
 }
 
-/** Syncs a directory if possible. One that is writable but not readable cannot be synced. */
+/** Syncs a directory if possible. A directory that is writable but not readable cannot be synced. */
 function syncReadable(dir: string): void {
   try {
     syncDirectory(dir);

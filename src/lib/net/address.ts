@@ -1,4 +1,4 @@
-/** Where processes listen. */
+/** The network addresses on which processes listen. */
 
 export interface Address {
   readonly host: string;

@@ -4,7 +4,7 @@
  * longer open a log segment, reach its peers or even read its own memory usage.
  */
 
-/** Accepted even if the limit on open files leaves no room for them: with fewer connections nothing would work. */
+/** This many connections are accepted even if the limit on open files is too low, because nothing would work with fewer. */
 const connectionsMin = 16;
 
 /**

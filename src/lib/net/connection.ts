@@ -18,7 +18,10 @@ import type { Outgoing } from "./frame.ts";
 import { wireLimits } from "./frame-limits.ts";
 import { type FaultyLink, type LinkFault, linkFaults } from "./link-faults.ts";
 
-/** What a connection uses of a socket. One in memory (memory-link.ts) has neither TCP's options nor injected faults. */
+/**
+ * The part of a socket's interface that `Connection` uses. In-memory sockets (memory-link.ts) have neither TCP options
+ * nor injected faults.
+ */
 export interface ByteStream
   extends EventEmitter,
     Pick<Socket, "destroyed" | "writableLength">,
@@ -117,7 +120,7 @@ export class Connection {
     return true;
   }
 
-  /** Like `send`, but the frame waits for the next one that is sent, so that it does not wake the peer by itself. */
+  /** Queues a frame to go out with the next `send`, so that this frame alone does not wake the peer. */
   sendWithNext<T>({ kind, write }: Outgoing<T>, value: T): boolean {
     if (this.#closed || this.#socket.destroyed || this.queuedBytes > wireLimits.queuedBytes) {
       // If a cut hides the end of the connection, pretend that the frame was sent.
@@ -213,7 +216,7 @@ export class Connection {
     return at;
   }
 
-  /** The queues of this connection if a fault applies to it; `undefined`: none does. */
+  /** Returns this connection's fault queues, or `undefined` if no injected fault applies to it. */
   #activeQueues(): FaultQueues | undefined {
     if (this.#queues !== undefined || this.#peer === undefined) return this.#queues;
     const fault = linkFaults.of(this.#peer);

@@ -11,7 +11,7 @@ export interface Frame<T> extends Codec<T> {
 /** What is needed to send a frame. */
 export type Outgoing<T> = Pick<Frame<T>, "kind" | "write">;
 
-/** A frame whose body has nothing after this content. */
+/** Declares a kind of frame whose body is exactly `content`, without trailing bytes. */
 export function frame<T>(kind: number, content: Codec<T>): Frame<T> {
   const read = (body: ByteReader): T => {
     const value = content.read(body);

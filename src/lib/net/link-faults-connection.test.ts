@@ -134,7 +134,7 @@ test("an accepted connection is cut as soon as its peer is identified", async (t
   await link.arrived.of(2);
 });
 
-test("a cut link holds no more data than a normal connection, and all of it arrives", async (t) => {
+test("a cut link buffers no more data than a normal connection, and delivers all of it when healed", async (t) => {
   const { dial, arrived } = await world(t);
   const link = await dial("b");
   rule(t, { cuts: [aToB] });
@@ -153,7 +153,7 @@ test("a cut link holds no more data than a normal connection, and all of it arri
   assert.deepEqual(arrived.kinds, [...new Array<number>(taken).fill(1), 2]);
 });
 
-test("a cut link stops reading from the socket at its limit", async (t) => {
+test("a cut link stops reading from the socket when its buffer is full", async (t) => {
   const { dial } = await world(t);
   const link = await dial("b");
   rule(t, { cuts: [bToA] });
@@ -169,7 +169,7 @@ test("a cut link stops reading from the socket at its limit", async (t) => {
   assert.deepEqual(link.arrived.kinds, [1, 2]);
 });
 
-test("the end of a peer behind a cut is noticed when the cut is healed", async (t) => {
+test("a peer's disconnection during a cut is noticed when the link is healed", async (t) => {
   const { dial } = await world(t);
   const link = await dial("b");
   rule(t, { cuts: [bToA] });
@@ -183,7 +183,7 @@ test("the end of a peer behind a cut is noticed when the cut is healed", async (
   assert.equal(frame(link.connection, 2), false);
 });
 
-test("closing a connection behind a cut reports its end, before and after the peer has ended", async (t) => {
+test("closing a cut connection reports the close, whether or not the peer has already disconnected", async (t) => {
   const { dial } = await world(t);
   const [open, ended] = [await dial("b"), await dial("b")];
   rule(t, { cuts: [aToB, bToA] });

@@ -50,7 +50,7 @@ const step = fc.oneof(
   fc.record({ kind: fc.constant("setFault" as const), fault }),
 );
 
-test("whatever faults follow each other, a queue delivers everything in order, and holds nothing without a fault", () => {
+test("a fault queue delivers all chunks in order under any sequence of faults, and holds none without a fault", () => {
   fc.assert(
     fc.property(fault, fc.array(step, { maxLength: 60 }), (first, steps) => {
       const passed: number[] = [];

@@ -83,7 +83,10 @@ export class LinkFaults {
   #self = "";
   #rules = noLinkRules;
   readonly #faults = new Map<string, LinkFault | undefined>();
-  /** The connections with a fault, which are notified of new rules. The others check by themselves while `active`. */
+  /**
+   * The connections with a fault, which are notified of new rules. Other connections check for a fault themselves while
+   * `active` is true.
+   */
   readonly #faulty = new Set<FaultyLink>();
 
   constructor(random: Random) {

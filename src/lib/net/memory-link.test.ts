@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { present } from "../assert.ts";
 import { linkInMemory, MemorySocket, memoryPortAt } from "./memory-link.ts";
 
-test("a memory socket delivers later, in order, and before it closes", async () => {
+test("a memory socket delivers data asynchronously, in order, and before it closes", async () => {
   const socket = new MemorySocket();
   const received: string[] = [];
   socket.peer.on("data", (chunk) => received.push(`${chunk}`));
@@ -17,7 +17,7 @@ test("a memory socket delivers later, in order, and before it closes", async () 
   assert.deepEqual([received, socket.writableLength], [["one", "two"], 0]);
 });
 
-test("two ends that answer each other let the event loop run", async () => {
+test("two memory sockets that keep answering each other do not starve the event loop", async () => {
   const socket = new MemorySocket();
   let left = 1_000;
   for (const end of [socket, socket.peer])
@@ -29,7 +29,7 @@ test("two ends that answer each other let the event loop run", async () => {
   assert.equal(left, 0);
 });
 
-test("a connection waits for the listener, unless it is closed before", async () => {
+test("a connection waits for the listener, unless it is closed first", async () => {
   const address = { host: "memory", port: 1 };
   linkInMemory(address);
   const port = present(memoryPortAt(address), "the port");

@@ -2,7 +2,10 @@
 import { EventEmitter } from "node:events";
 import type { Address } from "./address.ts";
 
-/** Two ends that answer each other in microtasks would starve all I/O. After so many deliveries, an end waits a turn. */
+/**
+ * Two ends that answer each other in microtasks would starve all I/O. After this many deliveries, an end yields to the
+ * event loop.
+ */
 const deliveriesPerTurn = 16;
 
 /** One end of a connection. Like a socket it emits "data" and "close", but never during a call of its methods. */
@@ -14,7 +17,7 @@ export class MemorySocket extends EventEmitter {
   #written: Uint8Array[] = [];
   #deliveries = 0;
 
-  /** Without `peer` it creates the other end too. */
+  /** If no `peer` is given, the constructor creates the other end too. */
   constructor(peer?: MemorySocket) {
     super();
     this.peer = peer ?? new MemorySocket(this);
@@ -80,7 +83,10 @@ class MemoryPort {
 const ports = new Map<string, MemoryPort>();
 const keyOf = ({ host, port }: Address): string => `${host}:${port}`;
 
-/** This process will listen at the address, and its own dialers connect in memory. Other processes still use TCP. */
+/**
+ * Makes this process's own connections to the address go through memory. The process must listen there. Other processes
+ * still use TCP.
+ */
 export function linkInMemory(address: Address): void {
   ports.set(keyOf(address), new MemoryPort());
 }

@@ -6,7 +6,7 @@ import { internalHost, PortBlocks } from "./port-blocks.ts";
 test("two markets never choose the same ports, even while nothing listens there", async () => {
   const chosen = new Set<number>();
   for (const ports of [new PortBlocks(seededRandom(1)), new PortBlocks(seededRandom(1))]) {
-    // More ports than one block has.
+    // Choose more ports than one block contains.
     for (let i = 0; i < 100; i++) chosen.add(await ports.choose(internalHost));
   }
   assert.equal(chosen.size, 200);

@@ -19,7 +19,7 @@ const highest = 32_000;
 const blockSize = 64;
 const attemptsMax = 500;
 
-/** The operating system's code if the port cannot be listened on, `undefined` if it can. */
+/** Tries to listen on the port. Returns the operating system's error code, or `undefined` if the port is free. */
 export async function portProblem(host: string, port: number): Promise<string | undefined> {
   const server = createServer();
   try {
@@ -45,7 +45,7 @@ async function keepPort(port: number): Promise<boolean> {
  * space.
  */
 function portRange(): readonly [number, number] {
-  // Elsewhere than on Linux, the usual ranges begin at 32768 or 49152, above `highest`.
+  // On systems other than Linux, the usual ranges begin at 32768 or 49152, above `highest`.
   const kernelRange = readTextFile("/proc/sys/net/ipv4/ip_local_port_range");
   const kernelLowest = Number.parseInt(kernelRange ?? "", 10);
   if (kernelLowest > lowest + 1_000) return [lowest, Math.min(highest, kernelLowest - 1)];

@@ -24,13 +24,13 @@ test("a busy owner gets regular ticks, however often it wakes the timer", (t) =>
   assert.deepEqual(ticks, [10, 20, 30]);
 });
 
-test("a rest lasts a little longer than asked, because timers may fire early", (t) => {
+test("an idle timer sleeps slightly longer than requested, because timers may fire early", (t) => {
   const { ticks, passUntil } = timerOf(t, 48.5);
   passUntil(115);
   assert.deepEqual(ticks, [10, 60, 110]);
 });
 
-test("waking ends a rest, and waking again does not postpone the tick", (t) => {
+test("waking an idle timer resumes its ticks, and waking it again does not postpone the next tick", (t) => {
   const { timer, ticks, passUntil } = timerOf(t, 100);
   passUntil(30);
   assert.equal(timer.isResting, true);

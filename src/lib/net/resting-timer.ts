@@ -30,7 +30,7 @@ export class RestingTimer {
     return this.#isResting;
   }
 
-  /** Ends a rest: the next tick comes within `everyMs`. Further calls do not postpone it. */
+  /** Ends an idle sleep: the next tick comes within `everyMs`. Further calls do not postpone it. */
   wake(): void {
     if (!this.#isResting) return;
     this.#isResting = false;

@@ -9,7 +9,7 @@ import { connectTo } from "./secure-link.ts";
 const [key, other] = ["ab".repeat(32), "cd".repeat(32)];
 const hello = { cluster: "c", role: "frontend", name: "frontend-1", id: 0, incarnation: 1 } as const;
 
-/** A listener with the key, and the names of those whose hello it read. */
+/** Starts a listener that requires the key, and records the name in each hello that it receives. */
 async function listening(t: { after(act: () => Promise<void>): void }) {
   const names: string[] = [];
   const heard = Promise.withResolvers<void>();
@@ -40,7 +40,7 @@ test("a peer with the key exchanges frames", async (t) => {
   assert.deepEqual(names, ["frontend-1"]);
 });
 
-test("a peer with another key, or without TLS, learns nothing and is not heard", async (t) => {
+test("a peer with the wrong key or without TLS can neither receive nor send frames", async (t) => {
   const { port, names } = await listening(t);
   const stranger = connectTo({ host: "127.0.0.1", port, key: other }, () => assert.fail("it has connected"));
   const plain = connect({ host: "127.0.0.1", port });
@@ -56,7 +56,7 @@ test("a peer with another key, or without TLS, learns nothing and is not heard",
       return bytes;
     }),
   );
-  // At most a TLS alert.
+  // The peers received at most a TLS alert, which has 7 bytes.
   assert.ok(Math.max(...heard) <= 7);
   assert.deepEqual(names, []);
 });

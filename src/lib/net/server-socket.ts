@@ -1,4 +1,4 @@
-/** Node's servers, with promises. */
+/** Promise-based wrappers for Node's servers. */
 import type { ListenOptions, Server } from "node:net";
 
 /**

@@ -36,7 +36,7 @@ test("a thread runs its module and imports as they were when the first such thre
   assert.deepEqual(await said(), ["data", 42]);
 });
 
-test("a thread whose files were loaded before starts without them", async () => {
+test("a preloaded thread starts even after its source files were deleted", async () => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-thread-"));
   const entry = pathToFileURL(join(directory, "entry.js"));
   writeFileSync(entry, `import "./part.js";`);

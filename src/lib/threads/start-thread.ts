@@ -1,11 +1,10 @@
 /**
  * Starts worker threads from JavaScript. In a source checkout, the calling thread strips the types first.
  *
- * Node strips types with WebAssembly, separately in each thread. V8 24 and earlier can crash when such threads
- * start and end at the same time, because of a bug in the process-wide cache of WebAssembly wrappers. A replica
- * that had set a damaged database aside crashed this way once in some hundred starts. A thread that loads no
- * TypeScript does not use WebAssembly. Also, all threads run the same code, even if the files were replaced since
- * the first start.
+ * Node strips types with WebAssembly, separately in each thread. V8 24 and earlier can crash when such threads start
+ * and end at the same time, because of a bug in the process-wide cache of WebAssembly wrappers. A replica that had
+ * quarantined a damaged database crashed this way once in some hundred starts. A thread that loads no TypeScript does
+ * not use WebAssembly. Also, all threads run the same code, even if the files were replaced since the first start.
  */
 import { readFileSync } from "node:fs";
 import { type ResourceLimits, Worker } from "node:worker_threads";
@@ -42,7 +41,8 @@ const bootstrap = `
 const sources = new Map<string, string>();
 
 /**
- * Read the files of a thread that may start much later. By then a new version may have replaced them, or be about to.
+ * Preloads the source files of a thread that may start much later, because an upgrade may replace the files in the
+ * meantime.
  */
 export function loadThread(entry: URL): void {
   addSources(entry.href);
@@ -60,7 +60,8 @@ export function startThread<Data>(entry: URL, data: Data, resourceLimits: Resour
 function addSources(url: string): void {
   if (sources.has(url)) return;
   const text = readFileSync(new URL(url), "utf8");
-  // Node appends this comment too. With another text, threads and processes would evict each other from the compile cache.
+  // Node appends this comment too. If the two texts differed, threads and processes would evict each other from the
+  // compile cache.
   const source = url.endsWith(".ts") ? `${stripTypes(text)}\n\n//# sourceURL=${url}` : text;
   sources.set(url, source);
   for (const [, path = ""] of source.matchAll(/^\s*(?:import|export)\b[^"]*"(\.[^"]+\.[jt]s)";/gm)) {

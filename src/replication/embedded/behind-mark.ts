@@ -14,8 +14,8 @@ export async function markBehind(directory: LogDirectory, through: number): Prom
 }
 
 /**
- * The index up to which entries are lacking; `undefined` without a record. Throws `WalDamaged` if the record
- * cannot be read.
+ * Reads the mark: the index up to which the log lacks entries, or `undefined` if there is no mark. Throws `WalDamaged`
+ * if it cannot be read.
  */
 export async function markedBehind(directory: LogDirectory): Promise<number | undefined> {
   const record = (await readRecord(directory, name)) as { readonly through: unknown } | undefined;

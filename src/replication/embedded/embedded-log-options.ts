@@ -1,4 +1,4 @@
-/** What an embedded log is opened with, and what it reports. */
+/** The options of an embedded log, and the events that it reports. */
 import type { Random } from "../../lib/random.ts";
 import type { LogIndex, ReplicaId, Term } from "../../lib/units.ts";
 import type { RaftEvent } from "../raft/effect.ts";
@@ -41,7 +41,7 @@ export type EmbeddedEvent =
   /** This member was elected although no majority has an intact log, so committed entries may be lost. */
   | { readonly kind: "elected-in-doubt" }
   /**
-   * The log was lost or damaged. Its remains were set aside, and this member is not counted in any majority
+   * The log was lost or damaged. Its remaining files were quarantined, and this member is not counted in any majority
    * until `recovered`.
    */
   | { readonly kind: "log-lost"; readonly reason: string; readonly setAside: string | undefined }

@@ -47,7 +47,7 @@ export class EmbeddedLog implements ReplicatedLog {
   });
   #knownReplicas: readonly ReplicaAddress[];
   readonly #ticker: RestingTimer;
-  /** When the ticker ends its rest. */
+  /** When the next tick is due while the timer is idle. */
   #tickDueAt = 0;
   readonly #clockOffset = performance.now();
 
@@ -129,9 +129,8 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   /**
-   * Throws `OperatingFailure("wrong-data")` if the directory belongs to another replica, or if the log is
-   * lost and this replica has no peers. With peers, a lost or damaged log is set aside and the replica
-   * recovers.
+   * Throws `OperatingFailure("wrong-data")` if the directory belongs to another replica, or if the log is lost and this
+   * replica has no peers. With peers, a lost or damaged log is quarantined and the replica recovers.
    */
   static async open(options: EmbeddedLogOptions): Promise<EmbeddedLog> {
     const directory = new LogDirectory(options.directory);
@@ -187,7 +186,7 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   get role(): Raft["role"] {
-    // A leader that is closing no longer answers, however long its disk takes.
+    // A leader that is closing reports itself as a follower at once, however long its disk takes to finish.
     return this.#closed ? "follower" : this.#raft.role;
   }
 
@@ -204,10 +203,7 @@ export class EmbeddedLog implements ReplicatedLog {
     return recovery.barrier === undefined ? "every other member's answer" : "the log up to its barrier";
   }
 
-  /**
-   * Whether the end of the log was cut off, and with it perhaps acknowledged entries, and the member has not
-   * caught up since.
-   */
+  /** Whether the log's tail was truncated, possibly with acknowledged entries, and the member has not caught up since. */
   get inDoubt(): boolean {
     return this.#raft.doubtful;
   }
@@ -244,7 +240,7 @@ export class EmbeddedLog implements ReplicatedLog {
     return this.#raft.log.members;
   }
 
-  /** Whether those members are committed. */
+  /** Whether the membership that `members` returns is committed. */
   get membersCommitted(): boolean {
     return this.#raft.log.membersFrom <= this.#raft.commit;
   }
@@ -267,8 +263,8 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   /**
-   * Postpone transfers that serve only the preference for a higher id. Returns whether this member leads and
-   * is not transferring leadership.
+   * Postpone leadership transfers whose only reason is that a higher id is preferred. Returns whether this member leads
+   * and is not transferring leadership.
    */
   postponeTransfer(forMs: number): boolean {
     if (this.#closed) return false;
@@ -332,7 +328,7 @@ export class EmbeddedLog implements ReplicatedLog {
     if (this.#closed || raft.term !== fence || !mayAppend(raft)) {
       throw notLeading();
     }
-    // The core learns of new disk space slightly later than this class, and appends nothing before.
+    // The core learns of new disk space slightly later than this class, and appends nothing until it has.
     if (!this.hasRoom || raft.diskSpace !== "available" || !majorityHasDiskSpace(raft))
       throw new OperatingFailure(
         "unavailable",
@@ -486,10 +482,7 @@ export class EmbeddedLog implements ReplicatedLog {
     if (diskSpace !== this.#raft.diskSpace) this.#step({ kind: "disk-space", diskSpace });
   }
 
-  /**
-   * On a full disk, accept entries until the reserved space is used up: they may help the group out of the
-   * shortage.
-   */
+  /** On a full disk, accept entries until the reserved space is used up: committing them may let the group free space. */
   #receive(message: Message): void {
     if (message.kind === "append" && !this.#wal.hasRoom && !this.#reserveExhausted) {
       let bytes = 0;

@@ -54,7 +54,7 @@ export class MemberGroup {
     return this.logs.find((log) => log.leadership.leading);
   }
 
-  /** `undefined` if the member is not running. */
+  /** Returns the member's log, or `undefined` if the member is not running. */
   logOf(id: ReplicaId): EmbeddedLog | undefined {
     return this.#up.get(id)?.log;
   }

@@ -24,7 +24,8 @@ function voters(log: EmbeddedLog): string {
 }
 
 /**
- * Ask the current leader until these members are committed. A change may be undone if its leader is replaced.
+ * Request the change from the current leader again and again, until these members are committed. A change may be undone
+ * if its leader is replaced.
  */
 async function change(
   group: MemberGroup,
@@ -64,7 +65,7 @@ async function texts(log: EmbeddedLog | undefined, count: number): Promise<reado
   return [...bootstrap];
 }
 
-// The tests mostly wait for elections, so they run at once.
+// The tests mostly wait for elections, so they run concurrently.
 describe("a group that grows and shrinks", { concurrency: true }, () => {
   it("a failed member is removed, and a new one replaces it and gets all entries", {
     timeout,
@@ -78,7 +79,7 @@ describe("a group that grows and shrinks", { concurrency: true }, () => {
     await change(group, "2 3 4", (log) => log.changeMembers({ kind: "add", ...address }));
     await append(group, "b");
     assert.deepEqual(await texts(group.logOf(fourth), 2), ["a", "b"]);
-    // The new member is counted: entries are committed although another member is stopped.
+    // The new member counts towards the majority: entries are committed although another member is stopped.
     await group.stop(replicaId(2));
     await append(group, "c");
     assert.deepEqual(await texts(group.logOf(fourth), 3), ["a", "b", "c"]);

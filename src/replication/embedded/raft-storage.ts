@@ -1,8 +1,8 @@
 /**
  * Carries out the core's effects on the disk.
  *
- * A ticket is reported once its write and all earlier writes are durable. One group commit completes many writes;
- * only the last ticket is reported, which includes the others.
+ * Each write has a sequence number, its *ticket*. A ticket is reported once its write and all earlier writes are
+ * durable. One group commit completes many writes; only the last ticket is reported, which includes the others.
  */
 import { unreachable } from "../../lib/assert.ts";
 import type { Random } from "../../lib/random.ts";
@@ -22,9 +22,9 @@ export type StorageEffect = Of<
 
 export interface StorageHost {
   readonly random: Random;
-  /** This start's incarnation. */
+  /** The incarnation number of this process. */
   readonly incarnation: number;
-  /** Report to the core. Never called within a call to this class. */
+  /** Passes an input to the Raft core. It is never called synchronously from a method of this class. */
   step(input: Input): void;
   onEvent(event: { readonly kind: "recovered" | "life-outlived" }): void;
   onFatal(error: unknown): void;

@@ -1,7 +1,6 @@
 /**
- * Delivers committed entries to the single reader of a member's log, at the reader's pace. If the next
- * entries are in no log any more, the member is behind and needs a snapshot. That is recorded on disk before
- * the reader is told.
+ * Delivers committed entries to the single reader of a member's log, at the reader's pace. If the next entries are in
+ * no log any more, the member is behind and needs a snapshot. That is recorded on disk before the reader is notified.
  */
 import { assert, present } from "../../lib/assert.ts";
 import { type LogIndex, logIndex } from "../../lib/units.ts";
@@ -13,7 +12,7 @@ import type { LogDirectory } from "../wal/log-directory.ts";
 import type { WriteAheadLog } from "../wal/write-ahead-log.ts";
 import { clearBehind, markBehind } from "./behind-mark.ts";
 
-/** A member whose reader lacks `most` entries is not ready to lead, until it lacks fewer than `again`. */
+/** A member stops being eligible to lead when its reader is `most` entries behind, until the lag falls below `again`. */
 const readerLag = { most: 1_000, again: 100 } as const;
 /** The size of one batch of `committed`. */
 const deliverBytes = 1024 * 1024;
@@ -109,17 +108,14 @@ export class Reader {
     return { index, term, payload: payloadOf(entry), token: this.#host.pendingAppends.takeToken(entry) };
   }
 
-  /** More entries can be delivered. */
+  /** Signals that more entries can be delivered. */
   wake(): void {
     const more = this.#more;
     this.#more = Promise.withResolvers();
     more.resolve();
   }
 
-  /**
-   * All other logs have compacted the entries up to `through`. The reader is told once that is recorded on
-   * disk.
-   */
+  /** All other logs have compacted the entries up to `through`. The reader is notified once that is recorded on disk. */
   async fallBehind(through: LogIndex): Promise<void> {
     if (this.#behind !== undefined) return;
     const { directory, wal } = this.#host;
@@ -130,7 +126,7 @@ export class Reader {
     this.wake();
   }
 
-  /** Resolves when no record of this kind is being written. */
+  /** Resolves when no write of the behind mark (behind-mark.ts) is in progress. */
   async settled(): Promise<void> {
     await this.#fallingBehind;
   }
@@ -141,7 +137,7 @@ export class Reader {
     this.#next = logIndex(index + 1);
   }
 
-  /** The log continues after the store's snapshot, durably: the reader can go on. */
+  /** Resumes delivery, once the log has been durably reset to continue after the store's snapshot. */
   async catchUp(): Promise<void> {
     const { directory, wal } = this.#host;
     if (await wal.space.retry(() => clearBehind(directory))) this.#behind = undefined;

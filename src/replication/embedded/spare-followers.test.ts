@@ -38,7 +38,7 @@ function leaderOf(t: TestContext, count: number) {
   return { append, accept, pass, progress };
 }
 
-test("the slower follower gets a stream of entries in bulk, and takes over if the other stops", (t) => {
+test("the slower follower gets entries in bulk, but gets them at once after the faster follower stops", (t) => {
   const { append, accept, pass } = leaderOf(t, 2);
   assert.deepEqual([append(2), append(3), pass(8)], ["1:2", "1:3", "2:2 2:3"]);
   accept(2, 3);
@@ -54,7 +54,7 @@ test("neither a new round nor an entry after a pause is delayed", (t) => {
   assert.equal(append(4, 3), "1:4 2:4");
 });
 
-test("entries go at once to a majority of followers that count", (t) => {
+test("entries are sent without delay to enough voters for a majority", (t) => {
   const { append, progress } = leaderOf(t, 4);
   assert.equal(append(2), "1:2 2:2");
   Object.assign(progress.get(replicaId(1)) ?? {}, { readiness: "recovering" });

@@ -16,10 +16,10 @@ const holdMs = 8;
 interface Follower {
   held: Message[];
   timer: NodeJS.Timeout | undefined;
-  /** When it was last sent entries, and the newest round that it was sent. */
+  /** When this follower was last sent entries, and the newest heartbeat round that it was sent. */
   sentMs: number;
   round: number;
-  /** The highest index that it has accepted, and when. */
+  /** The highest index that this follower has accepted, and when it did. */
   match: number;
   matchedMs: number;
 }
@@ -70,7 +70,10 @@ export class SpareFollowers {
     }
   }
 
-  /** Whether the leader has a majority with the voters that have accepted more, or as much sooner. */
+  /**
+   * Whether the leader has a majority without this follower, counting only voters that are ahead of it or reached the
+   * same index earlier.
+   */
   #isSpare(id: ReplicaId): boolean {
     const { match, matchedMs } = this.#follower(id);
     let voters = 1;

@@ -76,7 +76,7 @@ test("a log that contains the applied entries is opened unchanged", async () => 
   await wal.close();
 });
 
-test("a missing log is replaced by that of a recovering replica, after the applied entries and with a higher incarnation", async () => {
+test("a missing log is replaced by an empty recovering log that follows the applied entries and has a higher incarnation", async () => {
   await written([1, 1, 2], 3);
   await rm(directory.path, { recursive: true });
   const { wal, recovered, incarnation, lost } = await start({ applied: base(3, 2) });
@@ -115,7 +115,7 @@ for (const hasNoPeers of [true, false])
     );
   });
 
-test("a log that ends before the applied entries is lost, and is set aside", async () => {
+test("a log that ends before the applied entries counts as lost, and is quarantined", async () => {
   await written([1, 1, 2], 3);
   const { wal, recovered, lost } = await start({ applied: base(5, 2) });
   assert.ok(lost?.setAside !== undefined);
@@ -123,7 +123,7 @@ test("a log that ends before the applied entries is lost, and is set aside", asy
   await wal.close();
 });
 
-test("a log with another entry at the applied index is lost", async () => {
+test("a log with a different entry at the applied index counts as lost", async () => {
   await written([1, 1, 2], 3);
   const { wal, recovered } = await start({ applied: base(3, 1) });
   assert.equal(recovered.recovering, true);
@@ -142,7 +142,7 @@ test("a log that was behind continues after the copied snapshot, in the snapshot
   await wal.close();
 });
 
-test("so does a log whose uncommitted end goes beyond that snapshot", async () => {
+test("a log whose uncommitted tail extends past the copied snapshot also continues after the snapshot", async () => {
   await written([1, 1, 2, 2, 2], 3);
   await markBehind(directory, 3);
   const { wal, recovered } = await start({ applied: base(4, 3) });
@@ -151,7 +151,7 @@ test("so does a log whose uncommitted end goes beyond that snapshot", async () =
   await wal.close();
 });
 
-test("an old mark does not make a lost log look like a copied snapshot", async () => {
+test("a stale behind mark does not make a lost log look like a copied snapshot", async () => {
   await written([1, 1, 2], 3);
   await markBehind(directory, 2);
   await (await start({ applied: base(3, 2) })).wal.close();
@@ -161,14 +161,14 @@ test("an old mark does not make a lost log look like a copied snapshot", async (
   await wal.close();
 });
 
-test("the mark remains while a snapshot is being copied", async () => {
+test("the behind mark remains while a snapshot is being copied", async () => {
   await written([1, 1, 2], 3);
   await markBehind(directory, 9);
   await (await start({ applied: base(3, 2), copying: true })).wal.close();
   assert.equal(await markedBehind(directory), 9);
 });
 
-test("a recorded vote that the log lacks shows that the log lost its end: the vote is kept, and the replica is doubtful", async () => {
+test("if the vote record is newer than the log, the vote is kept and the log's tail counts as lost", async () => {
   await written([1, 1, 2], 3);
   await writeVote(directory, { term: term(5), votedFor: replicaId(1) });
   for (let boot = 0; boot < 2; boot++) {
@@ -180,7 +180,7 @@ test("a recorded vote that the log lacks shows that the log lost its end: the vo
   }
 });
 
-test("a recorded vote in the log's own term that the log lacks is kept too", async () => {
+test("a recorded vote of the log's current term is kept even if the log lacks it", async () => {
   await written([1, 1, 2], undefined);
   await writeVote(directory, { term: term(2), votedFor: replicaId(1) });
   const { wal, recovered } = await start();

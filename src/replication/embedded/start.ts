@@ -1,9 +1,9 @@
 /**
  * Opens the write-ahead log of a directory, whatever state the directory is in.
  *
- * A replica must never restart as if it were new. If its log is missing or damaged, the remains are set
- * aside, and the replica starts as *recovering*, with a log that continues after the state of its store. It
- * is not counted in any majority until its peers have helped it to recover (replication/raft/recovery.ts). A replica
+ * A replica must never restart as if it were new. If its log is missing or damaged, the remaining files are
+ * quarantined, and the replica starts as *recovering*, with a log that continues after the state of its store. It is
+ * not counted in any majority until its peers have helped it to recover (replication/raft/recovery.ts). A replica
  * without peers cannot recover: an operator must restore it.
  */
 import { assert } from "../../lib/assert.ts";
@@ -41,8 +41,8 @@ export interface Started {
   readonly recovered: Recovered;
   readonly incarnation: number;
   /**
-   * Set if the log was replaced by an empty one, at this start or at an earlier one after which the replica
-   * did not recover: the reason, and where the remains are.
+   * Why the log was replaced by an empty one, and where the old files are. Set if that happened at this start, or at an
+   * earlier start after which the replica did not recover.
    */
   readonly lost: { readonly reason: string; readonly setAside: string | undefined } | undefined;
 }
@@ -75,7 +75,7 @@ const lostBefore = {
   setAside: undefined,
 } as const;
 
-/** Safe to repeat if the disk is full half-way through. */
+/** One attempt to open the log. It is safe to repeat if the disk fills up half-way through. */
 async function start(options: StartOptions): Promise<Started> {
   const { directory, applied, segmentBytes, random } = options;
   try {
@@ -176,7 +176,10 @@ async function completeLog(
   return true;
 }
 
-/** Whether the store has applied entries that were cut from this log, whose newest members are then still valid. */
+/**
+ * Whether the store has applied entries that were cut from this log's tail. If so, the log's newest membership is still
+ * valid.
+ */
 async function hasAppliedCutEntries(
   { directory, applied, copying, hasNoPeers }: StartOptions,
   recovered: Recovered,

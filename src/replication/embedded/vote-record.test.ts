@@ -33,7 +33,7 @@ const full: WalFiles = {
   },
 };
 
-test("the newest vote is read, even if it is for nobody; without a record there is none", async () => {
+test("readVote returns the newest term and vote, or undefined if none was recorded", async () => {
   assert.equal(await readVote(directory), undefined);
   for (const written of [vote(1, 3), vote(1, 3), vote(2), vote(2, 1), vote(2 ** 40, 255)]) {
     await writeVote(directory, written);

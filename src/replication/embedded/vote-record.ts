@@ -41,8 +41,8 @@ interface Vote extends HardState {
 }
 
 /**
- * Durable when it resolves. Needs disk space only for the first write in a directory. Calls must not overlap.
- * `members`: the newest membership entry; if not given, the recorded one is kept.
+ * Writes the term and vote, and resolves when they are durable. Needs disk space only for the first write in a
+ * directory. Calls must not overlap. `members`: the newest membership entry; if not given, the recorded one is kept.
  */
 export async function writeVote(
   directory: LogDirectory,
@@ -66,7 +66,10 @@ export async function writeVote(
   });
 }
 
-/** `undefined` if no term was ever recorded. Throws `WalDamaged` if the record cannot be read. */
+/**
+ * Reads the recorded term and vote; `undefined` if no term was ever recorded. Throws `WalDamaged` if the record cannot
+ * be read.
+ */
 export async function readVote(directory: LogDirectory): Promise<HardState | undefined> {
   if (!(await directory.has(name))) return undefined;
   const read = await directory.withFile(name, readSlots);

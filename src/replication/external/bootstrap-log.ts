@@ -1,6 +1,6 @@
 /**
- * Begins a market's log on an engine. Only the first `up` and `restore` do this. A replica never does, because it cannot
- * tell a new engine from one that has lost its data.
+ * Creates a market's log on an external engine (etcd or PostgreSQL). Only the first `up` and `restore` do this. A
+ * replica never does, because it cannot tell a new engine from one that has lost its data.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -15,8 +15,9 @@ const attempts = 20;
 const beginning: EntryId = { index: logIndex(0), term: term(0) };
 
 /**
- * `base`: the entry after which the log continues, which the members' stores include. Replaces a log that never had a
- * leader, as an interrupted creation leaves it. Throws `OperatingFailure("wrong-data")` if there is any other.
+ * Creates the log, which continues after `base`, an entry that the members' stores include. An existing log that never
+ * had a leader is left over from an interrupted creation, and is replaced. Throws `OperatingFailure("wrong-data")` if
+ * any other log exists.
  */
 export async function bootstrapLog(
   engine: Engine,
@@ -38,7 +39,7 @@ export async function bootstrapLog(
   for (let left = attempts; ; left--) {
     try {
       const stored = await engine.read();
-      // An attempt whose answer was lost has written it.
+      // An earlier attempt wrote the record, but its response was lost.
       if (stored?.cluster === cluster) return;
       if (stored !== undefined && stored.incarnation !== 0)
         throw new OperatingFailure("wrong-data", "There is a log with this name on the engine already.");

@@ -25,7 +25,7 @@ test("a member accepts only its market's log, with the entry that it applied las
   await assert.rejects(checkHistory(engine, "theirs", entry(5, 2)), lost(/another market/));
 });
 
-test("a log that never had a leader is bootstrapped anew, and no other", async () => {
+test("bootstrapping replaces an existing log only if that log never had a leader", async () => {
   const shared = new MemoryEngine();
   const engine = shared.connect();
   for (const cluster of ["interrupted", "repeated", "repeated"]) await bootstrapLog(engine, cluster);

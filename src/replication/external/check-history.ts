@@ -12,8 +12,8 @@ export const isForeign = (record: LogRecord, cluster: string): boolean =>
   (record.cluster ?? cluster) !== cluster;
 
 /**
- * Returns the record. Throws `LostLog` unless the log continues the one from which the store was filled up to `applied`.
- * Any other error means that it is not known yet.
+ * Returns the engine's log record. Throws `LostLog` unless the engine's log continues the log that the store has
+ * applied up to `applied`. Any other error means that the check was inconclusive.
  */
 export async function checkHistory(engine: Engine, cluster: string, applied: EntryId): Promise<LogRecord> {
   const record = await engine.read();
@@ -33,6 +33,6 @@ export async function checkHistory(engine: Engine, cluster: string, applied: Ent
 async function termAt(engine: Engine, index: number): Promise<Term> {
   const [chunk] = await engine.chunks(logIndex(index - 1), 1);
   if (chunk !== undefined && chunk.first <= index && lastIndexOf(chunk) >= index) return chunk.term;
-  // Another machine of the engine may not have it yet, or the leader has just removed it.
+  // The engine node that answered may not have the entry yet, or the leader has just removed it.
   throw new Error(`the engine does not show entry ${index} yet`);
 }

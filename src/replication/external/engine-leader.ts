@@ -14,9 +14,9 @@ import type { TrimPoint } from "./trim-point.ts";
 
 export interface EngineLeaderHost {
   readonly writer: RecordWriter;
-  /** More entries may be delivered. */
+  /** Called when the entries up to `through` may be delivered. */
   onReleased(through: LogIndex): void;
-  /** Another member leads, or the engine has not confirmed this leader for too long. Called once. */
+  /** Called once, when another member has taken over, or the engine has not confirmed this leadership for too long. */
   onDeposed(): void;
 }
 
@@ -29,9 +29,9 @@ export class EngineLeader {
   readonly #formerLeasesExpireAt: number;
   readonly #heartbeat: NodeJS.Timeout;
   #nextExpiry: NodeJS.Timeout | undefined;
-  /** Runs while `released` waits for a write with entries to carry it. */
+  /** This timer runs while a new `released` index waits to be published with the next write of entries. */
   #publishing: NodeJS.Timeout | undefined;
-  /** Appended and not yet written. */
+  /** Payloads that were appended but are not yet written to the engine. */
   #queue: Uint8Array[] = [];
   #last: LogIndex;
   /** The newest entry that the engine has for certain. */
@@ -45,8 +45,8 @@ export class EngineLeader {
   #ended = false;
 
   /**
-   * `record`: the one by which this member took over, confirmed just now. `leasesEnded`: no lease of a former leader is
-   * alive.
+   * `record` is the record with which this member has just taken over. `leasesEnded` says that all leases of former
+   * leaders have expired.
    */
   constructor(host: EngineLeaderHost, record: LogRecord, sentAt: number, leasesEnded: boolean) {
     this.#host = host;
@@ -67,7 +67,7 @@ export class EngineLeader {
     return this.#last;
   }
 
-  /** How long the engine has confirmed nothing. */
+  /** How long this leader has gone without a successful write to the engine. */
   get unconfirmedMs(): number {
     return performance.now() - this.#confirmedAt;
   }
@@ -81,7 +81,7 @@ export class EngineLeader {
 
   grant(holder: number, fresh: boolean): number | undefined {
     const now = performance.now();
-    // A holder must not start from a state that lacks an entry which a former leader may have released.
+    // A lease holder must not start from a state that lacks an entry which a former leader may have released.
     if (this.#ended || this.#released < this.inherited) return undefined;
     const remainingMs = this.#confirmedAt + engineTimes.leaseMs - now;
     return this.#leases.grant(holder, fresh, remainingMs, now, this.#last) ? remainingMs : undefined;
@@ -97,9 +97,9 @@ export class EngineLeader {
     this.#release();
   }
 
-  /** Removes nothing itself: records up to where entries may be removed. Resolves to whether that is written. */
+  /** Records the point up to which entries may be removed, without removing any. Resolves to whether the write succeeded. */
   async trim(point: TrimPoint): Promise<boolean> {
-    // This wait must not move into a function of its own: another write could begin before that has returned.
+    // Keep this wait inline. In a separate async function, another write could begin before the caller resumes.
     while (this.#writing !== undefined) await this.#writing;
     return !this.#ended && (await this.#write(undefined, point));
   }
@@ -112,7 +112,7 @@ export class EngineLeader {
     clearTimeout(this.#publishing);
   }
 
-  /** Tells the others that they need not wait for this leader. Its own leases may still be alive. */
+  /** Tells the other members that they may take over at once. Leases that this leader granted may still be valid. */
   async resign(): Promise<void> {
     if (this.#ended) return;
     this.end();
@@ -124,8 +124,8 @@ export class EngineLeader {
   }
 
   /**
-   * Whether the newest record is this leader's own, and has nothing that this leader does not know of, such as a write that
-   * it gave up. Only then may it write the next one.
+   * Whether this leader wrote the newest record, and knows everything in it. That is not so if an abandoned write took
+   * effect after all. The leader may write the next record only while this is true.
    */
   get #isCurrent(): boolean {
     const { newest } = this.#host.writer;
@@ -137,8 +137,8 @@ export class EngineLeader {
   }
 
   /**
-   * Decides after the current turn of the event loop. By then the entries that the last write released have made room for
-   * the commands that waited, and these go into the next write instead of the one after it.
+   * Defers the next write to the end of this turn of the event loop. By then, the entries that the last write released
+   * have made room for waiting commands, which join the next write instead of the one after it.
    */
   #schedule(): void {
     if (this.#scheduled || this.#writing !== undefined || this.#ended) return;
@@ -202,7 +202,7 @@ export class EngineLeader {
     return this.#ended || this.unconfirmedMs > engineTimes.unconfirmedMs;
   }
 
-  /** The record that follows the newest one. */
+  /** Builds the successor of the newest record, with these changes. */
   #record(changes: Partial<LogRecord>, last = this.#durable, size = 0): LogRecord {
     const before = this.#host.writer.newest;
     return {
@@ -215,7 +215,7 @@ export class EngineLeader {
     };
   }
 
-  /** Releases what no lease holds back, now and when the next lease expires. */
+  /** Releases the entries that no lease blocks, and does so again when the next lease expires. */
   #release(): void {
     if (this.#ended) return;
     const now = performance.now();

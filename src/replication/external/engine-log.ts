@@ -24,12 +24,12 @@ import { RecordWriter } from "./record-writer.ts";
 import { trimPoint } from "./trim-point.ts";
 
 export interface EngineLogOptions {
-  /** Closed together with the log. */
+  /** The engine's driver, which is closed together with the log. */
   readonly engine: Engine;
   /** The id of the market, which bootstrapped the log (bootstrap-log.ts). */
   readonly cluster: string;
   readonly id: ReplicaId;
-  /** Different at every start of this member. */
+  /** A number that is different at every start of this member. */
   readonly incarnation: number;
   /** All members, this one included. They count in no majority, because the engine keeps the log. */
   readonly members: readonly ReplicaId[];
@@ -39,11 +39,14 @@ export interface EngineLogOptions {
   readonly keptBytes: number;
   readonly random: Random;
   readonly onEvent: (event: EngineLogEvent) => void;
-  /** Whether this member should lead, asked many times a second. `last-resort`: only if no other does. */
+  /**
+   * Whether this member is fit to lead. It is called many times a second. `last-resort` means that it should lead only
+   * if no other member does.
+   */
   readonly fitness: () => "fit" | "last-resort" | "unfit";
   /**
-   * The engine has less than it had, or another log. This one is closed by then. Opening it anew shows whether entries that
-   * the store has were lost.
+   * Called, after this log has been closed, if the engine has lost data or now holds a different log. Reopening the log
+   * shows whether entries that the store has applied were lost.
    */
   readonly onWentBack: () => void;
 }
@@ -58,7 +61,7 @@ export type EngineLogEvent =
       readonly leader: ReplicaId | undefined;
     }
   | { readonly kind: "compacted"; readonly through: LogIndex }
-  /** The engine answers no request, or answers again. Nothing is committed meanwhile. */
+  /** The engine became unreachable, or reachable again. Nothing is committed while it is unreachable. */
   | { readonly kind: "engine-lost" | "engine-found" }
   | { readonly kind: "engine-refuses"; readonly reason: string };
 
@@ -82,7 +85,7 @@ export class EngineLog implements OperatedLog {
   #trimmedAt = performance.now();
   /** When this member last resigned because another should lead. */
   #gaveWayAt = Number.NEGATIVE_INFINITY;
-  /** The check that this member still leads, for all barriers that were requested before it began. */
+  /** The next leadership check. All barriers that are requested before it begins share it. */
   #nextCheck: Promise<boolean> | undefined;
   #check: Promise<unknown> = Promise.resolve();
   #published = logIndex(0);
@@ -229,8 +232,8 @@ export class EngineLog implements OperatedLog {
   }
 
   /**
-   * Resolves when the log is known to have this entry, or is closed. To be called before a copied state is used: its source
-   * may not have noticed yet that the engine has lost the entry.
+   * Resolves when the log is known to have this entry, or is closed. Call it before using a state copied from another
+   * replica, which may not have noticed yet that the engine has lost the entry.
    */
   async confirm(entry: EntryId): Promise<void> {
     const { engine, cluster } = this.#options;
@@ -250,7 +253,7 @@ export class EngineLog implements OperatedLog {
     return Promise.resolve();
   }
 
-  /** The leader removes old entries when it knows how far the members are. */
+  /** Only records this member's progress. The leader removes old entries based on the progress of all members. */
   compact(through: LogIndex): void {
     if (this.#closed || through <= this.#published) return;
     this.#published = through;
@@ -270,7 +273,7 @@ export class EngineLog implements OperatedLog {
     await this.#options.engine.close();
   }
 
-  /** Ends all work at once, and writes nothing more. */
+  /** Handles an engine that has lost data: stops all work at once, and writes nothing more. */
   #wentBack(): void {
     this.#writer.close();
     if (this.#leader !== undefined) this.#stopLeading(this.#leader);
@@ -285,8 +288,8 @@ export class EngineLog implements OperatedLog {
   }
 
   /**
-   * Resolves to whether the engine answered. The request is sent after the call. Calls during a request share the next
-   * one.
+   * Reads the engine's record to check who leads, and resolves to whether the engine answered. The request is always
+   * sent after the call: calls during a request share the next request.
    */
   #checkLeadership(): Promise<boolean> {
     this.#nextCheck ??= this.#check.then(() => {
@@ -312,16 +315,16 @@ export class EngineLog implements OperatedLog {
     return this.#options.engine.watch((record) => this.#writer.see(record));
   }
 
-  /** Somebody else has written the record. */
+  /** Handles a record that another member has written. */
   #news(record: LogRecord): void {
-    // Another member may have led on an older log before this one noticed.
+    // Another member may have led on a rolled-back log before this member noticed the rollback.
     if (record.last < this.#reader.released || isForeign(record, this.#options.cluster)) {
       this.#wentBack();
       return;
     }
     this.#patienceMs = this.#randomPatience();
     if (this.#leader !== undefined) this.#stopLeading(this.#leader);
-    // What this member appended and is not in the log now will never be.
+    // Entries that this member appended, but that are not in the log by now, will never be committed.
     this.#pendingAppends.forgetFrom(logIndex(record.last + 1));
     this.#reader.release(record.released);
     this.#announce();
@@ -375,7 +378,7 @@ export class EngineLog implements OperatedLog {
 
   async #takeOver(): Promise<void> {
     const before = this.#writer.newest;
-    // The newest record may just not have been noticed.
+    // Read the record first: this member may simply have missed a newer one.
     if (!(await this.#writer.refresh()) || this.#writer.newest !== before || this.#closed) return;
     const { cluster, id: leader, incarnation } = this.#options;
     const sentAt = performance.now();
@@ -450,7 +453,7 @@ export class EngineLog implements OperatedLog {
       if (point !== undefined) onEvent({ kind: "compacted", through });
       await engine.removeChunks(through);
     } catch {
-      // `observeEngine` has reported it. The next attempt is soon.
+      // `observeEngine` has reported the error, and trimming is retried soon.
     }
   }
 }

@@ -10,14 +10,14 @@ import type { RecordWriter } from "./record-writer.ts";
 
 /** A member whose reader lacks more entries than this lets others lead. */
 const lagMax = 1_000;
-/** The same for a reader that needs longer than this for one batch: its disk hangs, or is very slow. */
+/** A member also lets others lead if its reader needs longer than this for one batch: its disk hangs, or is very slow. */
 const stuckMs = 1_000;
 
 export class EngineReader {
   readonly #engine: Engine;
   readonly #writer: RecordWriter;
   readonly #pendingAppends: PendingAppends;
-  /** What this member appended as leader and has not delivered yet, so that it need not read it back. */
+  /** Undelivered entries that this member appended as leader, cached so that it need not read them back from the engine. */
   #own: LogEntry[] = [];
   #next: LogIndex;
   #released = logIndex(0);
@@ -57,12 +57,12 @@ export class EngineReader {
     this.#wake();
   }
 
-  /** This member has appended the entry as leader. */
+  /** Caches an entry that this member has appended as leader. */
   add(entry: LogEntry): void {
     this.#own.push(entry);
   }
 
-  /** This member no longer leads: what it appended may not be in the log. */
+  /** Drops the cached entries when this member stops leading, because they may not have reached the log. */
   forgetOwn(): void {
     this.#own = [];
   }
@@ -125,7 +125,10 @@ export class EngineReader {
     return taken;
   }
 
-  /** Released entries from `#next` on. Empty if the engine has none now: it may be unreachable, or has removed them. */
+  /**
+   * Fetches released entries from `#next` on. Empty if the engine has none now: it may be unreachable, or has removed
+   * them.
+   */
   async #fetch(): Promise<readonly LogEntry[]> {
     const from = this.#next;
     const chunks = await this.#engine

@@ -58,7 +58,7 @@ export class LeaseBook {
     return next;
   }
 
-  /** They have no effect, but would accumulate. */
+  /** Removes expired leases. They have no effect, but would accumulate. */
   #removeExpired(now: number): void {
     for (const [holder, { expiresAt }] of this.#leases) if (expiresAt <= now) this.#leases.delete(holder);
   }

@@ -9,7 +9,7 @@ import type { Engine } from "./port/engine.ts";
 
 export interface CuttableEngine {
   readonly engine: Engine;
-  /** From now on no request arrives, as if the process had died. */
+  /** Cuts the connection: no further request reaches the engine, as if the process had died. */
   readonly cut: () => void;
 }
 
@@ -35,7 +35,7 @@ export async function openLogGroup(connect: () => CuttableEngine): Promise<LogGr
       onWentBack: () => assert.fail("the engine went back"),
     };
     let log: EngineLog | undefined;
-    // An answer may be lost.
+    // Retry, because a response may be lost.
     while (log === undefined) log = await EngineLog.open(options).catch(() => undefined);
     up.set(id, { log, cut });
   };

@@ -4,7 +4,7 @@ import { logIndex } from "../../lib/units.ts";
 import { MemoryEngine } from "./memory-engine.test-support.ts";
 import { observeEngine } from "./observed-engine.ts";
 
-/** An engine that refuses to remove chunks with `words()`, unless that is undefined. */
+/** An engine whose `removeChunks` fails with the message `words()`, and succeeds if that is undefined. */
 function refusing(t: TestContext, words: () => string | undefined) {
   const clock = { ms: 0 };
   t.mock.method(performance, "now", () => clock.ms);
@@ -31,7 +31,7 @@ test("failures that alternate between the engine's machines are reported once a 
   assert.equal(reports.length, 4);
 });
 
-test("a request that keeps failing is a problem while others succeed, until it succeeds or is no longer made", async (t) => {
+test("a repeatedly failing kind of request is reported as a problem until it succeeds or is no longer made", async (t) => {
   let words: string | undefined = "permission denied";
   const { clock, engine, trimAfter } = refusing(t, () => words);
   await trimAfter(0);

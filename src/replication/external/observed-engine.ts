@@ -1,16 +1,19 @@
 /**
- * An engine whose failures are all reported, whoever makes the call and whatever they do with the rejection. Callers
- * repeat a failed request many times a second, so each message is reported once a minute at most.
+ * Wraps an engine so that every failure is reported, even if the caller ignores it. Callers repeat a failed request
+ * many times a second, so each message is reported once a minute at most.
  */
 import type { Engine } from "./port/engine.ts";
 
 const reportAgainMs = 60_000;
-/** Further messages within the minute are not reported. They differ mostly in the address of the engine's machine. */
+/** At most this many distinct messages are reported in a minute. Further ones differ mostly in the server's address. */
 const messagesMax = 8;
 /** A call that has failed for this long is a problem, not a lost message or an election of the engine. */
 const lastingMs = 2_000;
 
-/** Failures that are further apart are separate. The rarest call, the trimming of the log, is made more often. */
+/**
+ * Failures further apart than this belong to separate streaks. Even the rarest call, which trims the log, is more
+ * frequent.
+ */
 const gapMsMax = 15_000;
 
 /** The failures of one method since its last success. */
@@ -18,16 +21,19 @@ interface Streak {
   readonly message: string;
   readonly firstAt: number;
   readonly lastAt: number;
-  /** The longest time between two of them. */
+  /** The longest time between two consecutive failures. */
   readonly gapMs: number;
 }
 
 export interface ObservedEngine extends Engine {
-  /** The engine's own words, if some kind of request keeps failing. */
+  /** The engine's error message, if some kind of request keeps failing. */
   problem(): string | undefined;
 }
 
-/** Without a failure for so long, the method is no longer called, for example by a former leader. */
+/**
+ * A streak ends if no failure follows for long: the method is no longer being called, for example after a change of
+ * leader.
+ */
 const isOver = ({ lastAt, gapMs }: Streak, now: number): boolean => now - lastAt > 2 * gapMs + 1_000;
 
 export function observeEngine(engine: Engine, report: (message: string) => void): ObservedEngine {
@@ -51,7 +57,7 @@ export function observeEngine(engine: Engine, report: (message: string) => void)
     report(message);
   };
 
-  /** Returns the same promise, so that the caller does not wait longer for it. */
+  /** Returns the original promise, so that observing a call adds no latency. */
   const observed = <T>(method: keyof Engine, call: Promise<T>): Promise<T> => {
     call.then(
       () => streaks.delete(method),

@@ -1,4 +1,4 @@
-/** Connects to the engine of an address. */
+/** Connects to the engine (etcd or PostgreSQL) that an address names. */
 import { readFileSync } from "node:fs";
 import type { ConnectionOptions } from "node:tls";
 import { assert } from "../../lib/assert.ts";
@@ -9,7 +9,7 @@ import { type EngineAddress, parseEngineUrl } from "./port/engine-url.ts";
 import { PostgresEngine } from "./postgres/postgres-engine.ts";
 
 /**
- * `url`: valid by `parseEngineUrl`. Throws the system's error if a file that it names cannot be read.
+ * `url` must have passed `parseEngineUrl`. Throws the system's error if a file that it names cannot be read.
  *
  * A machine that does not answer within `timeoutMs` is considered down. Writes that were already accepted may take longer
  * while etcd elects a leader, and are then repeated.
@@ -45,7 +45,10 @@ export function openEngine(url: string, timeoutMs = 1_000): Engine {
   );
 }
 
-/** Below `verify-full` the host's name is not checked, and the certificate only if the address names an authority. */
+/**
+ * TLS modes weaker than `verify-full` do not check the host name. They check the certificate only if the address names
+ * a certificate authority.
+ */
 function tlsOf({ options }: EngineAddress, mode: TlsMode): ConnectionOptions {
   const [ca, cert, key] = (["ca", "cert", "key"] as const).map((name) => {
     const path = tlsFile(options, name);

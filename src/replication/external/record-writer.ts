@@ -1,7 +1,7 @@
 /**
- * The member's copy of the log's record, and writes whose outcome is certain. The reply to a write can be lost. Then the
- * stored record tells whether the write happened, because nobody else can write a record of the same leader and
- * sequence. If it did not happen yet, it is repeated unchanged: only one of the attempts can succeed.
+ * Caches the log's record for one member, and determines the outcome of each write. The reply to a write can be lost.
+ * Then the stored record tells whether the write happened, because nobody else can write a record of the same leader
+ * and sequence. If it did not happen yet, it is repeated unchanged: only one of the attempts can succeed.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { DurationHistogram } from "../../lib/duration-histogram.ts";
@@ -15,11 +15,11 @@ function isSameWrite(a: LogRecord, b: LogRecord): boolean {
 }
 
 export interface RecordEvents {
-  /** Somebody else wrote this record. */
+  /** Called with a new record that another member has written. */
   news(record: LogRecord): void;
-  /** The engine has begun or ceased to answer. */
+  /** Called when the engine becomes reachable or unreachable. */
   reachable(isReachable: boolean): void;
-  /** The engine has no record, or an older one than before. The writer is closed by then. */
+  /** Called if the engine has lost the record, or returns an older one than before. The writer is already closed. */
   wentBack(): void;
 }
 
@@ -31,7 +31,7 @@ export class RecordWriter {
   #newest: LogRecord;
   /** When the newest record was first seen. */
   #newsAt = performance.now();
-  /** The record that this member is writing. Others may report it before the reply to the write arrives. */
+  /** The record that this member is writing. A watch or a read may return it before the reply to the write arrives. */
   #pending: LogRecord | undefined;
   #answeredAt = performance.now();
   #isReachable = true;
@@ -53,7 +53,7 @@ export class RecordWriter {
     return this.#newest.bytes - this.#newest.baseBytes;
   }
 
-  /** How long there was no newer record. */
+  /** The time since the newest record was first seen. */
   get silentMs(): number {
     return performance.now() - this.#newsAt;
   }
@@ -73,7 +73,7 @@ export class RecordWriter {
     return record !== undefined && !this.#closed;
   }
 
-  /** `undefined`: the engine does not answer, or has gone back. */
+  /** Reads the record. Returns `undefined` if the engine does not answer, or was rolled back. */
   async #read(): Promise<LogRecord | undefined> {
     const before = this.#newest;
     const record = await this.#engine.read().catch(() => null);
@@ -127,7 +127,7 @@ export class RecordWriter {
     this.#closed = true;
   }
 
-  /** Call this regularly. */
+  /** Reports the engine as unreachable if it has not answered for too long. Call this regularly. */
   reportSilence(): void {
     if (!this.#isReachable || performance.now() - this.#answeredAt < engineTimes.lostMs) return;
     this.#isReachable = false;

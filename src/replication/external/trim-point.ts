@@ -5,9 +5,9 @@ import { type Chunk, type Engine, type LogRecord, lastIndexOf } from "./port/eng
 export type TrimPoint = Pick<LogRecord, "base" | "baseBytes">;
 
 /**
- * The record's new base: the last entry to remove; `undefined`: none. `progress`: up to where each member has everything durably. Entries that
- * any member needs are kept. But if these are more than `keptBytes`, only the newest ones are, and what fewer than two
- * members have durably: the others will copy the state.
+ * Returns the last entry to remove, which becomes the record's new base, or `undefined` if nothing can be removed.
+ * `progress` has the durable index of each member. Entries that any member needs are kept, up to `keptBytes`. Beyond
+ * that size the oldest are removed, provided that two members have them durably; the other members will copy the state.
  */
 export async function trimPoint(
   engine: Pick<Engine, "chunks">,
@@ -28,7 +28,7 @@ export async function trimPoint(
   let through = Math.max(slowest, base.index);
   let limit = ascending.at(-2) ?? slowest;
   if (through < limit && (await isLargeAfter(through))) {
-    // Find the last entry after which the log is large.
+    // Find the last entry after which the log still exceeds `keptBytes`.
     while (through < limit) {
       const middle = Math.ceil((through + limit) / 2);
       if (await isLargeAfter(middle)) through = middle;
@@ -36,7 +36,7 @@ export async function trimPoint(
     }
   }
   if (through <= base.index) return undefined;
-  // Chunks are removed whole.
+  // Only complete chunks can be removed.
   const chunk = await chunkWith(through);
   if (chunk === undefined) return undefined;
   if (lastIndexOf(chunk) === through) return pointAfter(chunk);

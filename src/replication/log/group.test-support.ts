@@ -33,7 +33,7 @@ export async function take(
 }
 
 /**
- * Waits until `find` returns a value. Rejects once `isOver()`, because a test that waits for ever would keep
+ * Waits until `find` returns a value. Rejects once `isOver()` is true, because a test that waits for ever would keep
  * its file from ending.
  */
 export async function until<T>(find: () => T | undefined, isOver: () => boolean): Promise<T> {

@@ -13,12 +13,12 @@ interface Stored {
   readonly term: Term;
   readonly payload: Uint8Array;
   readonly by: MemoryLog;
-  /** Removed once it was returned to a reader. */
+  /** The token that was passed to `append`. It is removed once a reader has received it. */
   token: number | undefined;
 }
 
 interface Lease {
-  /** The member that granted it. Holder numbers are unique only for each member. */
+  /** The member that granted the lease. Holder numbers are unique only for each member. */
   readonly by: MemoryLog;
   readonly holder: number;
   /** When the lease has certainly expired. This is later than its holder believes. */
@@ -57,7 +57,7 @@ export class MemoryLogGroup {
     return this.#commit >= this.#termStart;
   }
 
-  /** A member starts. It remembers nothing but the log. */
+  /** Starts a member, which remembers nothing but the log. */
   join(id: ReplicaId): MemoryLog {
     const member = new MemoryLog(id, this);
     this.#members.add(member);

@@ -1,10 +1,10 @@
-/** What the status, the metrics and the archive of a replica need of its log, besides what the order service needs. */
+/** The extra interface of a log that a replica's status, metrics and archive need, beyond `ReplicatedLog`. */
 import type { DurationCounts } from "../../lib/duration-histogram.ts";
 import type { LogIndex, ReplicaId } from "../../lib/units.ts";
 import type { LogEntry, ReplicatedLog } from "./port.ts";
 
 export interface OperatedLog extends ReplicatedLog {
-  /** Different at every start of this member. */
+  /** A number that is different at every start of this member. */
   readonly incarnation: number;
   readonly role: "leader" | "follower" | "pre-candidate" | "candidate";
   readonly lastIndex: LogIndex;
@@ -12,12 +12,12 @@ export interface OperatedLog extends ReplicatedLog {
   readonly recovering: string | undefined;
   /** Whether the end of the log was cut off, and the member has not caught up since. */
   readonly inDoubt: boolean;
-  /** `undefined`: unknown to this member. */
+  /** The members of the group, or `undefined` if this member does not know them. */
   readonly members: readonly { readonly id: ReplicaId; readonly role: "voter" | "learner" }[] | undefined;
   readonly membersCommitted: boolean;
   /** Whether there is disk space for entries. */
   readonly hasRoom: boolean;
-  /** The words of an external engine, if some kind of request to it keeps failing. */
+  /** The error message of an external engine, if some kind of request to it keeps failing. */
   readonly engineProblem?: string | undefined;
   /** How long the disk has completed no write although some are pending. */
   readonly writePendingMs: number;

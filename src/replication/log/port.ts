@@ -25,7 +25,7 @@ export interface EntryId {
 }
 
 export interface LogEntry extends EntryId {
-  /** Empty for entries of the log itself, which readers ignore. */
+  /** The payload. It is empty for the log's internal entries, which readers ignore. */
   readonly payload: Uint8Array;
 }
 
@@ -118,13 +118,22 @@ export interface ReplicatedLog {
    */
   compact(through: LogIndex): void;
 
-  /** No entry is expected for a second, so a leader may suspend its heartbeats. All members must be of version 0.4 or later. */
+  /**
+   * Signals that no entry is expected for a second, so a leader may suspend its heartbeats. All members must be of
+   * version 0.4 or later.
+   */
   quiesce?(): void;
 
-  /** A client waits for the leader. If that is hung, the group must replace it in the usual time. */
+  /**
+   * Ends quiescence because a client is waiting. If the leader is hung, the group then replaces it within the usual
+   * timeout.
+   */
   wake?(): void;
 
-  /** A reader waits at another member, so a leader sends its commit index now instead of with the next heartbeat. */
+  /**
+   * Makes a leader send its commit index now instead of with the next heartbeat, because a reader is waiting at another
+   * member.
+   */
   announceCommit?(): void;
 
   /**

@@ -1,8 +1,7 @@
 /**
- * Runs a rule of the conformance suite against a fresh group. A rule relies on its leader, because an
- * appended entry is certain to be committed only while that leader leads. On a busy machine a leader may be
- * deposed at any time. The rule has then shown nothing, and might wait for ever, so the trial ends and
- * another begins with a new group.
+ * Runs one conformance test (a *rule*) against a fresh group. A rule needs a stable leader, because only then is an
+ * appended entry certain to be committed. On a busy machine a leader may be deposed at any time. The rule then proves
+ * nothing and might wait for ever, so this attempt (a *trial*) ends, and another begins with a new group.
  */
 import { type LogGroup, until } from "./group.test-support.ts";
 import type { ReplicatedLog } from "./port.ts";
@@ -16,7 +15,7 @@ export class Trial {
     this.#group = group;
   }
 
-  /** Resolves if the trial ends before the rule was shown. */
+  /** Resolves if the trial is abandoned before the rule has finished. */
   get ended(): Promise<void> {
     return this.#ended.promise;
   }
@@ -63,7 +62,7 @@ export class Trial {
 
 export type Rule = (trial: Trial) => Promise<void>;
 
-/** Repeat the rule until its leaders stay in office, or `signal` reports the end of the test. */
+/** Repeats the rule until it runs without an unplanned change of leader, or `signal` reports the end of the test. */
 export async function tryRule(open: () => Promise<LogGroup>, rule: Rule, signal: AbortSignal): Promise<void> {
   let isShown = false;
   while (!isShown && !signal.aborted) {

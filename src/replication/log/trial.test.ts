@@ -53,14 +53,14 @@ test("crashing the leader on purpose does not end the trial", async ({ signal })
   assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
 });
 
-test("a broken rule fails at once, and its group is closed", async ({ signal }) => {
+test("a failing conformance test is not retried, and its group is closed", async ({ signal }) => {
   const groups = new Groups();
   const rule = async (): Promise<void> => assert.fail("broken");
   await assert.rejects(tryRule(groups.open, rule, signal), /broken/);
   assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
 });
 
-test("a trial ends with its test, and so does everything that waits in it", async () => {
+test("aborting a test ends its trial and all of the trial's pending waits", async () => {
   const groups = new Groups();
   const outer = new AbortController();
   const begun = Promise.withResolvers<void>();

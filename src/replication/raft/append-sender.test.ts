@@ -5,7 +5,7 @@ import { logLimits } from "./log-limits.ts";
 import { Replica } from "./one-replica.test-support.ts";
 import { raftTimes } from "./raft-times.ts";
 
-test("lost probes do not occupy the window: a late reply to the first one is enough to continue", () => {
+test("lost probes do not fill the in-flight window, so a late reply to the first probe resumes replication", () => {
   const replica = new Replica();
   replica.becomeLeader();
   replica.fastDisk = false;

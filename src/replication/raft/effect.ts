@@ -24,7 +24,7 @@ export type Input =
   | { readonly kind: "postpone-transfer"; readonly forMs: number }
   /** A leader may quiesce once, as soon as the group is idle, unless another entry is proposed first. */
   | { readonly kind: "quiesce" }
-  /** A client waits for the leader, whose silence must count from now. */
+  /** A client is waiting, so quiescence ends: the leader's silence counts towards the election timeout from now on. */
   | { readonly kind: "wake" }
   /** All writes up to and including this ticket are durable. Tickets complete in order. */
   | { readonly kind: "persisted"; readonly ticket: number }
@@ -58,7 +58,7 @@ export type Input =
    * Whether the state machine is complete, so that entries can be applied. `InitialState` gives the value at startup.
    */
   | { readonly kind: "state-machine"; readonly ready: boolean }
-  /** Initially `available`. */
+  /** The state of the disk's free space has changed. It is initially `available`. */
   | { readonly kind: "disk-space"; readonly diskSpace: DiskSpace };
 
 /** The persistent state besides the log: the current term, and who got this replica's vote in it (Raft, figure 2). */

@@ -14,7 +14,7 @@ function candidateOfASlowDisk(): Replica {
   return replica;
 }
 
-test("a candidate begins no other election before its vote requests could be sent", () => {
+test("a candidate starts no new election while its vote requests are waiting for its disk", () => {
   const replica = candidateOfASlowDisk();
   for (let i = 0; i < 10; i++) replica.tick(500);
   assert.deepEqual(replica.takeSent("vote-request"), []);
@@ -28,7 +28,7 @@ test("a candidate begins no other election before its vote requests could be sen
   );
 });
 
-test("a candidate waits for votes for as long as a disk like its own needs", () => {
+test("a candidate with a slow disk extends its election timeout to allow for equally slow voters", () => {
   const replica = candidateOfASlowDisk();
   replica.tick(600);
   replica.persist();
@@ -38,7 +38,7 @@ test("a candidate waits for votes for as long as a disk like its own needs", () 
   assert.equal(replica.raft.role, "leader");
 });
 
-test("a voter does not campaign before its vote could be sent", () => {
+test("a voter does not campaign while its vote is waiting for its disk", () => {
   const replica = new Replica();
   replica.fastDisk = false;
   replica.receive("vote-request", 2, 1);
@@ -113,7 +113,7 @@ test("a recovered replica votes once its recovery is on disk", () => {
   assert.deepEqual(ballots, ["abstained", "granted"]);
 });
 
-test("after a common start, a replica waits a limited time for the preferred leader to campaign", () => {
+test("when all replicas start together, each waits a limited time for the preferred leader to campaign", () => {
   const replica = new Replica({ isCommonStart: true });
   replica.tick(raftTimes.commonStartMs);
   assert.equal(replica.raft.role, "follower");
@@ -125,7 +125,7 @@ test("after a common start, a replica waits a limited time for the preferred lea
   assert.equal(alone.raft.role, "leader");
 });
 
-test("that wait ends when the preferred leader's log proves too old, or a leader was heard", () => {
+test("a replica stops waiting for the preferred leader if that replica's log is too old, or a leader appears", () => {
   for (const kind of ["vote-request", "append"] as const) {
     const replica = new Replica({ isCommonStart: true, log: [1, 1] });
     replica.receive(kind, 3, 2);

@@ -264,7 +264,7 @@ export function handleVoteRequest(raft: Raft, message: VoteRequest): void {
 function ballotFor(raft: Raft, { pre, from, term: asked, lastIndex, lastTerm }: VoteRequest): Ballot {
   const { term: own, votedFor, recovery, log, config, doubtful } = raft;
   if (pre ? asked <= own : asked < own) return "refused";
-  // It may have voted in that term in an earlier incarnation, and have lost that vote with its disk.
+  // A recovering replica may have voted in that term in an earlier incarnation, and have lost that vote with its disk.
   if (recovery !== undefined) return "abstained";
   const free = pre || votedFor === undefined || votedFor === from;
   if (!free) return "refused";

@@ -103,8 +103,8 @@ function preferredTarget(raft: Raft, leaderState: LeaderState): ReplicaId | unde
 }
 
 /**
- * Whether the follower answers much later than another one does, or did before it fell silent. If it led, every order
- * would wait for its network, and it would not hand over when the other one returns.
+ * Whether the follower responds much more slowly than another follower, including one that is silent now. As leader it
+ * would delay every order, and it would not hand over when the faster follower returns.
  */
 function isSlow(raft: Raft, { progress }: LeaderState, peer: ReplicaId): boolean {
   let fastestMs = Number.POSITIVE_INFINITY;

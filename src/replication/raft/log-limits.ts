@@ -1,6 +1,6 @@
 /** Limits of the replicated log. */
 export const logLimits = {
-  /** The payload of one entry. An entry is one append. */
+  /** The maximum payload of one entry. Each append creates one entry. */
   entryBytes: 8 * 1024 * 1024,
   /** Proposals that are not committed yet. Beyond this the leader refuses new ones with a definite failure. */
   uncommittedBytes: 64 * 1024 * 1024,
@@ -8,7 +8,7 @@ export const logLimits = {
   entryOverheadBytes: 512,
   /** Recent entries kept in memory for followers. Older entries are read from disk. */
   tailBytes: 4 * 1024 * 1024,
-  /** Entries sent to one follower and not yet acknowledged. */
+  /** The maximum size of the entries that were sent to one follower and are not yet acknowledged. */
   inFlightBytes: 16 * 1024 * 1024,
   inFlightMessages: 256,
   appendBytes: 1024 * 1024,

@@ -14,7 +14,7 @@ function heldBytes(entries: readonly Entry[]): number {
   return entries.reduce((sum, each) => sum + each.payload.length + logLimits.entryOverheadBytes, 0);
 }
 
-/** Eighths, because nearly all random doubles between 0 and 1 are close to 0. */
+/** Fractions are drawn in eighths, because nearly all random doubles between 0 and 1 are close to 0. */
 const part = fc.nat(8).map((n) => n / 8);
 
 /** After each change, a part of the log becomes durable and may be compacted. */

@@ -86,8 +86,8 @@ export class LogView {
   }
 
   /**
-   * The index of that entry. It is at most the base index if the members are those of the base, and 0 if the log
-   * contains none.
+   * The index of the newest membership entry. It is at most the base index if the members are those of the base, and 0
+   * if the log contains none.
    */
   get membersFrom(): LogIndex {
     return this.#memberships.membersFrom;

@@ -29,7 +29,7 @@ export type ChangeRefusal =
   | "not-leading"
   /** No entry of the current term is committed yet, or the previous change is not. */
   | "too-early"
-  /** It would change nothing, or leave no voter. */
+  /** The change would have no effect, or leave no voter. */
   | "pointless"
   /** The learner has not caught up, or has no complete state. */
   | "not-ready"
@@ -83,7 +83,7 @@ function majorityAnswers(
     }
     const progress = leaderState.progress.get(id);
     if (progress === undefined || !isResponsive(progress, raft.now) || !progress.knowsMembers) continue;
-    // It accepts no entry until it has installed a snapshot.
+    // This follower accepts no entry until it has installed a snapshot.
     if (progress.mode === "snapshot") continue;
     if (progress.readiness === "ready" || (progress.readiness === "not-ready" && !needsState)) answering++;
   }

@@ -44,7 +44,7 @@ test("after any changes the members are sorted and unique, at most one voter has
   );
 });
 
-test("a new member is a learner, and a change without effect is none", () => {
+test("a new member joins as a learner, and a change without effect is rejected", () => {
   const members = bootstrapMembership([1, 2].map(replicaId));
   assert.equal(applyChange(members, { kind: "add", id: replicaId(2), address: "" }), undefined);
   assert.equal(applyChange(members, { kind: "promote", id: replicaId(2) }), undefined);
@@ -53,7 +53,7 @@ test("a new member is a learner, and a change without effect is none", () => {
   assert.deepEqual(grown?.at(-1), { id: 3, role: "learner", address: "here:1" });
 });
 
-test("invalid bytes are a DecodeError", () => {
+test("decoding an invalid membership throws DecodeError", () => {
   const good = encodeMembership(bootstrapMembership([1, 2].map(replicaId)));
   for (const bytes of [new Uint8Array(0), good.subarray(0, 2), good.toReversed()])
     assert.throws(() => decodeMembership(bytes), DecodeError);

@@ -11,7 +11,7 @@ export interface Entry {
   readonly term: Term;
   /** `membership`: the payload lists the members that are in force from this entry on (membership.ts). */
   readonly kind: "command" | "membership";
-  /** Never empty for a command. */
+  /** The payload, which is never empty for a command. */
   readonly payload: Uint8Array;
 }
 
@@ -96,9 +96,8 @@ export type Readiness = "ready" | "not-ready" | "recovering";
  * How much disk space there is for entries.
  *
  * - `available`: enough.
- * - `reserve`: a leader begins nothing new, but followers still accept its entries, because these may help the group
- *   out of the shortage.
- * - `full`: not even that.
+ * - `reserve`: a leader accepts no new proposals, but followers still accept its entries, because these may let the group free space.
+ * - `full`: followers accept no entries either.
  */
 export type DiskSpace = "available" | "reserve" | "full";
 
@@ -106,7 +105,10 @@ interface Reply extends Envelope {
   readonly round: number;
   readonly readiness: Readiness;
   readonly diskSpace: DiskSpace;
-  /** Whether the durable part of its log contains the members. If not, it is not counted in any majority. */
+  /**
+   * Whether the durable part of the follower's log contains the membership. If not, the follower is not counted in any
+   * majority.
+   */
   readonly knowsMembers: boolean;
 }
 

@@ -54,7 +54,7 @@ test("§5.2: a follower that hears nothing over the election timeout begins an e
   assert.notEqual(replica.raft.role, "follower");
 });
 
-test("§5.2: to begin an election it increments its term, votes for itself, and asks each of the others", () => {
+test("§5.2: to begin an election a follower increments its term, votes for itself, and asks each of the others", () => {
   const replica = new Replica({ term: 1 });
   replica.becomeCandidate();
   const requests = replica.takeSent("vote-request").filter((request) => !request.pre);
@@ -118,7 +118,7 @@ test("figure 2: term and vote are on stable storage before the answer", () => {
   assert.equal(replica.takeSent("vote-reply")[0]?.ballot, "granted");
 });
 
-test("figure 2: a candidate asks for votes only when its own is on stable storage", () => {
+test("figure 2: a candidate asks for votes only when its own vote is on stable storage", () => {
   const replica = new Replica();
   replica.fastDisk = false;
   replica.becomeCandidate();
@@ -230,7 +230,7 @@ const figure7: readonly (readonly [string, readonly number[]])[] = [
   ["f", [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3]],
 ];
 for (const [name, log] of figure7) {
-  test(`§5.3, figure 7 ${name}: the leader finds where the logs agree and makes the follower's like its own`, () => {
+  test(`§5.3, figure 7 ${name}: the leader finds where the logs agree and repairs the follower's log`, () => {
     const leader = new Replica({ log: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6], term: 7 });
     const follower = new Replica({ log, term: 7 });
     leader.becomeLeader();

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { logIndex, term } from "../../lib/units.ts";
 import { entry, Replica } from "./one-replica.test-support.ts";
 
-test("while its disk hangs, a follower keeps a single acknowledgement, however often it hears its leader", () => {
+test("a follower with a hung disk queues only one acknowledgement, however many heartbeats arrive", () => {
   const replica = new Replica({ term: 1 });
   replica.receive("append", 2, 1);
   replica.fastDisk = false;
@@ -20,7 +20,7 @@ test("while its disk hangs, a follower keeps a single acknowledgement, however o
   );
 });
 
-test("while its disk hangs, a replica keeps a single confirmation for a leader of a newer term", () => {
+test("a replica with a hung disk queues only one reply to a leader of a newer term", () => {
   const replica = new Replica({ term: 1 });
   replica.fastDisk = false;
   for (let round = 1; round < 100; round++) {

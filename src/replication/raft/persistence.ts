@@ -51,7 +51,7 @@ function isRepeated(a: Message, b: Message): boolean {
   return a.kind === b.kind && a.term === b.term && (b.kind === "received" || b.kind === "accepted");
 }
 
-/** Remove the entries from `from` on in memory. On disk, the entries that replace them do so. */
+/** Remove the entries from `from` on in memory. On disk, they disappear when their replacements are written. */
 export function truncateLog(raft: Raft, from: LogIndex): void {
   assert(from > raft.commit, () => `cannot truncate at ${from}: entries up to ${raft.commit} are committed`);
   raft.effects.push({ kind: "truncated", from, to: raft.log.lastIndex });

@@ -51,7 +51,7 @@ export interface Progress {
   answerMs: number;
   /** The follower's readiness as of its last reply. */
   readiness: Readiness;
-  /** Whether its log contains the members, in its present incarnation. */
+  /** Whether the follower's log contains the membership, as reported by its current incarnation. */
   knowsMembers: boolean;
   /** A follower whose disk is full is sent no entries. */
   diskSpace: DiskSpace;
@@ -90,7 +90,7 @@ export function newProgress(last: LogIndex, now: number, voter: boolean): Progre
   };
 }
 
-/** Whether its replies are counted towards a majority. */
+/** Whether the follower's replies are counted towards a majority. */
 export function countsTowardMajority({ voter, readiness, knowsMembers }: Progress): boolean {
   return voter && knowsMembers && readiness !== "recovering";
 }

@@ -7,7 +7,7 @@ function run(replica: Replica, ms: number): void {
   for (let left = ms; left > 0; left -= 10) replica.tick(10);
 }
 
-/** Its followers have all its entries, and the leases of former leaders have expired. */
+/** Creates a leader whose followers have all its entries, after the leases of former leaders have expired. */
 function leader(): Replica {
   const replica = new Replica({ leaseMs: 250 });
   replica.becomeLeader();
@@ -27,7 +27,7 @@ function follower(commit = 1): Replica {
   return replica;
 }
 
-test("a leader quiesces when every follower has everything, and steps down if they are gone afterwards", () => {
+test("a leader quiesces once all followers have caught up, and steps down if they do not answer afterwards", () => {
   const replica = leader();
   replica.propose();
   acknowledge(replica, 2);
@@ -42,7 +42,7 @@ test("a leader quiesces when every follower has everything, and steps down if th
   assert.equal(replica.raft.role, "follower");
 });
 
-test("a live lease prevents quiescence, and no lease is granted on the strength of it", () => {
+test("a live lease prevents quiescence, and quiescence does not extend the time for granting leases", () => {
   const replica = leader();
   replica.input({ kind: "lease", holder: 1, fresh: true });
   replica.input({ kind: "quiesce" });
@@ -67,7 +67,7 @@ test("a restarted follower's campaign wakes a quiesced group, and wins no vote",
   assert.deepEqual(sent, [["append", "append"], ["wake"]]);
 });
 
-test("a quiesced follower campaigns an election timeout after it is first woken, or after the quiescence", () => {
+test("a quiesced follower's election timeout starts when it is first woken, or when quiescence expires", () => {
   const [woken, alone] = [follower(), follower()];
   for (let i = 0; i < 10; i++) {
     woken.input({ kind: "wake" });
@@ -79,6 +79,6 @@ test("a quiesced follower campaigns an election timeout after it is first woken,
   assert.equal(alone.raft.role, "pre-candidate");
 });
 
-test("a follower takes the commit index of a quiescence only if its log matches", () => {
+test("a follower adopts the commit index of a quiesce message only if its log matches", () => {
   assert.deepEqual([follower(1).raft.commit, follower(2).raft.commit], [1, 0]);
 });

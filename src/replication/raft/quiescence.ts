@@ -1,6 +1,7 @@
 /**
- * An idle group needs no heartbeats (compare CockroachDB's quiescence). A leader whose followers have all its entries tells
- * them to count its silence only from `quiesceMs` later. Any work, and any doubt about the leader, wakes the group sooner.
+ * An idle group needs no heartbeats (compare CockroachDB's quiescence). A leader whose followers have all its entries
+ * tells them to postpone their election timeouts by `quiesceMs`. Any work, and any doubt about the leader, wakes the
+ * group sooner.
  *
  * This moves only timeouts, on which safety does not depend. Leases still count from the last confirmed round.
  */
@@ -57,7 +58,10 @@ export function handleQuiesce(raft: Raft, { from, term, commit }: Quiesce): void
   raft.electionAt += raftTimes.quiesceMs;
 }
 
-/** Timeouts count from now. A replica that is awake ignores this, so repeated calls cannot postpone an election. */
+/**
+ * Ends quiescence, so that timeouts count from now. A replica that is awake ignores this, so repeated calls cannot
+ * postpone an election.
+ */
 export function wake(raft: Raft): void {
   const { now, leaderState, leader, leaderContactAt = now } = raft;
   if (leaderState !== undefined) {

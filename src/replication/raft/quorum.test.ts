@@ -6,7 +6,7 @@ import { bootstrapMembership, type Membership } from "./membership.ts";
 import type { Ballot } from "./message.ts";
 import { largestOfMajority, type Tally, tally } from "./quorum.ts";
 
-test("the value that a majority has reached is the largest one that enough voters have reached", () => {
+test("largestOfMajority returns the largest value that a majority of the voters has reached", () => {
   fc.assert(
     fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 7 }), (reached) => {
       const value = largestOfMajority(reached);
@@ -22,7 +22,7 @@ const no = "refused";
 const doubtful = "doubtful";
 const abstained = "abstained";
 
-/** The first members send these ballots. */
+/** Tallies an election in which the first voters have sent these ballots. */
 function tallied(ballots: readonly Ballot[], members: Membership): Tally {
   return tally(new Map(ballots.map((ballot, i) => [replicaId(i + 1), ballot])), members);
 }
@@ -37,7 +37,7 @@ test("votes of learners are not counted", () => {
   assert.equal(tallied([yes], group(1, 2)), "won");
 });
 
-test("a doubtful vote that is needed does not require votes of learners", () => {
+test("an election that depends on a doubtful vote does not wait for learners", () => {
   assert.equal(tallied([doubtful, no], group(1, 1)), "won");
   assert.equal(tallied([doubtful, yes, no], group(2, 1)), "won");
 });
@@ -73,7 +73,7 @@ const elections = [
 ] as const satisfies readonly (readonly [readonly Ballot[], number, Tally])[];
 
 for (const [ballots, members, result] of elections) {
-  test(`of ${members} members ${ballots.join(", ")}: the election is ${result}`, () => {
+  test(`with ${members} members and the ballots ${ballots.join(", ")}, the election is ${result}`, () => {
     assert.equal(tallied(ballots, group(members)), result);
   });
 }

@@ -13,7 +13,7 @@ export function largestOfMajority(reached: readonly number[]): number {
   return sorted[majority(reached.length) - 1] ?? 0;
 }
 
-/** Whether the voters with torn or lost logs are a majority, which alone may have held a committed entry. */
+/** Whether the voters with torn or lost logs form a majority. If so, a committed entry may have existed only on them. */
 export function mayHaveLostEntries(ballots: ReadonlyMap<ReplicaId, Ballot>, members: Membership): boolean {
   const cast = members.filter(({ role }) => role !== "learner").map(({ id }) => ballots.get(id));
   return (

@@ -34,7 +34,7 @@ test("entries that the store has applied are known to be committed", () => {
   assert.equal(restarted(false, 1).commit, 1);
 });
 
-test("but not if the tail was cut: the cut may have brought back an entry that was replaced", () => {
+test("applied entries are not assumed to be committed after a torn tail was cut from the log", () => {
   assert.equal(restarted(true, 1).commit, 0);
   assert.equal(restarted(true, 5).commit, 0);
 });

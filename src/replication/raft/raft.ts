@@ -79,7 +79,7 @@ export interface LeaderState {
    */
   grace: { readonly round: number | undefined; readonly until: number };
   nextHeartbeatAt: number;
-  /** Whether the driver has allowed it to quiesce, and when its last quiescence ends or ended. */
+  /** Whether the driver has allowed this leader to quiesce, and when its last quiescence ends or ended. */
   mayQuiesce: boolean;
   quiescedUntil: number;
   /** Reads that wait for the current round, and reads that wait for the next one. */
@@ -89,7 +89,7 @@ export interface LeaderState {
   readonly termStartIndex: LogIndex;
   transfer: Transfer | undefined;
   nextTransferAt: number;
-  /** The same for a transfer by a leader that cannot serve. */
+  /** The earliest time at which a leader that cannot serve may try another transfer. */
   nextForcedTransferAt: number;
   /** Live leases by holder; and when the leases of former leaders have expired (leases.ts). */
   readonly leases: Map<number, Lease>;
@@ -139,7 +139,7 @@ export interface Raft {
   commit: LogIndex;
   /** The highest index that is durable on this replica. */
   durable: LogIndex;
-  /** The highest index that was delivered to the reader: the smaller of the two above, as of the last step. */
+  /** The highest index that was delivered to the reader: the smaller of `commit` and `durable`, as of the last step. */
   delivered: LogIndex;
 
   /** When this replica last heard from the leader; `undefined` if there is none. */
@@ -252,7 +252,7 @@ export function peers({ config, log }: Raft): readonly ReplicaId[] {
   return ids.filter((id) => id !== config.id);
 }
 
-/** The number of voters with a higher id, without `without`: 0 for the highest, 1 for the next, and so on. */
+/** The number of voters with a higher id, not counting the replica `without`: 0 for the highest, 1 for the next, and so on. */
 export function votersAbove(
   members: Membership | undefined,
   id: ReplicaId,

@@ -116,7 +116,7 @@ for (const meanMs of [
   [5, 1_000, 1_000],
   [5, 2_000, 5],
 ]) {
-  test(`a group whose disks need some ${meanMs.join(", ")} ms for a write elects a leader`, () => {
+  test(`a group whose disks need about ${meanMs.join(", ")} ms for a write elects a leader`, () => {
     for (let seed = 1; seed <= byDepth(5, 5, 50); seed++) {
       const ms = untilElected(meanMs, seed);
       assert.ok(ms < 20_000, `seed ${seed}: ${ms} ms`);

@@ -218,7 +218,7 @@ test("thesis 9.6: no pre-vote is granted while the leader is heard", () => {
   assert.deepEqual(replica.takeSent("vote-reply"), []);
 });
 
-test("a leader without other voters does not accumulate rounds", () => {
+test("a leader without other voters does not accumulate unconfirmed heartbeat rounds", () => {
   const replica = new Replica({ members: 1 });
   replica.tick(1);
   for (let i = 0; i < 100; i++) replica.tick(raftTimes.heartbeatMs);

@@ -11,7 +11,7 @@ function follower(): Replica {
   return replica;
 }
 
-test("a follower rests while it hears its leader, but not when an election comes near", () => {
+test("a follower skips ticks while it hears from its leader, but not when its election timeout is near", () => {
   assert.equal(tickRestMs(new Replica().raft), 0);
   const replica = follower();
   assert.equal(tickRestMs(replica.raft), raftTimes.electionTimeoutMinMs);
@@ -20,13 +20,13 @@ test("a follower rests while it hears its leader, but not when an election comes
   assert.ok(replica.now < replica.raft.electionAt);
 });
 
-test("a follower stops resting when its leader's process has ended", () => {
+test("a follower stops skipping ticks when its leader's process has ended", () => {
   const replica = follower();
   replica.input({ kind: "peer-gone", peer: replicaId(2) });
   assert.equal(tickRestMs(replica.raft), 0);
 });
 
-test("a pending write ends the rest, and the rest does not count as time of the disk", () => {
+test("a pending write resumes ticks, and the idle time before it does not count as a disk hang", () => {
   const replica = follower();
   replica.fastDisk = false;
   replica.now += 90;
@@ -36,7 +36,7 @@ test("a pending write ends the rest, and the rest does not count as time of the 
   assert.equal(replica.raft.disk.pendingMs, 10);
 });
 
-test("a leader rests only while everything is committed, and never beyond its next heartbeat", () => {
+test("a leader skips ticks only while everything is committed, and never beyond its next heartbeat", () => {
   const replica = new Replica();
   replica.becomeLeader();
   assert.equal(tickRestMs(replica.raft), 0);
@@ -48,7 +48,7 @@ test("a leader rests only while everything is committed, and never beyond its ne
   assert.equal(tickRestMs(replica.raft), 0);
 });
 
-test("a leader that rests steps down in time when its followers fall silent", () => {
+test("a leader that skips ticks steps down in time when its followers fall silent", () => {
   const replica = new Replica();
   replica.becomeLeader();
   acknowledge(replica, 2);

@@ -39,14 +39,14 @@ export function originalBase(base: LogBase, members: Membership | undefined): Ba
   return { ...original, index: base.index, term: base.term, members };
 }
 
-/** Durable when it resolves. After a failure, either the old or the new record is in force. */
+/** Writes the base record, and resolves when it is durable. After a failure, either the old or the new record is in force. */
 export function writeBase(directory: LogDirectory, base: BaseRecord): Promise<void> {
   const { index, term, segment, sequence, members } = base;
   const said = members === undefined ? {} : { members };
   return writeRecord(directory, baseName, { index, term, segment, sequence, ...said });
 }
 
-/** Throws `WalDamaged` if the record is invalid. */
+/** Reads the base record. Throws `WalDamaged` if it is invalid. */
 export async function readBase(directory: LogDirectory): Promise<BaseRecord> {
   const record = await readRecord(directory, baseName);
   if (record === undefined) return original;

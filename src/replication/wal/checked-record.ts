@@ -12,7 +12,7 @@ function checksum(line: string): string {
   return crc32(line).toString(16).padStart(8, "0");
 }
 
-/** Durable when it resolves. */
+/** Replaces the record atomically, and resolves when it is durable. */
 export async function writeRecord(directory: LogDirectory, name: string, value: object): Promise<void> {
   const line = JSON.stringify(value);
   const temporary = `${name}.tmp`;
@@ -28,7 +28,7 @@ export async function writeRecord(directory: LogDirectory, name: string, value: 
   await directory.sync();
 }
 
-/** `undefined` if there is no record. Throws `WalDamaged` if its checksum does not match. */
+/** Reads a record; `undefined` if there is none. Throws `WalDamaged` if its checksum does not match. */
 export async function readRecord(directory: LogDirectory, name: string): Promise<unknown> {
   if (!(await directory.has(name))) return undefined;
   const text = await directory.withFile(name, async (file) => {
@@ -40,7 +40,7 @@ export async function readRecord(directory: LogDirectory, name: string): Promise
   return JSON.parse(line);
 }
 
-/** When it resolves, the record is durably gone. */
+/** Removes the record, and resolves when the removal is durable. */
 export async function removeRecord(directory: LogDirectory, name: string): Promise<void> {
   await directory.remove(name);
   await directory.sync();

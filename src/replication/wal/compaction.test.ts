@@ -86,7 +86,7 @@ test("entries that are read during a compaction are complete or refused", async 
   }
 });
 
-test("a segment cannot be the first one if a later segment replaces entries before it", async () => {
+test("compaction does not start the log at a segment if a later segment replaces earlier entries", async () => {
   const files = new CrashFiles(seededRandom(1));
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
   const { wal } = await open(files, dir, segmentBytes);
@@ -106,7 +106,7 @@ test("a segment cannot be the first one if a later segment replaces entries befo
   await again.wal.close();
 });
 
-test("after a compaction, a cut removes entries but never the term or the vote", async () => {
+test("after a compaction, cutting a torn tail removes entries but never the term or the vote", async () => {
   let singles = 0;
   for (let groups = 8; groups < 24; groups++) {
     const { files, model } = await fixture(1, groups);
@@ -140,7 +140,7 @@ test("after a compaction, a cut removes entries but never the term or the vote",
   assert.equal(singles, 16);
 });
 
-longTest("a flipped bit in a remaining segment or in the base record is still damage", async () => {
+longTest("a flipped bit in a remaining segment or in the base record is still detected as damage", async () => {
   const { files, model } = await fixture(1, 60);
   const { wal } = await open(files, dir, segmentBytes);
   assert.ok((await compact(wal, model, model.lastIndex - 60)) !== undefined);
@@ -182,7 +182,7 @@ test("a compaction reports damage that it finds, and does not change the log", a
   await wal.close();
 });
 
-test("a crash at any call of a compaction leaves the log either as before or as after it", async () => {
+test("a crash at any file operation of a compaction leaves the log either as before or as after it", async () => {
   let deaths = 0;
   let compacted = 0;
   for (let seed = 1; seed <= 2; seed++) {

@@ -51,7 +51,7 @@ class Histories {
     return this.#complete(model);
   }
 
-  /** Like `write`. */
+  /** Records a reset, and returns a function to call when the reset is acknowledged. */
   reset(base: LogBase, hardState: HardState): () => void {
     this.#half(hardState);
     const model = Object.assign(new LogModel(), this.newest);
@@ -185,7 +185,7 @@ for (const [what, power] of [
     (random: Random) => random() < 0.5,
   ],
 ] as const) {
-  test(`everything acknowledged survives, as one history: ${what}`, async () => {
+  test(`all acknowledged writes survive as one consistent history: ${what}`, async () => {
     compactions = 0;
     resets = 0;
     for (let seed = 1; seed <= byDepth(3, 15); seed++) {
@@ -202,7 +202,7 @@ for (const [what, power] of [
   });
 }
 
-test("everything that a start has reported survives a power failure, even if the previous process died before a sync", async () => {
+test("entries recovered at startup survive a power failure, even if the previous process never synced them", async () => {
   let unacknowledged = 0;
   for (let seed = 1; seed <= byDepth(15, 60); seed++) {
     const files = new CrashFiles(seededRandom(seed));

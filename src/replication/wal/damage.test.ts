@@ -89,7 +89,7 @@ function zero(files: CrashFiles, path: string, from: number, to: number): void {
   files.bytes(path).fill(0, from, to);
 }
 
-test("a cut removes entries, but never the term or the vote, which are written twice", async () => {
+test("cutting a torn tail removes entries, but never the term or the vote, which are written twice", async () => {
   const given = await fixture(4);
   const { files, whole } = given;
   const { wal } = await open(files, dir, segmentBytes);
@@ -105,7 +105,7 @@ test("a cut removes entries, but never the term or the vote, which are written t
   await opened.wal.close();
 });
 
-test("a log that fills its segment exactly is not cut", async () => {
+test("a log that fills its segment exactly is not mistaken for a torn tail", async () => {
   const { files, whole } = await fixture(4);
   const { wal, recovered } = await open(files, dir, segmentBytes);
   await check(wal, recovered, whole);
@@ -157,7 +157,7 @@ test("a last group with any sector missing is cut, even if it is the first of it
   }
 });
 
-test("a last group that never reached the disk is not a cut", async () => {
+test("a last group that never reached the disk is not reported as a torn tail", async () => {
   const { files, before, last } = await fixture(4);
   zero(files, last.path, last.from, last.to);
   const { wal, recovered } = await open(files, dir, segmentBytes);
@@ -166,7 +166,7 @@ test("a last group that never reached the disk is not a cut", async () => {
   await wal.close();
 });
 
-test("a flipped bit in the last group causes a cut", async () => {
+test("a flipped bit in the last group is treated as a torn tail", async () => {
   const given = await fixture(4);
   const { files, image, last } = given;
   for (let at = last.from; at < last.to; at += 5) {
@@ -177,7 +177,7 @@ test("a flipped bit in the last group causes a cut", async () => {
   }
 });
 
-test("a flipped bit anywhere before the last group is damage, and nothing is changed", async () => {
+test("a flipped bit anywhere before the last group is reported as damage, and nothing is changed", async () => {
   const { files, image, last } = await fixture(13);
   const segments = [...image.keys()].filter((path) => path.endsWith(".wal")).sort();
   assert.ok(segments.length >= 3);
@@ -198,7 +198,7 @@ test("a flipped bit anywhere before the last group is damage, and nothing is cha
   assert.ok(flips > 300, `${flips} bits were flipped`);
 });
 
-test("a segment that is missing, empty, truncated or of another log is damage", async () => {
+test("a segment that is missing, empty, truncated or of another log is reported as damage", async () => {
   const { files, image } = await fixture(16);
   const [first = "", second = "", third = ""] = [...image.keys()]
     .filter((path) => path.endsWith(".wal"))
@@ -221,7 +221,7 @@ test("a segment that is missing, empty, truncated or of another log is damage", 
   await expectDamage(files, "all segments are missing");
 });
 
-test("an invalid format record is damage", async () => {
+test("an invalid format record is reported as damage", async () => {
   const { files } = await fixture(2);
   const bytes = files.bytes(join(dir, "format.json"));
   bytes[12] = (bytes[12] ?? 0) ^ 1;
@@ -238,7 +238,7 @@ test("reading entries that were damaged since the start fails", async () => {
   await wal.close();
 });
 
-test("entries that a client made look like groups do not turn a torn tail into damage", async () => {
+test("payloads that imitate group headers do not make a torn tail look like damage", async () => {
   const donor = await fixture(4);
   const group = donor.files.bytes(donor.last.path).slice(donor.last.from, donor.last.to);
   const files = new CrashFiles(seededRandom(1));

@@ -1,8 +1,8 @@
 /**
- * Damage other than a torn tail. It may affect committed entries, so nothing is repaired, and nothing on the
- * disk is changed. The caller sets the log aside, and the replica recovers from its peers (set-aside.ts). A
- * replica that continued with an empty log could vote twice in a term, and form a majority without the
- * entries that it had acknowledged.
+ * Damage other than a torn tail. It may affect committed entries, so nothing is repaired, and nothing on the disk is
+ * changed. The caller quarantines the log, and the replica recovers from its peers (set-aside.ts). A replica that
+ * continued with an empty log could vote twice in a term, and form a majority without the entries that it had
+ * acknowledged.
  */
 export class WalDamaged extends Error {
   override readonly name = "WalDamaged";

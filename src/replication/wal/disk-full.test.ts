@@ -70,7 +70,7 @@ async function formatted(): Promise<CrashFiles> {
 const append = (model: LogModel, bytes: number) => ({ from: model.lastIndex + 1, count: 1, term: 3, bytes });
 
 for (const tellsFree of [true, false]) {
-  test(`on a full disk entries have no room, hundreds of votes have, and freed space heals it${tellsFree ? "" : ", also where only a failing write shows it"}`, async () => {
+  test(`a full disk refuses entries until space is freed, but still stores hundreds of votes${tellsFree ? "" : ", even if free space is not reported"}`, async () => {
     const files = await formatted();
     files.reportsFreeBytes = tellsFree;
     files.capacity = files.usedBytes + 40 * kib;
@@ -217,7 +217,7 @@ test("a compaction without disk space for its record does nothing, and a reset w
 });
 
 for (const code of ["ENOSPC", "EDQUOT"]) {
-  test(`${code} at any call of a preparation is no failure: it is tried again, and what it made is used`, async () => {
+  test(`preparing a segment is retried after ${code} at any file operation`, async () => {
     const files = await formatted();
     const model = new LogModel();
     const first = await open(files, dir, segmentBytes);

@@ -17,7 +17,7 @@ test("an operation is repeated until the disk has space", async () => {
   assert.deepEqual([tries, waits], [3, 2]);
 });
 
-test("any other error is not retried", async () => {
+test("an error other than a full disk is not retried", async () => {
   const broken = (): Promise<void> => Promise.reject(new Error("broken"));
   await assert.rejects(new DiskSpaceWaiter(soon).retry(broken), /broken/);
 });

@@ -12,8 +12,8 @@ export interface WalFile {
   /** Write all bytes at `position`. */
   pwrite(bytes: Uint8Array, position: number): Promise<void>;
   /**
-   * Write all bytes at `position`, within the length of the file, and make them durable. Says nothing about earlier
-   * writes.
+   * Write all bytes at `position`, within the length of the file, and make them durable. Earlier writes do not
+   * necessarily become durable.
    */
   writeThrough(bytes: Uint8Array, position: number): Promise<void>;
   fdatasync(): Promise<void>;
@@ -34,7 +34,7 @@ export interface WalFiles {
   open(path: string, how: "existing" | "new"): Promise<WalFile>;
   /** Renames a file or a directory. */
   rename(from: string, to: string): Promise<void>;
-  /** No error if the file does not exist. */
+  /** Removes a file. It is no error if the file does not exist. */
   remove(path: string): Promise<void>;
   syncDirectory(path: string): Promise<void>;
   /** How many bytes this process can still write to the disk that contains `path`; infinite if unknown. */

@@ -26,7 +26,7 @@ export class GroupQueue {
     return this.#bytes;
   }
 
-  /** Resets that were added and not yet recycled. */
+  /** The number of resets whose groups are still queued or being written. */
   get resets(): number {
     return this.#resets;
   }

@@ -169,7 +169,7 @@ export class GroupWriter {
     return this.#inProgress && this.#write(this.#inProgress);
   }
 
-  /** Resolves when the group is durable; to `undefined` if the log has failed, or was closed on a full disk. */
+  /** Resolves when the group is durable. Resolves to `undefined` if the log has failed, or was closed on a full disk. */
   async #write(group: Group): Promise<Group | undefined> {
     const from = this.#next;
     const chain = group.seal(from, this.#seed);

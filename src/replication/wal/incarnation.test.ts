@@ -8,7 +8,7 @@ import { LogDirectory } from "./log-directory.ts";
 
 const directory = "/replica";
 
-test("every start gets a higher number than all earlier ones, whatever crashes and disks lose", async () => {
+test("every start gets a higher incarnation than all earlier starts, despite crashes and lost writes", async () => {
   let deaths = 0;
   for (let seed = 1; seed <= 50; seed++) {
     const random = seededRandom(seed);
@@ -30,7 +30,7 @@ test("every start gets a higher number than all earlier ones, whatever crashes a
   assert.ok(deaths > 50, `${deaths} incarnations ended before they had their number`);
 });
 
-test("a damaged number is an error: counting does not restart from 1", async () => {
+test("a damaged incarnation number is an error: counting does not restart from 1", async () => {
   const files = new CrashFiles(seededRandom(1));
   await firstIncarnation(new LogDirectory(directory, files));
   await nextIncarnation(new LogDirectory(directory, files));
@@ -39,7 +39,7 @@ test("a damaged number is an error: counting does not restart from 1", async () 
   await assert.rejects(nextIncarnation(new LogDirectory(directory, files)), WalDamaged);
 });
 
-test("a replica that lost its number continues from the wall clock", async () => {
+test("a replica that lost its incarnation number continues from the wall clock", async () => {
   const random = seededRandom(1);
   const files = new CrashFiles(random);
   await seedIncarnation(new LogDirectory(directory, files), 0, 5_000.7, random);
@@ -51,7 +51,7 @@ test("a replica that lost its number continues from the wall clock", async () =>
   assert.ok((await nextIncarnation(new LogDirectory(directory, files))) > first + 1);
 });
 
-test("two starts that lost the same number get different ones, even if the wall clock was set back", async () => {
+test("two starts that lost the same incarnation number get different new numbers, even if the wall clock was set back", async () => {
   const random = seededRandom(1);
   const numbers: number[] = [];
   const known = 5_000_000;
@@ -69,7 +69,7 @@ test("two starts that lost the same number get different ones, even if the wall 
   assert.equal(new Set(numbers).size, numbers.length);
 });
 
-test("a missing number is an error: peers would ignore a replica that counts from 1 again", async () => {
+test("a missing incarnation number is an error: peers would ignore a replica that counts from 1 again", async () => {
   await assert.rejects(
     nextIncarnation(new LogDirectory(directory, new CrashFiles(seededRandom(1)))),
     WalDamaged,

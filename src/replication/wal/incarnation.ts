@@ -10,7 +10,7 @@ import type { LogDirectory } from "./log-directory.ts";
 
 const name = "incarnation";
 
-/** A replica starts less often than this. */
+/** The number of incarnations per millisecond of wall-clock time. No replica restarts that often. */
 const numbersPerMs = 1_000;
 
 /** The number of the last start. Throws `WalDamaged` if it is missing or cannot be read. */
@@ -58,7 +58,7 @@ function incarnationAtTime(wallClockMs: number, random: Random): number {
   return Math.max(0, Math.floor(wallClockMs)) * numbersPerMs + integerBetween(random, 1, numbersPerMs);
 }
 
-/** The number to skip at least; at most twice as many are skipped. Corresponds to about half an hour. */
+/** The minimum number of incarnations to skip, which corresponds to about half an hour. At most twice as many are skipped. */
 const skipped = 1_000_000 * numbersPerMs;
 
 /**

@@ -3,7 +3,7 @@ import { basename, dirname, join } from "node:path";
 import type { WalFile, WalFiles } from "./files.ts";
 import { nodeFiles } from "./node-files.ts";
 
-/** Its methods take the names of the files in it. */
+/** A log's directory. Its methods take file names relative to it. */
 export class LogDirectory {
   readonly path: string;
   readonly files: WalFiles;

@@ -103,7 +103,8 @@ async function lastOfGroups(log: SkippedLog, identity: WalIdentity): Promise<rea
   let last = log.skippedThrough;
   await scanChain(log, identity, ({ firstIndex, entries, place }) => {
     const counts = entries > 0 && place.sequence >= log.base.sequence;
-    // If it does not continue, the log was reset while it was being read. What follows belongs to another log.
+    // If this group does not continue the previous one, the log was reset while it was being read. What follows belongs
+    // to another log.
     if (counts && (firstIndex <= log.base.index || firstIndex > last + 1)) return false;
     if (counts) last = firstIndex + entries - 1;
     groups.push(counts ? [firstIndex, last] : undefined);

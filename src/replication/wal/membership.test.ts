@@ -87,7 +87,7 @@ test("a log that was reset does not contain the members", async () => {
   await again.wal.close();
 });
 
-test("a membership entry is acknowledged once another group follows it", async () => {
+test("a membership entry is acknowledged only after a further write group follows it on disk", async () => {
   const { wal } = await open(files, dir, segmentBytes);
   const before = wal.stats.syncs;
   await write(wal, [entry(1, 1, 10), says(2, members(1, 2)), entry(3, 1, 10)]);

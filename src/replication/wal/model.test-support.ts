@@ -71,7 +71,7 @@ export function entry(index: number, ofTerm: number, bytes: number): Entry {
 export class LogModel {
   /** The base of the last reset. */
   base: LogBase = zeroBase;
-  /** All entries since then, including compacted ones. */
+  /** All entries since the last reset, including compacted ones. */
   entries: readonly Entry[] = [];
   hardState: HardState = { term: term(0), votedFor: undefined };
   /** Entries up to here are no longer replaced, and may have been compacted. */

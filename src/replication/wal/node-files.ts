@@ -11,8 +11,8 @@ const [open, close] = [promisify(fs.open), promisify(fs.close)];
 
 /**
  * With this flag, each write includes an fdatasync. One call instead of two saves a trip to Node's thread pool, which
- * takes longer than writing a small group to the system's cache. Elsewhere than on Linux the flag promises less than
- * Node's fdatasync, or does not exist.
+ * takes longer than writing a small group to the system's cache. On systems other than Linux, the flag promises less
+ * than Node's fdatasync, or does not exist.
  */
 const writeThroughFlags =
   process.platform === "linux" ? fs.constants.O_RDWR | fs.constants.O_DSYNC : undefined;
@@ -27,7 +27,7 @@ const cachedWriteBytes = 128 * 1024;
 class NodeFile implements WalFile {
   readonly #path: string;
   readonly #handle: number;
-  /** A second handle with those flags, opened when it is first needed. */
+  /** A second handle with `writeThroughFlags`, opened when it is first needed. */
   #writeThrough: Promise<number> | undefined;
 
   constructor(path: string, handle: number) {
@@ -84,7 +84,7 @@ class NodeFile implements WalFile {
   }
 
   async close(): Promise<void> {
-    // If it could not be opened, the write has reported that.
+    // If the second handle could not be opened, the write has already reported the error.
     const writeThrough = await this.#writeThrough?.catch(() => undefined);
     if (writeThrough !== undefined) await close(writeThrough);
     await close(this.#handle);

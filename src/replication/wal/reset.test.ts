@@ -39,7 +39,7 @@ test("a reset empties the log after its base, in order with the writes around it
   await again.wal.close();
 });
 
-test("a log can be reset repeatedly, also to before its end and without writes in between", async () => {
+test("a log can be reset repeatedly, even to an earlier index and without writes in between", async () => {
   const { files, model } = await fixture(1);
   let { wal } = await open(files, dir, segmentBytes);
   model.committed = model.lastIndex - 10;
@@ -62,7 +62,7 @@ test("a log can be reset repeatedly, also to before its end and without writes i
   await wal.close();
 });
 
-test("a crash at any call of a reset leaves the old log or the new one, with a term and vote that were written", async () => {
+test("a crash at any file operation of a reset leaves the old log or the new one, with a term and vote that were written", async () => {
   const outcomes = { old: 0, new: 0, written: 0 };
   for (let seed = 1; seed <= 2; seed++) {
     const { files, image, model } = await fixture(seed, 22 + seed);
@@ -99,7 +99,7 @@ test("a crash at any call of a reset leaves the old log or the new one, with a t
   assert.ok(outcomes.old > 10 && outcomes.new > 5 && outcomes.written >= 2, JSON.stringify(outcomes));
 });
 
-test("invalid groups that a reset had made durable are damage and not cut, so that no vote is lost", async () => {
+test("corruption in the groups that a reset wrote is reported as damage, not cut as a torn tail", async () => {
   const { files, model } = await fixture(1);
   const { wal } = await open(files, dir, segmentBytes);
   await reset(wal, model, model.lastIndex + 5, 60, 2);

@@ -33,12 +33,12 @@ export interface GroupPosition extends ChainPoint {
 export interface ScannedGroup {
   readonly bytes: Uint8Array;
   readonly view: DataView;
-  /** The offset of its header in `bytes`. */
+  /** The offset of the group's header in `bytes`. */
   readonly at: number;
   readonly length: number;
   readonly firstIndex: number;
   readonly entries: number;
-  /** Its position in the file and in the chain. */
+  /** The group's position in the file and in the chain. */
   readonly place: GroupPosition;
 }
 

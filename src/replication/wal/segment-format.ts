@@ -85,7 +85,7 @@ export function segmentName(number: number): string {
   return `segment-${String(number).padStart(8, "0")}.wal`;
 }
 
-/** `undefined` if the file is not a segment. */
+/** Parses the segment number from a file name; `undefined` if the file is not a segment. */
 export function segmentNumber(name: string): number | undefined {
   const digits = /^segment-(\d{8,15})\.wal$/.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);

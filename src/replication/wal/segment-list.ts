@@ -4,7 +4,7 @@ import { segmentHeaderBytes } from "./segment-format.ts";
 
 export interface SegmentUsage {
   readonly number: number;
-  /** The number of durable groups in it, and their size. */
+  /** The number of durable groups in the segment, and their size. */
   groups: number;
   bytes: number;
   /** The index of the entry written first, and the lowest index, among all entries that were ever valid in the segment. */
@@ -95,7 +95,7 @@ export class SegmentList {
     this.#bytes = this.#list.reduce((sum, segment) => sum + segment.bytes, 0);
   }
 
-  /** No entry is valid any more. */
+  /** Marks the entries of all segments as invalid. */
   forgetEntries(): void {
     for (const segment of this.#list) {
       segment.first = undefined;
@@ -103,7 +103,7 @@ export class SegmentList {
     }
   }
 
-  /** The newest segment from which on there are two groups; otherwise the first segment. */
+  /** The segment that contains the second-to-last group; the first segment if there are fewer than two groups. */
   get withLastTwoGroups(): number | undefined {
     let groups = 0;
     for (let i = this.#list.length - 1; i >= 0; i--) {

@@ -72,7 +72,7 @@ export async function createFirstSegment(
 export interface Segment {
   readonly number: number;
   readonly file: WalFile;
-  /** Its file size, which must not be exceeded. */
+  /** The size of the segment's file, which writes must not exceed. */
   readonly bytes: number;
 }
 

@@ -1,4 +1,4 @@
-/** A lost log is set aside, and replaced by an empty one whose replica is recovering. */
+/** A lost log is quarantined, and replaced by an empty one whose replica is recovering. */
 import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -87,7 +87,7 @@ test("every damaged log is kept under a name of its own", async () => {
   assert.equal(await setAside(new LogDirectory(dir, files)), `${dir}.set-aside-2`);
 });
 
-test("a log that was set aside remains so after a power failure", async () => {
+test("a quarantined log stays quarantined after a power failure", async () => {
   for (let seed = 1; seed <= 10; seed++) {
     const files = await damaged(seed);
     await setAside(new LogDirectory(dir, files));
@@ -103,7 +103,7 @@ test("the log of a recovering replica continues after the base, with higher inca
   await expectRecovering(files);
 });
 
-test("incarnations continue above those that were set aside if the wall clock was set back", async () => {
+test("incarnations continue above those of quarantined logs if the wall clock was set back", async () => {
   const files = await damaged(1);
   await begin(files);
   const before = await nextIncarnation(new LogDirectory(dir, files));
@@ -133,7 +133,7 @@ test("an existing log is never replaced by an empty one", async () => {
   await expectRecovering(files);
 });
 
-test("after a crash at any call of setting aside and formatting, the next start completes it", async () => {
+test("the next start completes a quarantine and reformat that a crash interrupted at any point", async () => {
   let deaths = 0;
   for (let seed = 1; seed <= byDepth(1, 4); seed++) {
     const files = await damaged(seed);
@@ -182,7 +182,7 @@ test("a crash while the recovering mark is removed leaves the log unchanged, wit
   assert.equal(seen.size, 2);
 });
 
-test("a real disk gives the same result", async () => {
+test("quarantining and reformatting a log works on a real disk", async () => {
   const folder = mkdtempSync(join(tmpdir(), "bazaar-aside-"));
   try {
     const path = join(folder, "log");

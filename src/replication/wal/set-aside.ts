@@ -1,10 +1,10 @@
 /**
- * Handles a lost or damaged log. The remains are renamed instead of deleted, so that they can be examined,
- * and an empty log is created that is marked as *recovering*. The replica may have voted and acknowledged
+ * Handles a lost or damaged log. Its remaining files are quarantined: renamed instead of deleted, so that they can be
+ * examined, and an empty log is created that is marked as *recovering*. The replica may have voted and acknowledged
  * entries before, so it does not vote and is not counted until it has recovered from its peers.
  *
- * A crash during this leaves an unformatted directory. The next start repeats both steps. An interrupted
- * format leaves nothing worth setting aside.
+ * A crash during this leaves an unformatted directory. The next start repeats both steps. An interrupted format leaves
+ * nothing worth quarantining.
  */
 import type { Random } from "../../lib/random.ts";
 import type { LogBase } from "../raft/log-view.ts";
@@ -30,7 +30,7 @@ export async function setAside(directory: LogDirectory): Promise<string | undefi
 
 const asidePrefix = ({ name }: LogDirectory): string => `${name}.set-aside-`;
 
-/** The numbers of the directories that were set aside earlier. */
+/** The numbers of the directories that were quarantined earlier. */
 async function numbersTaken(directory: LogDirectory): Promise<readonly number[]> {
   const prefix = asidePrefix(directory);
   return (await directory.parent.list())
@@ -40,9 +40,9 @@ async function numbersTaken(directory: LogDirectory): Promise<readonly number[]>
 }
 
 /**
- * Make `directory` an empty log for a replica that has lost its own and must recover. The log continues after
- * `base`, the last entry in the replica's store, if there is any. Incarnation numbers continue from the wall
- * clock or, if the clock was set back, above those of the logs that were set aside (incarnation.ts).
+ * Make `directory` an empty log for a replica that has lost its own and must recover. The log continues after `base`,
+ * the last entry in the replica's store, if there is any. Incarnation numbers continue from the wall clock or, if the
+ * clock was set back, above those of the logs that were quarantined (incarnation.ts).
  *
  * Durable when it resolves. Throws `OperatingFailure("wrong-data")` if the directory already contains a log.
  */
@@ -52,7 +52,7 @@ export async function formatRecovering(
   base: LogBase,
   options: {
     readonly random: Random;
-    /** The current time if not given. */
+    /** The wall-clock time in Unix milliseconds. The default is the current time. */
     readonly wallClockMs?: number;
     readonly segmentBytes?: number;
   },

@@ -25,13 +25,13 @@ export interface Cut {
 }
 
 export interface Recovered {
-  /** Its term is at least that of the base, even if no vote was ever written. */
+  /** The stored term and vote. The term is at least that of the base, even if no vote was ever written. */
   readonly hardState: HardState;
   /** The entry before the first one. */
   readonly base: LogBase;
-  /** `base.index` + 1. */
+  /** The index of the first entry, which is `base.index` + 1. */
   readonly firstIndex: LogIndex;
-  /** `firstIndex` − 1 if there are no entries. */
+  /** The index of the last entry, or `firstIndex` − 1 if there are no entries. */
   readonly lastIndex: LogIndex;
   /** The runs of terms in ascending order, covering all entries from `firstIndex` to `lastIndex`. */
   readonly terms: readonly TermRun[];
@@ -80,7 +80,7 @@ export interface WalStats {
   readonly segments: number;
   /** The number of groups written since the log was opened. */
   readonly syncs: number;
-  /** How long the disk took for each of them. */
+  /** How long the disk took to write each group. */
   readonly writes: DurationCounts;
 }
 
@@ -92,12 +92,11 @@ export const walLimits = {
    * programming error.
    */
   waitingBytes: 2 * logLimits.uncommittedBytes,
-  /** The next segment is prepared once this part of the current one is used. */
+  /** The next segment is prepared once this fraction of the current one is used. */
   prepareNextAt: 1 / 8,
   /**
-   * On a full disk, entries are refused when less than this part of the segment, or less than
-   * `reserveBytesMin`, would remain after an entry of the largest size. The rest is reserved for terms and
-   * votes.
+   * On a full disk, entries are refused when less than this fraction of the segment, or less than `reserveBytesMin`,
+   * would remain after an entry of the largest size. The rest is reserved for terms and votes.
    */
   reservePart: 1 / 4,
   reserveBytesMin: 256 * 1024,

@@ -116,7 +116,7 @@ test("writes of one event loop turn share a group, and are reported in order", a
   await wal.close();
 });
 
-test("entries that a waiting write replaces can no longer be read, and its own only once they are durable", async () => {
+test("a queued write hides the entries that it replaces, and its own entries are readable only once durable", async () => {
   const files = new CrashFiles(seededRandom(1));
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 65_536 });
   const { wal } = await open(files, dir, 65_536);
@@ -170,7 +170,7 @@ test("a single write that is larger than a segment is stored completely", async 
   await second.wal.close();
 });
 
-test("the tail contains the newest entries that fit, and none if the newest does not", async () => {
+test("the recovered in-memory tail has the newest entries that fit its size limit, possibly none", async () => {
   const files = new CrashFiles(seededRandom(1));
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 2_048 });
   const model = new LogModel();
@@ -219,7 +219,7 @@ test("close waits for pending writes", async () => {
 });
 
 for (const operation of ["pwrite", "fdatasync"] as const) {
-  test(`a failed ${operation} is fatal: it is told once and nothing is acknowledged any more`, async () => {
+  test(`a failed ${operation} is fatal: it is reported once and nothing is acknowledged any more`, async () => {
     const files = new CrashFiles(seededRandom(1));
     await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 65_536 });
     const fatal: { code: string }[] = [];

@@ -43,7 +43,7 @@ export type { WalIdentity } from "./segment-format.ts";
 export type { Recovered, WalOptions, WalStats, WalWrite } from "./wal-types.ts";
 
 export class WriteAheadLog {
-  /** Closed together with the log. Records that are written beside the log use it too. */
+  /** Waits for free disk space, for the log and for the records beside it. It is closed together with the log. */
   readonly space: DiskSpaceWaiter;
   readonly #directory: LogDirectory;
   readonly #options: WalOptions;

@@ -67,7 +67,7 @@ export class SimulatedMarket {
     return present(this.archivers[this.#term % 3], "the leader");
   }
 
-  /** What `status` and `doctor` judge. */
+  /** The archive's status, as `status` and `doctor` would see it. */
   get status(): ArchiveStatus {
     return present(
       combinedStatus(
@@ -105,7 +105,10 @@ export class SimulatedMarket {
     }
   }
 
-  /** Five entries a second. One task runs at a time, so a seed repeats; a slow storage calls this again to let the others run. */
+  /**
+   * Simulates five entries a second. One task runs at a time, so a seed is reproducible. A slow storage calls this
+   * again to let other tasks run.
+   */
   async run(seconds: number): Promise<void> {
     for (let ms = 0; ms < seconds * 1_000; ms += stepMs) {
       this.#t.mock.timers.tick(stepMs);
@@ -183,7 +186,10 @@ export class SimulatedMarket {
   }
 }
 
-/** The number of orders after a restore of the newest state, whose hashes the restore compares; -1 if it fails. */
+/**
+ * The number of orders after a restore of the newest state, or -1 if the restore fails. The restore verifies the state
+ * hashes.
+ */
 export async function restoredOrders(objects: MarketObjects): Promise<number> {
   const archive = { objects, inventory: await takeInventory(objects) };
   const copy = await soundCopy(archive, Number.POSITIVE_INFINITY, () => {});

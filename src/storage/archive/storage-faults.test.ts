@@ -14,7 +14,10 @@ type Fault = (typeof faults)[number];
 
 const half = (bytes: Uint8Array): Uint8Array => bytes.subarray(0, bytes.length >> 1);
 
-/** A write that is lost or truncated reports success. One that is reset has had its effect. */
+/**
+ * Wraps a storage with injected faults. A lost or truncated write reports success. A reset write reports failure, but
+ * takes effect.
+ */
 function faulty(
   objects: MarketObjects,
   draw: (key: string) => Fault | undefined,
@@ -30,7 +33,7 @@ function faulty(
   return {
     put: (key, bytes) =>
       request(key, async (fault) => {
-        // The market does not wait for a sign of life.
+        // Do not delay a copy's `alive-` heartbeat objects, because the market does not await those writes.
         if (fault === "slow" && !key.includes("/alive-")) await wait();
         if (fault !== "lost") await objects.put(key, fault === "truncated" ? half(bytes) : bytes);
       }),
@@ -56,7 +59,8 @@ async function history(t: TestContext, seed: number, seen: Set<string>): Promise
   const objects = new MemoryObjects();
   let [rate, kinds, slowLeft] = [0, faults as readonly Fault[], 0];
   const requests = new Map<string, number>();
-  // Concurrent reads end in any order, so each key has its own sequence of faults. Random names do not count.
+  // Concurrent reads end in any order, so each key has its own sequence of faults. The random parts of keys are
+  // ignored.
   const draw = (key: string): Fault | undefined => {
     const name = key.replace(/-\w{8}\/|[\w-]{36}$/, "");
     const state =
@@ -78,7 +82,8 @@ async function history(t: TestContext, seed: number, seen: Set<string>): Promise
   };
   const market = new SimulatedMarket(t, () => faulty(objects, draw, wait));
 
-  // First each kind alone, on a healthy archive: amid other faults, the market reports trouble anyway.
+  // First inject each kind of fault alone into a healthy archive: among other faults, the market would report trouble
+  // anyway.
   for (const fault of faults) {
     rate = 0;
     await market.skip();
@@ -94,7 +99,7 @@ async function history(t: TestContext, seed: number, seen: Set<string>): Promise
     await market.run(pick([2, 7]));
     await judge();
     if (random() < 0.6 || objects.stored.size === 0) continue;
-    // What decays after it was written is noticed at a start or in the next pass.
+    // An object that is corrupted after it was written is detected at a restart, or by the next verification pass.
     const [key, bytes] = pick([...objects.stored].slice(-12));
     if (random() < 0.5) objects.stored.delete(key);
     else objects.stored.set(key, half(bytes));
@@ -117,7 +122,7 @@ async function history(t: TestContext, seed: number, seen: Set<string>): Promise
 test("under storage faults, the archive is restorable or the market says that it is not", async (t) => {
   const seen = new Set<string>();
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++)
-    await t.test(`BAZAAR_TEST_SEED=${seed}`, (part) => history(part, seed, seen));
-  // A few other seeds may lack a kind of fault.
+    await t.test(`random storage faults with BAZAAR_TEST_SEED=${seed}`, (part) => history(part, seed, seen));
+  // Check this only for the default seeds: others may never draw some kind of fault.
   if (firstSeed === 1) assert.deepEqual([...seen].sort(), [...faults, "reported", "restored"].sort());
 });

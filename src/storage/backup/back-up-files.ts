@@ -11,7 +11,7 @@ import type { Contents, Origin } from "./metadata.ts";
 
 const rangeBytes = 512 * 1024;
 
-/** Rejects with `CommandFailure`, the output's own failure, or the signal's reason. */
+/** Writes the backup. Rejects with `CommandFailure`, the output's own failure, or the signal's reason. */
 export async function backUpFiles(
   { directory, identity }: { readonly directory: string; readonly identity: Identity },
   origin: Origin,
@@ -25,7 +25,7 @@ export async function backUpFiles(
     await writer.begin();
     for (const table of ["orders", "cancellations", "journal", "answers"] as const) {
       for (;;) {
-        // Lets signals in.
+        // Yield to the event loop, so that signal handlers can run.
         await setImmediate();
         signal.throwIfAborted();
         const range = await snapshot.rows(table, writer.progress[table], rangeBytes);

@@ -22,7 +22,7 @@ interface LoggedReplica {
   read(from: number, each: (entry: LogEntry) => boolean): Promise<{ readonly index: number }>;
 }
 
-/** `parent`: a directory with room for the copy. Rejects as `backUpFiles` does. */
+/** Writes the backup, using the directory `parent` for the temporary copy. Rejects as `backUpFiles` does. */
 export async function backUpWithLog(
   replica: LoggedReplica,
   parent: string,
@@ -40,7 +40,7 @@ export async function backUpWithLog(
       `${parent} has no room for a copy of the database.`,
       ["Write the backup to a disk with more free space."],
     );
-    // The disk may be full before the race begins.
+    // Avoid an unhandled rejection if the disk fills up before `Promise.race` awaits this promise.
     failed.promise.catch(() => {});
     const loaded = await openSqliteStore({
       dir: directory,

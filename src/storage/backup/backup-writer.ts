@@ -41,7 +41,7 @@ export class BackupWriter implements IncomingCopy {
   readonly #origin: Origin;
   readonly #chunks = new ChunkEncoder();
   #started = false;
-  /** The number of states from which the rows are. */
+  /** The number of different snapshots that the rows written so far came from. */
   #states = 0;
   /** The sum of the hashes of all rows written so far. */
   #sum = new HashSum();

@@ -22,9 +22,9 @@ const firstLineBytesMax = 24;
 
 const headerBytes = 9;
 const hashBytes = 32;
-/** Ranges of rows are far smaller, and the state is split into chunks. */
+/** The maximum size of a chunk. Ranges of rows are far smaller, and a larger state is split into several chunks. */
 const chunkBytesMax = 64 * 1024 * 1024;
-/** More than the `end` chunk and the hash before it. */
+/** How much of the file's end is read: enough for the `end` chunk and the hash before it. */
 const tailBytes = 1024;
 
 const kinds = ["description", "orders", "cancellations", "answers", "state", "end", "journal"] as const;
@@ -93,7 +93,7 @@ async function readAt(file: BackupFile, size: number, offset: number, length: nu
   return bytes;
 }
 
-/** Throws unless it is the first line of a backup in this program's format. */
+/** Throws unless `start` begins with the first line of a backup in this program's format. */
 function checkFirstLine(start: Buffer): Buffer {
   const match = firstLinePattern.exec(start.toString("latin1"));
   if (match === null) throw new BackupDamaged("This is not a Bazaar backup, or its beginning is damaged.");
@@ -149,7 +149,8 @@ export async function readEnds(
   const { size } = await file.stat();
   const tailAt = Math.max(0, size - tailBytes);
   const tail = await readAt(file, size, tailAt, tailBytes);
-  // The last chunk begins where the previous hash, a header and the packed bytes give the file's last hash.
+  // Search backwards for the start of the last chunk: the offset from which the previous hash, header and packed bytes
+  // hash to the file's final checksum.
   for (let at = tail.length - hashBytes - headerBytes; first !== undefined && at >= hashBytes; at--) {
     if (!tail.subarray(-hashBytes).equals(hashOf(tail.subarray(at - hashBytes, -hashBytes)))) continue;
     const { kind, bytes } = unpack(

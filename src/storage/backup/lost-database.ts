@@ -22,7 +22,7 @@ import { storedIndex } from "../sqlite/file/stored-index.ts";
 export interface DatabaseLoss {
   readonly directory: string;
   readonly cause: string;
-  /** Otherwise the file is missing, incomplete or too old. */
+  /** Whether the file is damaged, as opposed to missing, incomplete or too old. */
   readonly isDamaged: boolean;
 }
 
@@ -36,9 +36,12 @@ export async function compactedThrough(directory: string): Promise<number> {
   }
 }
 
-/** `undefined`: no loss is known. This reads only a few pages, and the replica may be running. */
+/**
+ * Returns why the replica's database is unusable, or `undefined` if no problem is found. This reads only a few pages,
+ * and the replica may be running.
+ */
 export async function databaseLoss(directory: string): Promise<DatabaseLoss | undefined> {
-  // The log is read first, because it is compacted only as far as the database has got.
+  // Read the log first: it is never compacted beyond the database, so a running replica cannot cause a false alarm.
   const base = await compactedThrough(directory);
   if (base === 0) return undefined;
   const marked = damageFoundEarlier(directory);
@@ -79,7 +82,10 @@ export async function totalLoss<Files>(
 export const causesOf = (losses: readonly DatabaseLoss[]): string =>
   losses.map(({ cause }) => `${cause}.`).join("\n");
 
-/** The causes and the commands, for a market that has stopped or is stopping. */
+/**
+ * Lines for the operator: why the databases are lost, and which commands recover the market. The market must have
+ * stopped or be stopping.
+ */
 export function lossAdvice(losses: readonly DatabaseLoss[], market: Deployment): string {
   const damaged = losses.find(({ isDamaged }) => isDamaged)?.directory;
   const marks = losses.map(({ directory }) => markFile(directory)).filter((mark) => existsSync(mark));

@@ -12,7 +12,10 @@ export interface Origin {
   readonly cluster: string;
   /** The number of order replicas that the cluster was created with. */
   readonly replicas: number;
-  /** Signs idempotency keys and order secrets. A restored cluster keeps it, so that those of clients remain valid. */
+  /**
+   * Signs idempotency keys and order secrets. A restored cluster keeps it, so that the keys and secrets that clients
+   * hold remain valid.
+   */
   readonly secret: string;
   /** The SHA-256 of the market's BAZAAR_TOKEN, if it had one, so that the restored market is protected too. */
   readonly tokenHash?: string;

@@ -16,10 +16,10 @@ import { duplicateStore } from "../sqlite/file/duplicate-store.ts";
 import type { Store } from "../store/port.ts";
 import { withNewStore } from "./new-store.ts";
 
-/** What a store was filled with. */
+/** Describes the state that a restore has written into a store. */
 export interface Filled {
   readonly state: MarketState;
-  /** The last log entry that it includes. */
+  /** The last log entry that the store includes. */
   readonly base: EntryId;
   readonly restoration: Restoration;
 }
@@ -27,14 +27,14 @@ export interface Filled {
 export interface RestoredReplica {
   readonly cluster: string;
   readonly replica: number;
-  /** All replicas. */
+  /** The ids of all replicas of the restored market. */
   readonly bootstrapIds: readonly number[];
   readonly directory: string;
 }
 
 /**
- * The files are durable when this resolves. `onFull`: see `withNewStore`. `engineUrl`: the external engine that will
- * keep the log.
+ * Creates the replicas' files, and resolves when they are durable. `onFull` is passed to `withNewStore`. `engineUrl`
+ * names the external engine, if one will keep the log.
  */
 export async function buildReplicas(
   replicas: readonly RestoredReplica[],

@@ -14,7 +14,8 @@ import type { Counters } from "../../market/values/counters.ts";
 import type { Restoration } from "../../protocol/restoration.ts";
 
 /**
- * More than any market applies. So positions derived from the clock at this rate are ahead of those of every market.
+ * No market applies this many commands per millisecond. So positions derived from the clock at this rate are ahead of
+ * those of every market.
  */
 const positionsPerMs = 1_000;
 /** The clock counts from 2020, to keep positions small. */

@@ -36,7 +36,7 @@ export function acknowledgedThrough(replicas: readonly Row[]): number | undefine
   return ends.length * 2 > voters.length ? Math.max(...ends) : undefined;
 }
 
-/** No running replica will get beyond an entry that crashes them all, so a backup would wait in vain. */
+/** Throws if a log entry crashes every replica. No replica will get past that entry, so the backup would wait in vain. */
 function refuseIfStuck(replicas: readonly Row[]): void {
   const failed = replicas.find(({ failedEntry }) => failedEntry !== undefined);
   const entry = failed?.failedEntry ?? 0;
@@ -51,7 +51,10 @@ function refuseIfStuck(replicas: readonly Row[]): void {
   );
 }
 
-/** `status` asks for the current one. Waits up to `majorityWithinMs` for a majority. */
+/**
+ * Chooses the replicas to copy from. `status` fetches the cluster's current status. Waits up to `majorityWithinMs` for
+ * a majority.
+ */
 export async function sourcesOf(status: () => Promise<ClusterStatus>): Promise<Sources> {
   const untilMs = performance.now() + majorityWithinMs;
   for (;;) {
@@ -63,7 +66,7 @@ export async function sourcesOf(status: () => Promise<ClusterStatus>): Promise<S
         ? acknowledgedThrough(replicas)
         : // Only the leader knows at once what the external engine has.
           replicas.find(({ name, silent }) => name === leader && silent !== true)?.lastIndex;
-    // Other hosts do not serve the internal connections of this one.
+    // Only local replicas can be sources: other hosts do not accept this host's internal connections.
     const sources = replicas.filter((row) => isCopyable(row) && row.host === undefined);
     if (sources.length > 0 && sources.every(({ diskFull }) => diskFull)) {
       throw new CommandFailure(

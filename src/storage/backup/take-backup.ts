@@ -16,16 +16,16 @@ import type { Contents, Origin } from "./metadata.ts";
 export interface Sources {
   /** The state after this log entry includes every order acknowledged before `sources` was called. */
   readonly atLeast: LogIndex;
-  /** Tried first. */
+  /** The followers, which are tried first. */
   readonly followers: readonly ServiceAddress[];
-  /** Tried after the followers have sent nothing for a while. */
+  /** The leader, which is tried after the followers have sent nothing for a while. */
   readonly leader: ServiceAddress | undefined;
 }
 
 export interface TakeBackupOptions {
   readonly origin: Origin;
   readonly output: BackupOutput;
-  /** Called again after each failure, because processes and their ports change. */
+  /** Looks up the sources. It is called again after each failure, because processes and their ports change. */
   readonly sources: () => Promise<Sources>;
   readonly onEvent: (event: CopyEvent) => void;
   readonly signal: AbortSignal;

@@ -24,7 +24,10 @@ import { rowsFrom, type StateBounds } from "./tables/tables.ts";
 const pageTimeMs = 50;
 /** The number of rows between two checks of the time. */
 const rowsPerCheck = 64;
-/** The positions that one page searches for a customer. Indexes skip other customers' rows without checking the time. */
+/**
+ * How many positions one page scans for a customer's changes. Indexes skip other customers' rows without checking the
+ * time.
+ */
 const positionsPerSearch = 200_000;
 
 export function changeQueries(

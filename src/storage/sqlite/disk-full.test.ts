@@ -26,7 +26,7 @@ class Disk {
     },
   };
 
-  /** No more space than the file already uses. */
+  /** Makes the disk full: the file cannot grow beyond its current size. */
   fill(file: string): void {
     this.#pages[0] = Math.max(1, statSync(file).size / 4_096);
   }
@@ -49,7 +49,7 @@ describe("the SQLite store on a full disk", () => {
   });
   afterEach(() => scratch.end());
 
-  it("reports it, waits for space, still answers reads, and loses nothing", async () => {
+  it("reports the full disk, waits for space, still answers reads, and loses nothing", async () => {
     const store = await scratch.open(disk.options);
     const model = openMemoryStore();
     const entries = sampleRows();
@@ -111,7 +111,7 @@ describe("the SQLite store on a full disk", () => {
     assert.deepEqual(scratch.failures, []);
   });
 
-  it("does the same if the disk becomes full while the store is being closed", async () => {
+  it("drops unwritten rows if the disk becomes full while the store is being closed", async () => {
     const store = await scratch.open(disk.options);
     const entries = sampleRows();
     appendRange(entries, 0, 20, [store]);
@@ -123,7 +123,7 @@ describe("the SQLite store on a full disk", () => {
     assert.equal((await scratch.open()).flushed, 20);
   });
 
-  it("continues a copy when there is space", async () => {
+  it("resumes a state copy when space is freed", async () => {
     const source = openMemoryStore();
     appendRange(sampleRows(), 0, 300, [source]);
     const snapshot = await source.openSnapshot();

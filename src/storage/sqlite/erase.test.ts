@@ -38,7 +38,7 @@ test("an erased customer's texts are nowhere in the files, not even in their unu
   }
 });
 
-test("no text stays in the pages that forgotten holds have freed", async () => {
+test("no customer text remains in database pages that deleted holds have freed", async () => {
   const store = await scratch.open();
   const shop = new Shop();
   let index = 0;
@@ -70,7 +70,7 @@ test("no text stays in the pages that forgotten holds have freed", async () => {
   assert.ok(!readFileSync(scratch.file).includes(customer));
 });
 
-test("metadata and the texts of events are erased at once, and then from the files", async () => {
+test("erased metadata and event texts disappear from reads at once, and later from the files", async () => {
   const store = await scratch.open();
   const shop = new Shop();
   let [index, keys] = [0, 0];

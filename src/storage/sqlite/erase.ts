@@ -19,12 +19,13 @@ import {
 /** Called for each changed row, with its hash before and after. */
 type Changed = (before: Hash128, after: Hash128) => void;
 
-/** SQL for a text of the same length in bytes. */
+/** An SQL expression for filler text with the same length in bytes as the column's value. */
 const filler = (column: string): string =>
   `replace(hex(zeroblob(length(CAST(${column} AS BLOB)))), '00', 'x')`;
 
 /**
- * Call it in a transaction. Rows from which a customer was erased before stay as they are.
+ * Returns a function that erases a customer, and must be called in a transaction. Rows from which a customer was erased
+ * before stay as they are.
  *
  * When rows become shorter, SQLite moves others on the page, and leaves copies of their texts in its unused part. So all
  * texts are first overwritten in place.

@@ -12,7 +12,7 @@ const page: OrdersPage = { numbers: [], rows: new Uint8Array(), next: undefined 
 class Threads {
   started = 0;
   nowMs = 0;
-  /** Ends the start of the newest thread. */
+  /** Makes the newest thread finish starting. */
   becomeReady = (): void => {};
   readonly asked: { readonly thread: number; readonly filter: OrderFilter; end(): void; fail(): void }[] = [];
   readonly reader = new ListReader(

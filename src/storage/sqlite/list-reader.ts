@@ -13,7 +13,7 @@ import type { OrderFilter, OrdersPage } from "../store/port.ts";
 import type { ReadThread } from "./store-thread.ts";
 import { Turns } from "./turns.ts";
 
-/** A list takes up to 60 ms. Behind this many, a request would wait about as long as a front-end's deadline. */
+/** A list takes up to 60 ms. With this many lists queued, a request would wait about as long as a front-end's deadline. */
 const waitingMax = 32;
 
 /** The thread is started once lists have taken this long in total. A few short lists cost less than its start. */
@@ -30,7 +30,7 @@ export class ListReader {
   #isThreadReady = false;
   #sharedMs = 0;
   readonly #turns = new Turns();
-  /** The lists that are being read or waiting. */
+  /** The number of lists that are being read or waiting. */
   #count = 0;
   #closed = false;
 

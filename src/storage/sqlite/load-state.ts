@@ -26,10 +26,10 @@ import {
   type StateColumns,
 } from "./tables/tables.ts";
 
-/** Some milliseconds of work. */
+/** Reading this many items takes a few milliseconds. */
 const itemsPerRange = 5_000;
 
-/** Call it in a transaction. Throws any kind of error if the tables are inconsistent. */
+/** Loads the state, and must be called in a transaction. Throws any kind of error if the tables are inconsistent. */
 export function loadState(database: Database.Database): LoadedState {
   const loaded = readLoaded(database);
   // Asserts everything that a market relies on, such as names, ids, counts and the sessions of answers.
@@ -37,7 +37,7 @@ export function loadState(database: Database.Database): LoadedState {
   return loaded;
 }
 
-/** Like `loadState`, but `items` is empty. The caller adds them, and must check that a market can be restored. */
+/** Loads the state without its items. The caller adds them, and must check that a market can be restored. */
 export const loadWithoutItems = (database: Database.Database): LoadedState =>
   readLoaded(database, itemsTable);
 

@@ -13,7 +13,7 @@ import { Scratch } from "./scratch.test-support.ts";
 import { threadLimits } from "./store-thread.ts";
 
 // Needs its own process, because it changes the limits of all threads.
-/** With a million items and the threads' memory limits, this test would take a minute. */
+/** Lower the threads' memory limits. With the real limits, this test would need a million items and take a minute. */
 Object.assign(threadLimits, { maxOldGenerationSizeMb: 32 });
 const count = 60_000;
 const longText = "ä".repeat(120);
@@ -48,7 +48,7 @@ describe("a store with very many items", () => {
   beforeEach(() => scratch.begin());
   afterEach(() => scratch.end());
 
-  it("is copied into, opened again, checked and copied from", async () => {
+  it("can receive a state copy, be reopened, be checked, and serve a copy", async () => {
     const source = openMemoryStore();
     source.append(logIndex(1), term(1), bootstrapRows());
     const copied = await scratch.open();

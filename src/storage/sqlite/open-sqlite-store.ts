@@ -1,6 +1,4 @@
-/**
- * Opens the SQLite store: locks the replica's directory, sets a damaged file aside, and opens and checks the file.
- */
+/** Opens the SQLite store: locks the replica's directory, quarantines a damaged file, and opens and checks the file. */
 
 import { emptyMarket, restoreMarket } from "../../app/schema.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -30,7 +28,10 @@ export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "p
   readonly identity: Identity;
   /** The cluster is being created: a file that already has a state, or is damaged, is refused. */
   readonly create: boolean;
-  /** Asked if the file is damaged. If it resolves to false, the file is marked and stays, and `StoreDamage` is thrown. */
+  /**
+   * Called if the file is damaged, to ask whether the log or a peer can refill it. If not, the file is marked and left
+   * in place, and `StoreDamage` is thrown.
+   */
   readonly canRefill?: () => Promise<boolean>;
   /**
    * The size of the write-ahead log, in pages of 4 KiB, at which a transaction also checkpoints it into the
@@ -46,21 +47,21 @@ export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "p
 export interface LoadedStore {
   readonly store: SqliteStore;
   readonly stored: Omit<LoadedState, "state">;
-  /** The state at the opening, which was restored to check the file. */
+  /** The market as loaded when the store was opened. Loading it also checks the file. */
   readonly market: Market;
 }
 
 export interface OpenedStore extends LoadedStore {
   /**
-   * The damaged file that was set aside, by this process or an earlier one. The store is then being refilled. Set
-   * on every start until `endRefilling` is called.
+   * The damaged file that was quarantined, by this process or an earlier one. The store is then being refilled. Set on
+   * every start until `endRefilling` is called.
    */
   readonly setAside: SetAside | undefined;
 }
 
 /**
- * Open the file `orders.sqlite` in `dir`, which is created if missing. If the file is missing, or damaged and
- * therefore set aside, an empty one is created, which the log or a copy refills. Waits while the disk is full. Throws
+ * Open the file `orders.sqlite` in `dir`, which is created if missing. If the file is missing, or damaged and therefore
+ * quarantined, an empty one is created, which the log or a copy refills. Waits while the disk is full. Throws
  * `OperatingFailure("wrong-data")` if the directory is in use or the file belongs to another replica.
  */
 export async function openSqliteStore(options: SqliteStoreOptions): Promise<OpenedStore> {

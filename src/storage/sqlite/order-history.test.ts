@@ -13,7 +13,7 @@ const data = new Scratch();
 beforeEach(() => data.begin());
 afterEach(() => data.end());
 
-test("counts the orders before each time, in the replica that has most of them", async () => {
+test("countOrders counts the orders before each time, using the most advanced replica", async () => {
   const orders: OrderState[] = [];
   for (const [replica, entries] of [1, 90, 20].entries()) {
     const dir = join(data.dir, `order-${replica + 1}`);
@@ -41,6 +41,6 @@ test("counts the orders before each time, in the replica that has most of them",
   assert.equal(history.at(-1)?.orders, orders.length);
 });
 
-test("knows nothing without a database", () => {
+test("countOrders returns undefined without a database", () => {
   assert.equal(countOrders(data.dir, [[0, 9_999]]), undefined);
 });

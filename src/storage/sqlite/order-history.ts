@@ -1,6 +1,6 @@
 /**
- * How many orders a market had at certain times, from the database of one of its replicas. Their times ascend with
- * their numbers, apart from small differences between the clocks of leaders, so each count takes one binary search.
+ * How many orders a market had at certain times, from the database of one of its replicas. Order times ascend with
+ * order numbers, apart from small differences between the clocks of leaders, so each count takes one binary search.
  */
 
 import { readdirSync } from "node:fs";
@@ -11,16 +11,16 @@ import { orderNumber } from "../../lib/units.ts";
 import { ordersBelow } from "../../market/tables/skipped-orders.ts";
 import { openReadOnlyView, type ReadOnlyView } from "./read-only-view.ts";
 
-/** How far the market was at some time. */
+/** How many orders the market had at a given time. */
 export interface OrderCount {
-  /** Unix milliseconds. */
+  /** The time, in Unix milliseconds. */
   readonly at: number;
   readonly orders: number;
   /** The position of the last order. Positions count all commands, not only orders. */
   readonly position: number;
 }
 
-/** `undefined`: it has no database, or a damaged one. */
+/** Opens a replica's database for reading. Returns `undefined` if it is missing or damaged. */
 function viewOf(directory: string): ReadOnlyView | undefined {
   try {
     return openReadOnlyView(directory);
@@ -39,7 +39,7 @@ function newestView(data: string): ReadOnlyView | undefined {
   return newest;
 }
 
-/** The orders placed before `at`, of which there are at least `from`. */
+/** Counts the orders placed before `at`, of which there are at least `from`. */
 function countAt(view: ReadOnlyView, at: number, from: number): OrderCount {
   const isLater = (number: number): boolean => {
     const order = number < view.nextOrder ? view.orderFrom(orderNumber(number)) : undefined;
@@ -58,8 +58,8 @@ function countAt(view: ReadOnlyView, at: number, from: number): OrderCount {
 }
 
 /**
- * The orders before each of the times, which ascend in each list. `undefined` if no replica has a database that can be
- * read, as with the published protocol.
+ * Counts the orders placed before each given time. Each list of times must ascend. Returns `undefined` if no replica
+ * has a database that can be read, as with the published protocol.
  */
 export function countOrders(
   data: string,

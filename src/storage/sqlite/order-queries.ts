@@ -106,7 +106,7 @@ export function orderQueries(
   /** The order numbers examined, newest first, with the order itself if it may match. */
   function* candidates(filter: OrderFilter): Iterable<{ number: number; state: OrderState | undefined }> {
     for (const { after, before } of rangesOf(filter)) {
-      // Counts as a step, so that many empty ranges also end a page.
+      // An empty range counts as a step too, so that a page also ends after many empty ranges.
       if (before < Number.MAX_SAFE_INTEGER && before > 0) yield { number: before - 1, state: undefined };
       yield* candidatesBetween(filter, after, before);
     }
@@ -135,7 +135,7 @@ export function orderQueries(
 
   return {
     byNumber,
-    // In one transaction, because runs may be merged while they are read.
+    // Read in one transaction, because index runs may be merged meanwhile.
     byFilter: database.transaction((filter) => {
       const page = new OrdersPageBuilder(filter);
       const untilMs = now() + pageTimeMs;

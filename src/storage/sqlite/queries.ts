@@ -36,7 +36,7 @@ export type Queries = ReturnType<typeof prepareQueries>;
 /** Rows per message. Receiving them takes some milliseconds. */
 const rowsPerMessage = 2_000;
 
-/** Rows of a described table. */
+/** Some rows of a table that a feature declares. */
 export type SnapshotPart = readonly [table: string, rows: readonly unknown[]];
 
 function* partsOf(state: MarketState): Generator<SnapshotPart, undefined> {
@@ -78,8 +78,9 @@ export function prepareQueries(database: Database.Database) {
      * loop for seconds.
      *
      * Everything except the append-only tables is read at once. For those, the counters tell which rows belong to the
-     * state. They only change if a customer is erased, which ends the snapshot. Such rows are never deleted while the snapshot is open: a copy into this store removes only rows that it
-     * added itself, and if the file is set aside, this connection keeps the old one open.
+     * state. They only change if a customer is erased, which ends the snapshot. Such rows are never deleted while the
+     * snapshot is open: a copy into this store removes only rows that it added itself, and if the file is quarantined,
+     * this connection keeps the old one open.
      */
     openSnapshot() {
       erasures = countErasures.get();
@@ -136,7 +137,7 @@ function answersQuery(database: Database.Database) {
   };
 }
 
-/** The keys of the next answers after a position, as many as take some milliseconds. */
+/** Reads the idempotency keys of the answers after a position, in batches that take a few milliseconds. */
 function keysQuery(database: Database.Database) {
   const select = database.prepare(
     "SELECT unhex(group_concat(hex(key), '')) AS keys, max(position) AS last, max(length(key) <> 16) AS isDamaged " +
@@ -146,7 +147,7 @@ function keysQuery(database: Database.Database) {
     const found = select.get(after) as (StoredKeys | { readonly last: null }) & {
       readonly isDamaged: unknown;
     };
-    // It would shift the keys behind it, and these would be taken for new ones.
+    // A key of the wrong length would shift all later keys, which would then be mistaken for new keys.
     assert(found.isDamaged !== 1, "an idempotency key does not have 16 bytes");
     return found.last === null ? undefined : found;
   };

@@ -30,7 +30,7 @@ export interface ReadOnlyView {
   readonly skus: ReadonlyMap<ItemId, string>;
   /** Whether units of any order were returned. */
   readonly hasReturns: boolean;
-  /** Whether the market has others than `default`. */
+  /** Whether the market has locations other than `default`. */
   readonly hasLocations: boolean;
   /**
    * The orders up to a position, in their state at that position, ascending by number. `through` must not exceed

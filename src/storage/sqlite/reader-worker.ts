@@ -16,7 +16,10 @@ export interface ReaderOptions {
   readonly inBackground?: boolean;
 }
 
-/** These may share the thread that the replica depends on (list-reader.ts). So they end it only if the file is damaged. */
+/**
+ * List queries may run in the thread that the replica depends on (list-reader.ts). So their errors end the thread only
+ * if the file is damaged.
+ */
 const listQueries: readonly string[] = ["orders", "changes", "revenue"] satisfies (keyof Queries)[];
 
 const port = present(parentPort, "the thread that started the reader");

@@ -33,7 +33,7 @@ function endsAfter(calls: number, run: () => void): boolean {
   return left < 0;
 }
 
-describe("an SQLite store that was set aside and is not refilled yet", () => {
+describe("an SQLite store that was quarantined and is not refilled yet", () => {
   const scratch = new Scratch();
   beforeEach(() => scratch.begin());
   afterEach(() => scratch.end());
@@ -53,7 +53,7 @@ describe("an SQLite store that was set aside and is not refilled yet", () => {
   });
 
   longTest(
-    "is complete under one name, and reported, wherever the process is killed while setting it aside",
+    "keeps all its files under one name and is reported, even if the process is killed during the quarantine",
     async () => {
       const lying = { "": "not a database", "-wal": "frames", "-shm": "an index" };
       for (let calls = 0; ; calls++) {
@@ -79,13 +79,13 @@ describe("an SQLite store that was set aside and is not refilled yet", () => {
     },
   );
 
-  longTest("is set aside even if the disk has no space for a note", async () => {
+  longTest("is quarantined even if the disk has no space for the refill note", async () => {
     writeFileSync(scratch.file, "not a database");
     mkdirSync(note());
     assert.equal((await scratch.openAnyhow()).setAside?.file, `${scratch.file}.set-aside-1`);
   });
 
-  longTest("may leave an unreadable note, which is reported but stops nothing", async () => {
+  longTest("is still reported if its refill note is unreadable, and does not prevent a start", async () => {
     await fill(scratch, 5);
     const garbage = ["", "{", "null", "7", "[]", '{"reason":1}', '{"reason":"bad","name":"../../elsewhere"}'];
     for (const content of [...garbage, Buffer.alloc(4_096, 0xff)]) {

@@ -47,7 +47,10 @@ export class Scratch {
   }
 }
 
-/** Files with this many sample entries. Each is made once, because starting the threads of a store takes long. */
+/**
+ * Cached database files, keyed by their number of sample entries. Each is made once, because starting the threads of a
+ * store takes long.
+ */
 const filledFiles = new Map<number, Buffer>();
 
 /** Leave a closed store with this many sample entries. */

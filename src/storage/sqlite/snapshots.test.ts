@@ -12,7 +12,7 @@ describe("snapshots of the SQLite store", () => {
   beforeEach(() => scratch.begin());
   afterEach(() => scratch.end());
 
-  it("are two at most; a third is refused until one is closed", async () => {
+  it("are limited to two; a third is refused until one is closed", async () => {
     const store = await scratch.open();
     appendRange(sampleRows(), 0, 10, [store]);
     const [first] = await Promise.all([store.openSnapshot(), store.openSnapshot()]);
@@ -37,7 +37,7 @@ describe("snapshots of the SQLite store", () => {
     const store = await scratch.open({ snapshotIdleMs: 200 });
     appendRange(sampleRows(), 0, 10, [store]);
     await store.flush();
-    // With a fraction, a difference of 200 could be rounded to less.
+    // Start at an integer: with a fraction, rounding could make a difference of 200 ms slightly smaller.
     let nowMs = Math.ceil(performance.now());
     t.mock.method(performance, "now", () => nowMs);
     const [asked, left] = [await store.openSnapshot(), await store.openSnapshot()];

@@ -57,8 +57,8 @@ import type { CopyStep, WriterCalls } from "./writer-worker.ts";
 /** The pause between two transactions, unless a group is full or a caller waits for a flush. */
 const pauseMs = 400;
 /**
- * The same after a transaction with this many bytes of orders. Under load most of the work is to write the same items and
- * pages of indexes again, so fewer transactions save a quarter of it.
+ * A longer pause follows a transaction with this many bytes of orders. Under load most of the work is to write the same
+ * items and pages of indexes again, so fewer transactions save a quarter of the work.
  */
 const underLoad = { orderBytes: 32 * 1024, pauseMs: 2_000 } as const;
 
@@ -68,7 +68,7 @@ const emptyEntriesMax = 30;
 const isEmpty = ({ counters: _, ...rows }: RowChanges): boolean =>
   Object.values(rows).every((each) => Array.isArray(each) && each.length === 0);
 
-/** The rest after a search of a large buffer, as a multiple of its duration. */
+/** The pause after searching a large write buffer, as a multiple of the search's duration. */
 const searchRest = 2;
 
 /** Rows encoded at once when a copied state is installed. It takes some milliseconds. */
@@ -125,7 +125,7 @@ export class SqliteStore implements Store {
   #copying: boolean;
   #full = false;
 
-  /** Ascending by index. */
+  /** Callers that wait for a flush, in ascending order of log index. */
   #flushWaiters: Waiting[] = [];
   #capacityWaiters: Waiting[] = [];
   #pauseTimer: NodeJS.Timeout | undefined;
@@ -284,7 +284,7 @@ export class SqliteStore implements Store {
 
   /**
    * A search with conditions decodes the orders in the buffer, in the thread that applies entries. If there are many,
-   * such searches take turns, with a rest after each, so that orders come first.
+   * such searches take turns, with a pause after each, so that orders come first.
    */
   async orders(filter: OrderFilter, deadlineMs = Number.POSITIVE_INFINITY): Promise<OrdersPage> {
     if (filter.fulfillment !== undefined || (filter.search !== undefined && this.#buffer.hasOrderEvents)) {

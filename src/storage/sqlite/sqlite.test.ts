@@ -36,7 +36,8 @@ const subject: StoreSubject = {
   close: () => conforming.end(),
 };
 describeStore("SQLite", subject);
-// Each of these starts several threads. erase.test.ts and a test below erase and copy too.
+// Quick runs skip these suites, which start several threads. erase.test.ts and a test below also cover erasing and
+// copying.
 if (!isQuick) describeCopying("SQLite", subject);
 if (!isQuick) describeErasing("SQLite", subject);
 
@@ -167,7 +168,7 @@ describe("the SQLite store's file", () => {
   });
 
   longTest(
-    "is searched with what waits to be written, and searches of much of that leave time for other work",
+    "is searched together with the write buffer, and searches of a large buffer leave time for other work",
     async () => {
       const store = await scratch.open();
       const model = openMemoryStore();
@@ -294,7 +295,7 @@ describe("a copy into the SQLite store", () => {
 });
 
 /**
- * Run a process that appends entries, kill it after so many reports, and return the last index that it reported as
+ * Run a process that appends entries, kill it after this many reports, and return the last index that it reported as
  * flushed.
  */
 async function appendAndKill(dir: string, reports: number): Promise<number> {
@@ -321,7 +322,7 @@ describe("a directory lock", () => {
   beforeEach(() => scratch.begin());
   afterEach(() => scratch.end());
 
-  it("excludes others, in this process and in another, until it is released", () => {
+  it("excludes other owners, in this process and in another, until it is released", () => {
     const lock = lockDirectory(scratch.dir);
     assert.throws(() => lockDirectory(scratch.dir), /in use by another process/);
     lock.release();

@@ -15,7 +15,7 @@ import type { Queries } from "./queries.ts";
 import type { ReaderOptions } from "./reader-worker.ts";
 import type { WriterCalls, WriterOptions } from "./writer-worker.ts";
 
-/** Pending calls. Beyond this the store refuses new ones with a definite failure. */
+/** The maximum number of pending calls. Beyond this the store refuses new ones with a definite failure. */
 const callsMax = 10_000;
 
 /**
@@ -24,7 +24,7 @@ const callsMax = 10_000;
  */
 export const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 256 };
 
-/** Features bound their tables, and a damaged file may contain any number. */
+/** A cap on the row count that sizes the heap. Real tables are bounded, but a damaged file may report any number. */
 const otherRowsMax = 2_000_000;
 
 /** The additional heap of a thread that reads a whole state: 3 KiB for an item with the longest texts, 1 KiB for another row. */
@@ -33,7 +33,10 @@ function heapMbFor({ items, otherRows }: StateSize): number {
 }
 
 export interface ThreadEvents {
-  /** Called at most once, and not after `close`. All pending and later calls are rejected with the same failure. */
+  /**
+   * Called when the thread fails: at most once, and not after `close`. All pending and later calls are rejected with
+   * the same failure.
+   */
   readonly failed: (failure: OperatingFailure) => void;
   readonly full?: (full: boolean) => void;
 }
@@ -48,7 +51,7 @@ export class StoreThread<Calls extends Functions<Calls>> {
   #failure: OperatingFailure | undefined;
   #nextId = 0;
 
-  /** `size`: of the state that the thread will hold at once. */
+  /** `size` is the size of the state that the thread will hold at once. */
   constructor(module: URL, options: unknown, events: ThreadEvents, size?: StateSize) {
     const maxOldGenerationSizeMb = threadLimits.maxOldGenerationSizeMb + (size ? heapMbFor(size) : 0);
     this.#events = events;
@@ -129,7 +132,7 @@ export class StoreThread<Calls extends Functions<Calls>> {
 
 export type ReadThread = StoreThread<Queries>;
 
-/** `size`: set it if the thread will read a whole state. */
+/** Starts a reader thread. Pass `size` if the thread will read a whole state. */
 export function startReader(options: ReaderOptions, events: ThreadEvents, size?: StateSize): ReadThread {
   return new StoreThread(moduleUrl("./reader-worker.ts", import.meta.url), options, events, size);
 }

@@ -26,7 +26,7 @@ function itemsWritten(firstIdOf: (index: number) => number): number {
   return changedItems(tail.sealOldest()).length;
 }
 
-test("many items are written in several transactions, and a few that change repeatedly in one", () => {
+test("many distinct items are split over several transactions, but repeated changes of a few items share one", () => {
   assert.equal(
     itemsWritten((index) => 1 + (index - 1) * itemsPerEntry),
     40_000,

@@ -22,11 +22,11 @@ const limits = {
   group: 40_000,
   /** The total of all groups. Above it, the buffer has no capacity left. */
   tail: 100_000,
-  /** A search with conditions decodes the orders of the buffer. Up to this, it takes a millisecond or two at most. */
+  /** A search with conditions decodes the orders of the buffer. Up to this weight, it takes a millisecond or two at most. */
   filtered: 4_000,
 } as const;
 
-/** Encoded orders searched for one page: some milliseconds' work. */
+/** How many bytes of encoded orders are searched for one page. That takes a few milliseconds. */
 const searchedBytes = 256 * 1024;
 
 const unchanged: OrderChanges = { cancellation: undefined };

@@ -183,8 +183,8 @@ function stateInstaller(
   const sessionAnswers = sessionAnswersWriter(database);
   const erase = eraser(database);
   /**
-   * Some rows may be from before a customer was erased: the store's own, and those that were copied from an older state.
-   * They change only if the whole copy is right, because the store's own state includes their texts.
+   * Some rows may be from before a customer was erased: the store's own, and those that were copied from an older
+   * state. They are erased only once the whole copy is verified, because the store's own state includes their texts.
    */
   const eraseNewly = (): void => {
     const sum = markedSum(database);

@@ -82,7 +82,7 @@ export function appendOnlyWriters(
   const answers = bulkInsert(database, "answers", Array(7).fill("?"));
   const batch = database.prepare("INSERT INTO batches VALUES (?, ?)");
   const record = bulkInsert(database, "journal", ["?", "?", "?"]);
-  /** The orders that one key places in a row share their entries. */
+  /** Consecutive orders that were placed with the same API key share their journal entries. */
   let last = { entries: [] as JournalRow["entries"], text: "[]" };
   const addErasure = database.prepare("INSERT INTO erasures VALUES (?)");
   const addKey = database.prepare("INSERT OR IGNORE INTO journal_keys VALUES (?, ?)");

@@ -130,7 +130,10 @@ function copyStep(step: () => void): CopyStep {
   }
 }
 
-/** Needed again after a failed transaction or a copy, because the writers may hold rows that the file no longer has. */
+/**
+ * Creates the writers. This is needed again after a failed transaction or a copy, because the writers may hold rows
+ * that the file no longer has.
+ */
 function prepare(opened: Database.Database): void {
   // Shared by both writers, because it keeps the progress of merges in memory.
   const orderIndex = orderIndexWriter(opened);
@@ -188,7 +191,7 @@ function checkpoint(opened: Database.Database, mode: "PASSIVE" | "TRUNCATE" = "P
   try {
     opened.pragma(`wal_checkpoint(${mode})`);
   } catch {
-    // That needed space too. Any other error will show in the next transaction.
+    // The checkpoint needs disk space too. Any other error will show up in the next transaction.
   }
 }
 

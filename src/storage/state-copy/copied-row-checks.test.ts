@@ -46,7 +46,7 @@ function checkAll<Table extends AppendOnlyTable>(
   return cursor;
 }
 
-test("each range of rows returns where the next one begins, and an empty range its own start", () => {
+test("checkRange returns the cursor of the next range, or the same cursor for an empty range", () => {
   assert.equal(checkAll("orders", orders), counters.nextOrder);
   assert.equal(checkAll("answers", answers), answers.at(-1)?.position);
   assert.equal(checkAll("cancellations", cancellations), cancellations.at(-1)?.position);

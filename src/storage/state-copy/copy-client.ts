@@ -10,7 +10,10 @@ import { type Hello, helloFrame } from "../../protocol/hello.ts";
 
 /** A source that has not answered within this time, connecting included, is abandoned for the next one. */
 const answerTimeoutMs = 5_000;
-/** A follower that waits longer for its leader could not write the archive in time. */
+/**
+ * The timeout for asking the leader what it has archived. A follower that waited longer could not write the archive in
+ * time.
+ */
 const archivedTimeoutMs = 300;
 
 /**
@@ -90,8 +93,8 @@ export class CopyClient {
 }
 
 /**
- * Returns the lowest of their answers. A replica that does not answer counts as 1: programs that support only version
- * 1 do not know this request.
+ * Asks the peers for the newest rules version that they support, and returns the lowest answer. A replica that does not
+ * answer counts as 1: programs that support only version 1 do not know this request.
  */
 export async function rulesKnownBy(peers: readonly ServiceAddress[], hello: Hello): Promise<number> {
   const signal = new AbortController().signal;
@@ -110,7 +113,10 @@ async function rulesOfOne(link: CopyClient): Promise<number> {
   }
 }
 
-/** The keys of the segments that a replica has recently archived. Empty if it is unknown, slow, or of an older version. */
+/**
+ * The keys of the segments that a replica has recently archived. Empty if the replica is unknown, slow, or of an older
+ * version.
+ */
 export async function archivedBy(peer: ServiceAddress | undefined, hello: Hello): Promise<readonly string[]> {
   if (peer === undefined) return [];
   const late = new AbortController();

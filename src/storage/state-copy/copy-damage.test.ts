@@ -65,7 +65,7 @@ test("rows that do not match the state's hash are not installed, and are copied 
   assert.match(warning?.message ?? "", /order-2 cannot be copied: the copy is refused/);
 });
 
-test("if the rows match no source's hash, the copy fails with wrong data", async (t) => {
+test("if the rows match no source's hash, the copy fails with a wrong-data error", async (t) => {
   const model = storeOf(50);
   const damaged = freezingAs(model, (frozen) => changingOrders(frozen, otherTimes));
   const sources = [await openSource(t, 2, damaged), await openSource(t, 3, damaged)];

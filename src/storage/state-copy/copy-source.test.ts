@@ -61,7 +61,7 @@ async function sayAll(
   await closed;
 }
 
-test("a replica tells what it has archived, and one that is gone has archived nothing", async (t) => {
+test("a replica reports the segments that it has archived, and an unreachable replica yields an empty list", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const source = await openSource(t, 2, storeOf(1), { archived: () => ["a", "b"] });
   assert.deepEqual(await archivedBy(source.address, copierHello), ["a", "b"]);

@@ -63,8 +63,8 @@ export interface CopiedState {
  * copy.
  *
  * Rejects with the signal's reason when aborted, and with the store's own failure. Rejects with `wrong-data` if the
- * stored rows do not match the state of any source: then the rows from before the copy are wrong, and the store must
- * be set aside.
+ * stored rows do not match the state of any source: then the rows from before the copy are wrong, and the store must be
+ * quarantined.
  */
 export async function copyState(options: CopyStateOptions): Promise<CopiedState> {
   const { signal, random } = options;

@@ -143,7 +143,7 @@ export function copyOptions(
     atLeast: logIndex(1),
     onEvent: (event) => events.push(event),
     signal: new AbortController().signal,
-    // Makes the first source always the first one.
+    // With this, the copy always begins with the first source.
     random: () => 0,
     events,
     ...options,

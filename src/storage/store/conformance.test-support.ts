@@ -46,7 +46,7 @@ export function appendSample(
   return index;
 }
 
-/** Tables have no defined order. */
+/** Sorts the state's rows for comparison, because tables have no defined order. */
 export function sorted(state: MarketState | undefined): MarketState | undefined {
   if (state === undefined) return undefined;
   return {
@@ -118,7 +118,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
     beforeEach(open);
     afterEach(() => subject.close());
 
-    it("is empty: index 0, no state, no orders, no answers; and has no entry twice", async () => {
+    it("has no state, orders or answers, and refuses to append the same entry twice", async () => {
       assert.deepEqual(await store.load(), { index: 0, term: 0, state: undefined, copying: false });
       assert.equal(store.flushed, 0);
       assert.equal(await store.order(orderNumber(0)), undefined);

@@ -174,7 +174,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
       });
     }
 
-    it("is copying from the first call until the installation, and accepts no entries meanwhile", async () => {
+    it("reports a copy in progress until it is installed, and accepts no entries meanwhile", async () => {
       appendSample(entries, logIndex(0), 20, [store, source]);
       const own = await store.load();
       appendSample(entries, logIndex(20), 30, [source]);

@@ -1,4 +1,4 @@
-/** What applying log entries needs: their commands, and the stored rows that these read. */
+/** The input for applying log entries: their commands, and the stored rows that the commands read. */
 
 import { type Command, decodeBatch, schema } from "../../app/schema.ts";
 import { DecodeError } from "../../lib/bytes.ts";

@@ -33,7 +33,7 @@ async function assertConsistent(store: Store): Promise<void> {
 
 export function describeErasing(name: string, subject: StoreSubject): void {
   describe(`a ${name} store from which customers are erased`, () => {
-    it("has none of their texts any more, at once and after it was written to disk", async () => {
+    it("returns no text of an erased customer, both before and after a flush", async () => {
       const [store, model] = [await subject.open(), openMemoryStore()];
       const entries = sample();
       let last = appendSample(entries, logIndex(0), 150, [store, model]);
@@ -48,7 +48,7 @@ export function describeErasing(name: string, subject: StoreSubject): void {
       await subject.close();
     });
 
-    it("is copied to a store that still has them, also from several states", async () => {
+    it("passes its erasures on to a store that copies it, even if the copy spans several snapshots", async () => {
       const [target, source] = [await subject.open(), openMemoryStore()];
       const entries = sample();
       const both = appendSample(entries, logIndex(0), 60, [target, source]);

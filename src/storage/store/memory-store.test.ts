@@ -8,7 +8,7 @@ const subject: StoreSubject = {
   open: async () => openMemoryStore(),
   close: async () => {},
 };
-// In the quick form, the tests of the SQLite store compare it with this one.
+// Quick runs skip this suite: the SQLite store's tests already compare the two stores.
 if (!isQuick) describeStore("memory", subject);
 describeCopying("memory", subject);
 if (!isQuick) describeErasing("memory", subject);

@@ -119,7 +119,7 @@ export class MemoryStore implements Store {
     return { orders, cancellations: this.#cancelled, journal, counters: this.#counters };
   }
 
-  /** Like `mutableRows`, for a table that a feature declares. */
+  /** The stored rows of a table that a feature declares, for the simulator to inspect and modify. */
   rowsOf<Row>({ name }: Table<Row>): KeyedRows<Row> {
     return present(this.#tables.get(name), name) as KeyedRows<Row>;
   }

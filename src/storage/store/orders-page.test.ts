@@ -15,7 +15,7 @@ const order = (number: number): OrderRow => ({
   at: 0,
 });
 
-test("a page from which an order is left out says where to continue", () => {
+test("a page from which an order was filtered out has a cursor to continue from", () => {
   const filter = { limit: 3 };
   const builder = new OrdersPageBuilder(filter);
   for (const number of [8, 7, 6]) builder.add(order(number), { cancellation: undefined });

@@ -43,7 +43,7 @@ export class OrdersPageBuilder {
     this.#end(order.number, visible);
   }
 
-  /** Like `add`, for an order that `orderRow.write` has already encoded. It checks only the status. */
+  /** Adds an order that `orderRow.write` has already encoded. It checks only the status. */
   addWritten(number: OrderNumber, order: Uint8Array, changes: OrderChanges): void {
     const visible = changesAsOf(changes, this.#filter.asOf);
     if (!this.#hasStatus(number, visible)) return;
@@ -76,9 +76,9 @@ export class OrdersPageBuilder {
 
 /** The changes of an order that are in the write buffer. */
 export interface BufferedChanges extends OrderChanges {
-  /** Whether its customer was erased. */
+  /** Whether the order's customer was erased. */
   readonly isErased: boolean;
-  /** The erased rows of the journal, among which its events may be. */
+  /** The positions of erased journal rows, which may include this order's events. */
   readonly erasedChanges: ReadonlySet<Position>;
 }
 

@@ -82,11 +82,11 @@ export interface OrderFilter {
   readonly shippingMissed?: true;
   /** Orders of this customer, in any spelling (market/values/customer-key.ts). */
   readonly customer?: string;
-  /** The order's own, or that of its hold. */
+  /** Orders with this reference, either on the order itself or on its hold. */
   readonly reference?: string;
   /**
-   * Orders with one of the items, or with `text`, which is in lower case: as their number, or in a customer, a reference,
-   * a line's name, a current value of metadata or a current tracking text.
+   * Orders that contain one of the items, or that match `text`, which is in lower case. The text may be the order's
+   * number, or occur in its customer, reference, line names, current metadata values or current tracking texts.
    */
   readonly search?: { readonly text: string; readonly items: ReadonlySet<number> };
   /** Orders in any of these states. */
@@ -160,13 +160,14 @@ export interface Store {
 
   /**
    * Everything that changed the market, including what was appended before the call. Changes other than orders and
-   * cancellations are known since the market has kept a journal. Otherwise like `orders`.
+   * cancellations are known since the market has kept a journal. Requests are queued and refused as for `orders`.
    */
   changes(filter: ChangesFilter, deadlineMs?: number): Promise<ChangesPage>;
 
   /**
-   * What was sold in these periods, in a state that includes everything appended before the call. Like `orders`, but it
-   * also rejects while the store is summing many orders that an older program or a copy has written.
+   * What was sold in these periods, in a state that includes everything appended before the call. It rejects for the
+   * same reasons as `orders`, and also while the store is summing many orders that an older program or a copy has
+   * written.
    */
   revenue(bounds: PeriodBounds, deadlineMs?: number): Promise<RevenueReport>;
 

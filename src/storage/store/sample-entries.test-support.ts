@@ -85,7 +85,7 @@ export function* sampleEntries({
   const order = (): CommandOf<"place"> => {
     const lines = Array.from({ length: random() < 0.2 ? between(1, 3) : 1 }, () => ({
       item: { kind: "id", id: itemId(between(1, sampleDefinition.items.length)) } as const,
-      // Some orders are refused, because there are not so many.
+      // Some orders exceed the stock, and are refused.
       quantity: random() < 0.1 ? 3 * stock : between(1, 3),
     }));
     return {
@@ -174,7 +174,7 @@ export function* sampleEntries({
       commands.push({ kind: "open-session" });
       sequence = 0;
     }
-    // Nothing is answered at the last position.
+    // End with a tick, so that the entry's last position has no stored answer.
     return [...commands, { kind: "tick" }];
   };
 

@@ -1,4 +1,4 @@
-/** The driver on real etcd servers that ask for a password. */
+/** Tests the etcd driver against real servers that require a password. */
 import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -38,7 +38,7 @@ function jwtFlags(t: TestContext): readonly string[] {
   return ["--auth-token", `jwt,priv-key=${join(directory, "key")},sign-method=ES256`];
 }
 
-test("with JWT tokens, requests go on while an operator changes authentication", { skip }, async (t) => {
+test("with JWT tokens, requests keep succeeding while an operator changes authentication", { skip }, async (t) => {
   const cluster = await startEtcd(t, 1, jwtFlags(t));
   const engine = open(t, cluster.url("shop:shop-secret@"));
   assert.equal(await engine.write(firstRecord, undefined), true, "before it is enabled");
@@ -50,14 +50,14 @@ test("with JWT tokens, requests go on while an operator changes authentication",
   assert.equal((await engine.read())?.sequence, 2, "after it is disabled");
 });
 
-test("an etcd with a password", { skip }, async (t) => {
+test("the driver works with an etcd that requires a password", { skip }, async (t) => {
   const cluster = await startEtcd(t, 1, ["--snapshot-count", "10"]);
   const [member] = cluster.members;
   assert.ok(member);
   await enableAuthentication(cluster);
   const url = cluster.url("shop:shop-secret@");
 
-  await t.test("refuses in its own words, and the message says what to do", async (t) => {
+  await t.test("a refusal is reported with etcd's own message and with advice", async (t) => {
     const refused = {
       [cluster.url()]: /etcdserver: user name is empty; .*USER:PASSWORD@HOST/,
       [cluster.url("shop:wrong-secret@")]: /invalid user ID or password; check .*BAZAAR_LOG_PASSWORD$/,
@@ -75,7 +75,7 @@ test("an etcd with a password", { skip }, async (t) => {
     }
   });
 
-  await t.test("is watched again after a restart, at which it forgets all tokens", async (t) => {
+  await t.test("a watch resumes after etcd restarts and forgets all tokens", async (t) => {
     const [watching, writing] = [open(t, url), open(t, url)];
     const errors: unknown[] = [];
     let [written, seen] = [0, 0];
@@ -100,7 +100,7 @@ test("an etcd with a password", { skip }, async (t) => {
     assert.match(String(errors[0]), /etcd does not answer/);
   });
 
-  await t.test("is used again after it was set up anew, with a shorter log than the token's", async (t) => {
+  await t.test("the driver logs in again after etcd was recreated with a log shorter than the token's index", async (t) => {
     const [engine, writing] = [open(t, url, 500), open(t, url)];
     for (let i = 0; i < 30; i++) await writing.putRecord("filler", "");
     const answers = (): Promise<boolean> =>

@@ -1,4 +1,4 @@
-/** Answers that the installed etcd may not give, from a stand-in for its gateway. */
+/** Tests the etcd client against a fake gateway, with responses that the installed etcd version may never give. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -12,7 +12,7 @@ type Reply = readonly [status: number, body: object | string];
 
 const done: Reply = [200, { header: { revision: "7" }, token: "t" }];
 
-/** Returns its host and port, and the paths of the requests so far. */
+/** Starts a fake gateway. Returns its host and port, and the paths that were requested so far. */
 async function standIn(t: TestContext, reply: (path: string, request: string) => Reply) {
   const paths: string[] = [];
   const server = createServer((request, response) => {
@@ -32,7 +32,7 @@ async function standIn(t: TestContext, reply: (path: string, request: string) =>
   return { host: `127.0.0.1:${(server.address() as AddressInfo).port}`, paths };
 }
 
-/** Returns a function that moves the monotonic clock. */
+/** Freezes the monotonic clock, and returns a function that advances it. */
 function stopClock(t: TestContext): (ms: number) => void {
   let now = 0;
   t.mock.method(performance, "now", () => now);
@@ -41,7 +41,7 @@ function stopClock(t: TestContext): (ms: number) => void {
   };
 }
 
-test("another program at the address is not taken for etcd", async (t) => {
+test("another program at the address is not mistaken for etcd", async (t) => {
   const replies: readonly Reply[] = [
     [200, "<html>Welcome</html>"],
     [200, { status: "ok" }],
@@ -54,7 +54,7 @@ test("another program at the address is not taken for etcd", async (t) => {
   }
 });
 
-test("a refusal shows etcd's words in each form that it has", async (t) => {
+test("etcd's error message is extracted from every form of error response", async (t) => {
   const message = "etcdserver: no leader";
   const replies: readonly Reply[] = [
     [503, { code: 14, message }],
@@ -71,7 +71,7 @@ test("a refusal shows etcd's words in each form that it has", async (t) => {
   }
 });
 
-test("where only root may compact, chunks are removed, and each removal says what to do", async (t) => {
+test("without permission to compact, chunks are still removed and each removal reports advice", async (t) => {
   const advance = stopClock(t);
   let compaction: Reply = [403, { code: 7, message: "etcdserver: permission denied" }];
   const { host, paths } = await standIn(t, (path) => (path === "/v3/kv/compaction" ? compaction : done));
@@ -91,7 +91,7 @@ test("where only root may compact, chunks are removed, and each removal says wha
   assert.equal(count("compaction"), 2);
 });
 
-test("small chunks are read many at once, and few if the answer is too large for the gateway", async (t) => {
+test("many small chunks are read per request, and fewer after a response was too large for the gateway", async (t) => {
   const value = Buffer.from(encodeChunk(firstChunk)).toString("base64");
   const message = "grpc: received message larger than max (5243180 vs. 4194304)";
   const limits: number[] = [];
@@ -110,7 +110,7 @@ test("small chunks are read many at once, and few if the answer is too large for
   assert.deepEqual(limits, [2, 16, 16, 2]);
 });
 
-test("a refused password is sent once a second", async (t) => {
+test("a refused password is retried at most once a second", async (t) => {
   const advance = stopClock(t);
   let reply: Reply = [
     400,

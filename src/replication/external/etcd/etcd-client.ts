@@ -12,7 +12,10 @@ export interface EtcdOptions extends GatewayOptions {
 
 /** A refused password is not sent again within this time: each check costs etcd about 0.1 s of processor time. */
 const loginAgainMs = 1_000;
-/** An operator's script changes users and roles in quick succession, and each change outdates a new token. */
+/**
+ * A request is tried several times, because an operator's script may change users and roles in quick succession, and
+ * each change invalidates the token.
+ */
 const attempts = 3;
 
 export class EtcdClient {
@@ -27,7 +30,10 @@ export class EtcdClient {
     this.#user = options.user;
   }
 
-  /** Throws `EtcdError`. A write may have happened nevertheless. With a watcher, it settles when the watch ends. */
+  /**
+   * Sends a request. Throws `EtcdError` on failure, although a write may still have taken effect. With a watcher, the
+   * promise settles when the watch ends.
+   */
   async call(path: string, body: unknown, watcher?: Watcher): Promise<EtcdAnswer> {
     for (let left = this.#user === undefined ? 1 : attempts; ; left--) {
       const login = this.#currentLogin();
@@ -35,7 +41,8 @@ export class EtcdClient {
         return await this.#gateway.post(path, body, await login, watcher);
       } catch (error) {
         const isOutdated = isEtcdError(error, "stale-token", "no-user");
-        // A token names an index of etcd's log. A cluster that was restored waits for that index instead of refusing.
+        // A token contains an index of etcd's log. A restored cluster waits for that index instead of refusing the
+        // token, so a timeout also discards the token.
         if (this.#login === login && (isOutdated || isEtcdError(error, "silent"))) this.#login = undefined;
         if (!isOutdated || left === 1) throw error;
       }

@@ -33,7 +33,7 @@ export class EtcdCluster {
     this.members = members;
   }
 
-  /** `flags`: further ones for every member. */
+  /** Starts a cluster. `flags` are extra command-line flags for every member. */
   static async start(size: number, flags: readonly string[] = []): Promise<EtcdCluster> {
     const members: Member[] = [];
     for (let i = 1; i <= size; i++) {
@@ -55,7 +55,7 @@ export class EtcdCluster {
     return { endpoints: this.members.map(({ port }) => ({ host, port })), timeoutMs: 1_000 };
   }
 
-  /** The address for `up --log`. `login`: such as `user:password@`. */
+  /** The address for `up --log`. `login` has the form `user:password@`. */
   url(login = ""): string {
     return `etcd://${login}${this.members.map(({ port }) => `${host}:${port}`).join(",")}`;
   }

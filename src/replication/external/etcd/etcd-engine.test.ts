@@ -20,5 +20,5 @@ if (hasEtcd) {
     });
   });
 } else {
-  test("the log on etcd", { skip: "etcd is not installed" }, () => {});
+  test("the log on etcd passes the conformance suite", { skip: "etcd is not installed" }, () => {});
 }

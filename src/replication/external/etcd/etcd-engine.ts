@@ -18,7 +18,7 @@ export interface EtcdEngineOptions extends EtcdOptions {
 
 /** A gateway may refuse an answer of more than gRPC's default of 4 MiB, which `min` chunks never reach. */
 const chunksPerRead = { min: 2, max: 16 } as const;
-/** A compaction that the user is not permitted is not requested again within this time. */
+/** If the user lacks permission to compact, the driver waits this long before it tries again. */
 const compactAgainMs = 60_000;
 const compactionAdvice =
   "its history grows until the quota is full. Run `etcdctl user grant-role USER root`, or start every member with --auto-compaction-mode periodic --auto-compaction-retention 1m and add compaction=external to the address";
@@ -30,7 +30,7 @@ interface KeyValue {
   readonly value: string;
 }
 
-/** A deletion has no value. */
+/** An event of an etcd watch. The event for a deletion has no value. */
 interface WatchEvent {
   readonly kv?: Partial<KeyValue>;
 }
@@ -44,7 +44,7 @@ export class EtcdEngine implements Engine {
   #chunkBytes = Number.POSITIVE_INFINITY;
   #refusedCompaction: { readonly error: EtcdError; readonly at: number } | undefined;
 
-  /** `prefix`: begins all keys of this market, and ends with a slash. */
+  /** All keys of this market begin with `prefix`, which ends with a slash. */
   constructor(options: EtcdEngineOptions, prefix: string) {
     this.#client = new EtcdClient(options);
     this.#prefix = prefix;
@@ -75,11 +75,14 @@ export class EtcdEngine implements Engine {
     return succeeded === true;
   }
 
-  /** etcd limits a range by its number of keys, so this expects chunks like the last ones. */
+  /**
+   * etcd limits a range by keys, not by bytes, so the number of chunks to request is estimated from the sizes in the
+   * last read.
+   */
   async chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]> {
     const { min, max } = chunksPerRead;
     const limit = Math.max(min, Math.min(max, Math.floor(maxBytes / this.#chunkBytes)));
-    // If this read fails, perhaps for its size, the next one asks for little.
+    // If this read fails, perhaps because it is too large, the next read requests the minimum number of chunks.
     this.#chunkBytes = Number.POSITIVE_INFINITY;
     // Released entries never change, so any machine may answer.
     const range = { key: this.#chunkKey(after + 1), range_end: this.#chunkKey(2 ** 53), serializable: true };
@@ -111,7 +114,7 @@ export class EtcdEngine implements Engine {
     try {
       await this.#client.call("/v3/kv/compaction", { revision });
     } catch (cause) {
-      // Nothing was written since the last compaction, or somebody else was first.
+      // Nothing was written since the last compaction, or another client has compacted already.
       if (isEtcdError(cause, "compacted")) return;
       if (!isEtcdError(cause, "not-permitted")) throw cause;
       const message = `etcd refuses to compact: ${cause.words}; ${compactionAdvice}`;

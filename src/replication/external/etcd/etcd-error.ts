@@ -1,6 +1,6 @@
 /**
- * Failures of requests to etcd, with etcd's own words and what an operator can do. Refusals are told apart by their text,
- * as in etcd's own client: many have the same gRPC status, and a cancelled watch has none.
+ * Failures of requests to etcd, with etcd's own message and what an operator can do. Refusals are told apart by their
+ * text, as in etcd's own client: many have the same gRPC status, and a cancelled watch has none.
  */
 
 const refusals = {
@@ -40,7 +40,7 @@ export type EtcdErrorKind = keyof typeof refusals | "silent" | "other";
 export class EtcdError extends Error {
   override readonly name = "EtcdError";
   readonly kind: EtcdErrorKind;
-  /** What etcd said; `undefined`: it did not answer. */
+  /** etcd's error message; `undefined` if etcd did not answer. */
   readonly words: string | undefined;
 
   constructor(kind: EtcdErrorKind, message: string, words?: string, cause?: unknown) {
@@ -50,7 +50,7 @@ export class EtcdError extends Error {
   }
 }
 
-/** `said`: etcd's text. */
+/** Creates the error for a request that etcd refused with the message `said`. */
 export function etcdRefusal(said: string): EtcdError {
   // The sizes in gRPC's refusal of a large request differ each time.
   const words = said.replace(/^rpc error: code = \w+ desc = | \(\d+ vs\. \d+\)$/g, "");

@@ -1,4 +1,4 @@
-/** The driver on real etcd servers that are full, paused, or compacted by others. */
+/** Tests the etcd driver against real etcd servers that are full, paused, or compacted by others. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { makeCertificate, skipWithoutOpenssl } from "../../../lib/certificate.test-support.ts";
@@ -8,7 +8,7 @@ import { firstChunk, firstRecord, open, until } from "../port/driver.test-suppor
 import { EtcdClient } from "./etcd-client.ts";
 import { skipWithoutEtcd as skip, startEtcd } from "./etcd-cluster.test-support.ts";
 
-test("history is compacted, unless the address leaves that to others", { skip }, async (t) => {
+test("the driver compacts etcd's history, unless the address says that it is compacted externally", { skip }, async (t) => {
   const cluster = await startEtcd(t, 1);
   const client = new EtcdClient(cluster.options);
   t.after(() => client.close());
@@ -23,7 +23,7 @@ test("history is compacted, unless the address leaves that to others", { skip },
   await assert.doesNotReject(engine.removeChunks(logIndex(1)), "nothing to compact is no failure");
 });
 
-test("a full quota and a request that is too large say what to do", { skip }, async (t) => {
+test("the errors for a full quota and an oversized request include advice", { skip }, async (t) => {
   const cluster = await startEtcd(t, 1, ["--quota-backend-bytes", "500000", "--max-request-bytes", "200000"]);
   const engine = open(t, cluster.url());
   for (const bytes of [300_000, 1_000_000])
@@ -37,7 +37,7 @@ test("a full quota and a request that is too large say what to do", { skip }, as
   await assert.rejects(engine.write(firstRecord, undefined), full);
 });
 
-test("a watch leaves a member that has stopped answering", { skip }, async (t) => {
+test("a watch moves to another etcd member when its member stops answering", { skip }, async (t) => {
   const cluster = await startEtcd(t, 3);
   const [first, ...others] = cluster.members;
   const watching = open(t, cluster.url(), 1_000);

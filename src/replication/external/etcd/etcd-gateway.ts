@@ -12,7 +12,7 @@ import { EtcdError, etcdRefusal, isEtcdError } from "./etcd-error.ts";
 
 export interface GatewayOptions {
   readonly endpoints: readonly { readonly host: string; readonly port: number }[];
-  /** Absent: no TLS. */
+  /** The TLS options. Without them, requests use plain HTTP. */
   readonly tls?: Pick<SecureContextOptions, "ca" | "cert" | "key">;
   /** A member that does not answer within this time is considered down. */
   readonly timeoutMs: number;
@@ -40,7 +40,7 @@ export class EtcdGateway {
       tls === undefined ? new HttpAgent({ keepAlive: true }) : new HttpsAgent({ keepAlive: true, ...tls });
   }
 
-  /** Rejects with `EtcdError`. With a watcher, it settles when the watch ends. */
+  /** Posts a request, and rejects with `EtcdError` on failure. With a watcher, the promise settles when the watch ends. */
   post(path: string, body: unknown, token: string | undefined, watcher?: Watcher): Promise<EtcdAnswer> {
     const { endpoints, tls, timeoutMs } = this.#options;
     const asked = this.#current;
@@ -106,7 +106,10 @@ export class EtcdGateway {
     this.#agent.destroy();
   }
 
-  /** Watches end, so that they move too: one on a member that is cut off or paused would stay silent for ever. */
+  /**
+   * Switches to the next member. Open watches are ended so that they move too: a watch on a partitioned or paused
+   * member would stay silent for ever.
+   */
   #leave(member: number): void {
     // Several requests may fail at once: only the first one goes on to the next member.
     if (this.#current !== member) return;
@@ -125,7 +128,7 @@ interface Message extends EtcdAnswer {
   readonly cancel_reason?: string;
 }
 
-/** Throws if the text is a refusal, or not etcd's. */
+/** Parses a response. Throws if it is an error, or does not come from etcd. */
 function parseAnswer(text: string, { statusCode, headers }: IncomingMessage): EtcdAnswer {
   const parsed: Message | undefined = parseJsonObject(text);
   const answer = parsed?.result ?? parsed ?? {};
@@ -135,7 +138,8 @@ function parseAnswer(text: string, { statusCode, headers }: IncomingMessage): Et
   if (statusCode === 200 && header !== undefined) return answer;
   const words = message ?? (typeof error === "string" ? error : error?.message);
   if (typeof words === "string") throw etcdRefusal(words);
-  // What etcd refuses before its gateway, such as a certificate with a common name, is plain text.
+  // If etcd refuses a request before it reaches the gateway, for example over a certificate with a common name, the
+  // error is plain text.
   const isPlain = statusCode !== 404 && headers["content-type"]?.startsWith("text/plain");
   if (statusCode !== 200 && isPlain) throw etcdRefusal(text.trim().replace(/\s+/g, " ").slice(0, 200));
   throw new Error(

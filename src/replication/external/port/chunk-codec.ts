@@ -24,7 +24,7 @@ export function encodeChunk(chunk: Chunk): Uint8Array {
   return writer.finish();
 }
 
-/** Throws `DecodeError`. */
+/** Decodes a stored chunk. Throws `DecodeError` if it is malformed. */
 export function decodeChunk(encoded: Uint8Array): Chunk {
   const reader = new ByteReader(encoded);
   const format = reader.u8();
@@ -39,7 +39,7 @@ export function encodeRecord(record: LogRecord): string {
   return JSON.stringify({ format: recordFormat, ...record });
 }
 
-/** Throws `DecodeError`. */
+/** Decodes a stored record. Throws `DecodeError` if it is malformed. */
 export function decodeRecord(text: string): LogRecord {
   let fields: Record<string, unknown>;
   try {

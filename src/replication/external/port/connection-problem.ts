@@ -2,7 +2,7 @@
 
 const untrusted = "name the authority that signed the server's certificate with ca=FILE in the address";
 
-/** What to do, by Node's code of the error. */
+/** Advice for the operator, keyed by Node's error code. */
 const advice: Readonly<Record<string, string>> = {
   DEPTH_ZERO_SELF_SIGNED_CERT: untrusted,
   SELF_SIGNED_CERT_IN_CHAIN: untrusted,
@@ -13,11 +13,11 @@ const advice: Readonly<Record<string, string>> = {
 };
 
 export function connectionProblem(error: unknown): string {
-  // A system error with several addresses has no message of its own.
+  // If the host has several addresses, Node's error has a code but no message.
   const { message = "", code = "" } = error as { readonly message?: string; readonly code?: string };
   // OpenSSL surrounds its reason with the id of a thread and a place in its source.
   const words = /:SSL routines:[^:]*:([^:]+)/.exec(message)?.[1] ?? (message.trim() || code);
-  // Node adds advice on its own flags.
+  // Strip Node's advice about its own command-line flags.
   const reason = words.replace(/; if the root CA .*/, "");
   return code in advice ? `${reason}; ${advice[code]}` : reason;
 }

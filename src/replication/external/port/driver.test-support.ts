@@ -1,4 +1,4 @@
-/** What the tests of both drivers need. */
+/** Fixtures shared by the tests of the etcd and PostgreSQL drivers. */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -19,7 +19,7 @@ export const firstRecord: LogRecord = {
   baseBytes: 0,
 };
 
-/** Its one entry contains every byte. */
+/** A chunk whose only entry contains all 256 byte values. */
 export const firstChunk: Chunk = {
   first: logIndex(1),
   term: term(1),
@@ -27,7 +27,7 @@ export const firstChunk: Chunk = {
   bytesBefore: 0,
 };
 
-/** The engine is closed after the test. By default it is patient enough for a busy machine. */
+/** Opens an engine that is closed after the test. The default timeout is long enough for a busy machine. */
 export function open(t: TestContext, url: string, timeoutMs = 20_000): Engine {
   const engine = openEngine(url, timeoutMs);
   t.after(() => engine.close());

@@ -1,6 +1,6 @@
 /**
- * The options in an engine's address. Those of libpq, PostgreSQL's own client library, have its meaning, so that an address
- * can be used as a provider prints it. Whatever Bazaar would not honour is refused.
+ * The options in an engine's address. Options of libpq, PostgreSQL's own client library, mean the same as there, so
+ * that a hosting provider's address works unchanged. An option that Bazaar would not honour is refused.
  */
 
 type Options = ReadonlyMap<string, string>;
@@ -37,7 +37,7 @@ export const postgresOptions: OptionRules = {
   connect_timeout: (value) => (/^[1-9]\d{0,2}$/.test(value) ? undefined : "write 1 to 999 seconds"),
   application_name: "text",
   options: "text",
-  // These values say what Bazaar does anyway.
+  // These values are accepted because they describe what Bazaar does anyway.
   target_session_attrs: ["any", "read-write", "primary"],
   sslnegotiation: ["postgres"],
   gssencmode: ["disable", "prefer"],
@@ -47,13 +47,16 @@ export const postgresOptions: OptionRules = {
   uselibpqcompat: ["true"],
 };
 
-/** Options that other clients have, and what takes their place. */
+/** Options of other clients that Bazaar does not support, and what to use instead. */
 const replacements: readonly (readonly [RegExp, string])[] = [
   [/^(user|password|host|hostaddr|port|dbname)$/, "write USER:PASSWORD@HOST:PORT/DATABASE instead"],
   [/^(schema|currentSchema|search_path)$/, "remove it, or name the market with name=NAME"],
 ];
 
-/** Why these options are refused; `undefined`: they are valid. Continues a sentence that begins with the address. */
+/**
+ * Returns why these options are refused, or `undefined` if they are valid. The text continues a sentence that begins
+ * with the address.
+ */
 export function optionsProblem(options: Options, rules: OptionRules): string | undefined {
   for (const [key, value] of options) {
     const rule = Object.hasOwn(rules, key) ? rules[key] : undefined;
@@ -75,13 +78,13 @@ function choiceProblem(value: string, choices: readonly string[]): string | unde
 
 const fileOptions = { ca: "sslrootcert", cert: "sslcert", key: "sslkey" } as const;
 
-/** The path of a file for TLS, under either of its names. `sslrootcert=system` names no file. */
+/** The path of a TLS file, which either of two options can give. `sslrootcert=system` names no file. */
 export function tlsFile(options: Options, name: keyof typeof fileOptions): string | undefined {
   const ofLibpq = options.get(fileOptions[name]);
   return options.get(name) ?? (name === "ca" && ofLibpq === "system" ? undefined : ofLibpq);
 }
 
-/** What `tls`, `ssl` and `sslmode` ask for, the weakest first. */
+/** The TLS modes that the options `tls`, `ssl` and `sslmode` request, the weakest first. */
 function requestedModes(options: Options): readonly TlsMode[] {
   const modeOf = (key: string, ifOn: TlsMode): TlsMode | undefined => {
     const value = options.get(key);
@@ -91,7 +94,7 @@ function requestedModes(options: Options): readonly TlsMode[] {
   return tlsModes.filter((mode) => requested.includes(mode));
 }
 
-/** The strongest mode that valid options ask for. A file implies TLS, unless `sslmode` says otherwise. */
+/** The strongest mode that valid options ask for. A certificate or key file implies TLS, unless `sslmode` says otherwise. */
 export function tlsModeOf(options: Options): TlsMode {
   const mode = requestedModes(options).at(-1) ?? "disable";
   const hasFile = Object.entries(fileOptions).some((names) => names.some((name) => options.has(name)));

@@ -1,14 +1,14 @@
 /** Times of the engine log, in milliseconds of a monotonic clock, and its limits. */
 export const engineTimes = {
-  /** The leader writes its record at least this often, so that others see that it lives, and to extend leases. */
+  /** The leader writes its record at least this often, so that other members see that it is alive, and to extend leases. */
   heartbeatMs: 150,
-  /** For this long the leader waits for entries, before it writes the record only to publish what it has released. */
+  /** How long the leader waits for new entries before it writes the record just to publish its `released` index. */
   publishMs: 3,
   /** Without a new record for this long, another member takes over. */
   silenceMs: 1_000,
-  /** Each member waits for a random part of this in addition. */
+  /** Each member adds a random delay of up to this length to `silenceMs`. */
   silenceSpreadMs: 400,
-  /** Members read the record after this time without news: `watch` may miss some. */
+  /** Members poll the record after this long without an update, because `watch` may miss updates. */
   pollMs: 250,
   /** Without a confirmed write for this long, the leader refuses further appends and stops being the leader. */
   unconfirmedMs: 2_000,
@@ -28,11 +28,11 @@ export const engineTimes = {
 } as const;
 
 export const engineLimits = {
-  /** The payloads of one write. etcd accepts requests of at most 1.5 MiB. */
+  /** The maximum size of the payloads in one write. etcd accepts requests of at most 1.5 MiB. */
   chunkBytes: 1024 * 1024,
   chunkEntries: 1_000,
   /** Entries that are appended and not yet delivered. Beyond this the leader refuses new ones. */
   pendingBytes: 64 * 1024 * 1024,
-  /** What a member reads at once. */
+  /** How many bytes of entries a member reads in one request. */
   readBytes: 1024 * 1024,
 } as const;

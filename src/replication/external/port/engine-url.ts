@@ -31,26 +31,26 @@ interface SchemeRules {
 
 const rules: Readonly<Record<EngineScheme, SchemeRules>> = {
   etcd: { port: 2379, options: etcdOptions, nameLength: 64 },
-  // PostgreSQL cuts off longer names, so that two markets could have the same.
+  // PostgreSQL truncates longer identifiers, so two markets could end up with the same schema.
   postgres: { port: 5432, options: postgresOptions, nameLength: 63 },
 };
 const defaultName = "bazaar";
 const unescaped =
   "has an @ or a / in its user or password, or an @ in an option: write %40 for @, and %2F for /";
 
-/** Whether the text is meant as such an address. */
+/** Whether the text has the URL scheme of an engine. The rest may still be invalid. */
 export function isEngineUrl(text: string): boolean {
   return text.includes("://");
 }
 
-/** Returns the address, or the reason why there is none. */
+/** Parses an engine's URL. Returns the address, or a message that says why the URL is invalid. */
 export function parseEngineUrl(text: string): EngineAddress | string {
   const [, given = "", login, hosts = "", path = "", query = ""] =
     /^([^:]*):\/\/(?:([^@/]*)@)?([^/?]*)(?:\/([^?]*))?(?:\?(.*))?$/.exec(text) ?? [];
   const scheme = engineSchemes.find((one) => one === (given === "postgresql" ? "postgres" : given));
   if (scheme === undefined) return `must begin with ${engineSchemes.map((one) => `${one}://`).join(" or ")}`;
   const { port: defaultPort, options: optionRules, nameLength } = rules[scheme];
-  // A part of a password must not be taken for a host, and shown.
+  // Otherwise a part of a password could be mistaken for a host, and appear in a message.
   if (`${hosts}/${path}`.includes("@")) return unescaped;
   if (/[&=]/.test(hosts))
     return "has options in the place of a host: write USER:PASSWORD@HOST/…?OPTIONS, and %40 for any other @";

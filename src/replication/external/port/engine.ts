@@ -9,18 +9,18 @@
 import type { LogIndex, ReplicaId, Term } from "../../../lib/units.ts";
 import type { EntryId } from "../../log/port.ts";
 
-/** The record. Every write replaces it. */
+/** The log's single control record, which names the leader and the extent of the log. Every write replaces it. */
 export interface LogRecord {
   /** The id of the market. Leaders of older versions do not write it. */
   readonly cluster?: string;
   /** Counts the writes: 1 for the first. */
   readonly sequence: number;
   readonly term: Term;
-  /** `undefined`: the leader has resigned. */
+  /** The current leader, or `undefined` if it has resigned. */
   readonly leader: ReplicaId | undefined;
   /** The leader's incarnation, so that a restarted replica does not take its predecessor's record for its own. */
   readonly incarnation: number;
-  /** The newest entry. */
+  /** The index of the newest entry. */
   readonly last: LogIndex;
   /** Members may deliver entries up to here: no lease can still be affected. */
   readonly released: LogIndex;
@@ -30,7 +30,7 @@ export interface LogRecord {
   readonly base: EntryId;
   /** The size of all payloads since the log began, those that were removed included. */
   readonly bytes: number;
-  /** `bytes` when the entry at `base` was the last one. */
+  /** The value that `bytes` had when the entry at `base` was the newest. */
   readonly baseBytes: number;
 }
 
@@ -40,7 +40,7 @@ export interface Chunk {
   readonly first: LogIndex;
   readonly term: Term;
   readonly payloads: readonly Uint8Array[];
-  /** `bytes` of the record before this chunk. */
+  /** The record's `bytes` counter before this chunk was added. */
   readonly bytesBefore: number;
 }
 
@@ -50,7 +50,10 @@ export function lastIndexOf({ first, payloads }: Chunk): number {
 
 /** All methods reject if the engine cannot be reached, or refuses. Only `write` may have had an effect then. */
 export interface Engine {
-  /** Linearizable: sees every write that was acknowledged before the call. `undefined`: there was none. */
+  /**
+   * Reads the record linearizably: it sees every write acknowledged before the call. Returns `undefined` if no record
+   * exists.
+   */
   read(): Promise<LogRecord | undefined>;
   /**
    * Replaces the record and adds the chunk if the stored record's `sequence` is one less than this one's. Resolves to
@@ -68,16 +71,17 @@ export interface Engine {
    */
   removeChunks(through: LogIndex): Promise<void>;
   /**
-   * Calls the listener soon after most writes, perhaps with records that are older than the last one. There may be gaps,
-   * so the log also polls. After a failure it calls `onError`, and goes on by itself. Returns a function that ends it.
+   * Calls the listener soon after most writes, perhaps with records that are older than the last one. There may be
+   * gaps, so the log also polls. After a failure it calls `onError`, and resumes by itself. Returns a function that
+   * ends the watch.
    */
   watch(listener: (record: LogRecord) => void, onError?: (error: unknown) => void): () => void;
-  /** Stores a text beside the log. The last write wins. */
+  /** Stores a key-value pair beside the log. The last write wins. */
   putRecord(key: string, value: string): Promise<void>;
-  /** The same, but only if there is none with this key. Resolves to whether it was stored. */
+  /** Stores a key-value pair unless the key exists. Resolves to whether it was stored. */
   addRecord(key: string, value: string): Promise<boolean>;
   removeRecord(key: string): Promise<void>;
-  /** All such texts whose key begins with `prefix`. */
+  /** Returns all key-value pairs whose key begins with `prefix`. */
   records(prefix: string): Promise<ReadonlyMap<string, string>>;
   close(): Promise<void>;
 }

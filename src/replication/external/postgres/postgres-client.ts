@@ -1,6 +1,6 @@
 /**
- * Finds the primary among several PostgreSQL servers, and runs statements there. Connections are reused. The log has only
- * a few requests under way at once, so there are about four of them.
+ * Finds the primary among several PostgreSQL servers, and runs statements there. Connections are reused. The log has
+ * only a few requests under way at once, so there are about four connections.
  */
 import { type PostgresOptions, PostgresSession } from "./postgres-session.ts";
 
@@ -16,7 +16,7 @@ export class PostgresClient {
     this.#options = options;
   }
 
-  /** Throws if the outcome is unknown, or the statement had no effect. */
+  /** Runs `act` on a connection to the primary. If it throws, the statement may or may not have taken effect. */
   async use<T>(act: (session: PostgresSession) => Promise<T>): Promise<T> {
     const session = this.#takeIdle() ?? (await this.#connect());
     try {
@@ -74,7 +74,8 @@ export class PostgresClient {
         this.#preferred = endpoints.indexOf(endpoint);
         return session;
       } catch (error) {
-        // In the order of the address, so that the message is the same wherever the search began.
+        // Failures are listed in the order of the address, so that the message is the same whichever server was tried
+        // first.
         failures[endpoints.indexOf(endpoint)] = error;
       }
     }

@@ -50,7 +50,7 @@ export class PostgresCluster {
     return PostgresCluster.#start(names, settings + withoutSync);
   }
 
-  /** The same with writes that reach the disk, for benchmarks. */
+  /** Starts servers as `start` does, but with fsync enabled, for benchmarks. */
   static startDurable(...names: readonly string[]): Promise<PostgresCluster> {
     return PostgresCluster.#start(names, settings);
   }
@@ -97,7 +97,7 @@ export class PostgresCluster {
     await exited;
   }
 
-  /** Start it again after `kill`, in the role that it had. */
+  /** Restarts a server after `kill`, in the role that it had. */
   restart(server: PostgresServer): void {
     this.#run(server);
   }
@@ -169,7 +169,7 @@ export class PostgresCluster {
       join(directory, "postgresql.conf"),
       standbys.length > 0 ? configuration + replicated : configuration,
     );
-    // A copy of a server that has never run can follow it.
+    // The primary has never run, so a plain copy of its files can serve as a standby.
     for (const standby of standbys) {
       this.#execute("cp", ["-R", directory, standby.directory]);
       await writeFile(join(standby.directory, "standby.signal"), "");

@@ -1,4 +1,4 @@
-/** What the options of an address mean for a connection to a real server, and how a refusal reads. */
+/** Tests how the options of an address affect a connection to a real server, and the messages for refused connections. */
 import assert from "node:assert/strict";
 import { chownSync, copyFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -18,7 +18,7 @@ host      all cleartext 127.0.0.1/32 password
 hostssl   all certified 127.0.0.1/32 cert
 `;
 
-test("a connection to PostgreSQL", { skip: skipWithoutPostgres || skipWithoutOpenssl }, async (t) => {
+test("connections to PostgreSQL honour the address's login and TLS options", { skip: skipWithoutPostgres || skipWithoutOpenssl }, async (t) => {
   const cluster = await PostgresCluster.start("single");
   t.after(() => cluster.close());
   const server = cluster.server("single");
@@ -30,9 +30,9 @@ test("a connection to PostgreSQL", { skip: skipWithoutPostgres || skipWithoutOpe
   );
 
   let connections = 0;
-  /** `login`: all that precedes the port. */
+  /** `login` is the part of the address before the port. */
   const check = (login: string, query: string, expected: "tls" | "plain" | RegExp, database = "postgres") =>
-    t.test(`as ${login} with "${query.replace(/=\/[^&]*/g, "=FILE")}": ${expected}`, async (t) => {
+    t.test(`connecting as ${login} with "${query.replace(/=\/[^&]*/g, "=FILE")}": ${expected}`, async (t) => {
       const name = `connection-${++connections}`;
       const options = `replication=external&application_name=${name}&${query}`;
       const read = open(t, `postgres://${login}:${server.port}/${database}?${options}`).read();
@@ -103,7 +103,7 @@ test("a connection to PostgreSQL", { skip: skipWithoutPostgres || skipWithoutOpe
     await check(`${user}:secret@127.0.0.1`, bound, /offers no channel binding/);
 });
 
-test("a watch reports each failure, and goes on", async (t) => {
+test("a watch reports each failure, and keeps polling", async (t) => {
   const errors: unknown[] = [];
   const hosts = `127.0.0.1:${await choosePort()},127.0.0.1:${await choosePort()}`;
   open(t, `postgres://shop@${hosts}`).watch(assert.ifError, (error) => errors.push(error));

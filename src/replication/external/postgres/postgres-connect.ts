@@ -5,9 +5,9 @@ import { type PostgresEndpoint, PostgresError, postgresFailure } from "./postgre
 
 export interface ConnectOptions {
   readonly database: string;
-  /** Absent: the driver's defaults, such as the variables PGUSER and PGPASSWORD. */
+  /** The login. Without it the driver's defaults apply, such as the variables PGUSER and PGPASSWORD. */
   readonly user?: { readonly name: string; readonly password: string };
-  /** Absent: no TLS. */
+  /** The TLS options. Without them, the connection is not encrypted. */
   readonly tls?: ConnectionOptions;
   /** `prefer`: if TLS fails, try without. `allow`: the other way round. */
   readonly optionalTls?: "allow" | "prefer" | undefined;
@@ -15,14 +15,14 @@ export interface ConnectOptions {
   readonly channelBinding?: "prefer" | "require" | undefined;
   /** A server that does not answer within this time is considered down. */
   readonly timeoutMs: number;
-  /** The same while connecting. Default: `timeoutMs`. */
+  /** The timeout for establishing a connection. The default is `timeoutMs`. */
   readonly connectTimeoutMs?: number | undefined;
   readonly applicationName?: string | undefined;
   /** libpq's `options`, which the server reads. */
   readonly serverOptions?: string | undefined;
 }
 
-/** Throws `PostgresError`. */
+/** Connects and logs in. Throws `PostgresError` on failure. */
 export async function connectPostgres(endpoint: PostgresEndpoint, options: ConnectOptions): Promise<Client> {
   const { tls, optionalTls } = options;
   const [first, second] = optionalTls === "allow" ? [undefined, tls] : [tls, undefined];
@@ -84,7 +84,7 @@ function requireChannelBinding({ connection }: Client, endpoint: PostgresEndpoin
   connection.on("authenticationSASL", ({ mechanisms }: { readonly mechanisms: readonly string[] }) => {
     if (!mechanisms.includes("SCRAM-SHA-256-PLUS")) refuse();
   });
-  // `pg` checks the server's proof, but not that there is one.
+  // `pg` verifies the server's SCRAM proof if one arrives, but does not require one.
   connection.once("readyForQuery", refuse);
   connection.on("authenticationSASLFinal", () => connection.off("readyForQuery", refuse));
 }

@@ -27,7 +27,7 @@ if (hasPostgres) {
 
   describeLog("the log on PostgreSQL", openGroup);
 
-  test("every delivered entry is still there once after the primary died and a standby was promoted", async () => {
+  test("every delivered entry survives exactly once when the primary dies and a standby is promoted", async () => {
     const group = await openGroup();
     let appended = 0;
     const append = setInterval(() => {
@@ -85,7 +85,7 @@ if (hasPostgres) {
       assert.equal(await external.read(), undefined);
       assert.equal(await external.write(record, undefined), true);
 
-      // Like a deposed primary: it answers, but no standby confirms anything.
+      // Simulate a deposed primary: the server answers, but no standby confirms its commits.
       await setStandbys("nobody");
       assert.equal((await single.query(server, "SELECT FROM shop.state")).length, 1);
       for (const ask of [
@@ -122,5 +122,5 @@ if (hasPostgres) {
     }
   });
 } else {
-  test("the log on PostgreSQL", { skip: "PostgreSQL is not installed" }, () => {});
+  test("the log on PostgreSQL passes the conformance suite", { skip: "PostgreSQL is not installed" }, () => {});
 }

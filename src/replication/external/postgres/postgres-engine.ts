@@ -3,9 +3,9 @@
  *
  * What a plain SELECT returns can be lost in a failover: a deposed primary still answers, and a primary shows what its
  * standbys do not have yet if it restarted, or if somebody cancelled a commit's wait for them. Read-only transactions
- * wait for no standby. So whatever the log relies on is read together with a small write. Its commit is behind everything
- * that the statement saw, hence the standbys have that too when they confirm it, and a deposed primary's standbys never
- * do.
+ * wait for no standby. So whatever the log relies on is read together with a small write. That write commits after
+ * everything that the statement saw, so a standby that confirms it has all of that data. A deposed primary gets no such
+ * confirmation.
  */
 import type { LogIndex } from "../../../lib/units.ts";
 import { decodeChunk, decodeRecord, encodeChunk, encodeRecord } from "../port/chunk-codec.ts";
@@ -31,7 +31,7 @@ export class PostgresEngine implements Engine {
   #seen = 0;
   #closed = false;
 
-  /** `schema`: contains the tables of this market. */
+  /** `schema` is the PostgreSQL schema that contains this market's tables. */
   constructor(options: PostgresOptions, schema: string) {
     this.#client = new PostgresClient(options);
     this.#schema = schema;
@@ -154,7 +154,7 @@ export class PostgresEngine implements Engine {
     return Promise.resolve();
   }
 
-  /** Whether it is worth reading the record. A plain SELECT is enough to ask, and costs the standbys nothing. */
+  /** Whether the record has changed and is worth reading. A plain SELECT suffices here, and costs the standbys nothing. */
   async #hasNews(): Promise<boolean> {
     const text = `SELECT sequence > $1 AS news FROM ${this.#tables.state}`;
     const [answer] = await this.#use((session) =>

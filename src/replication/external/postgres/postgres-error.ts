@@ -1,4 +1,4 @@
-/** Failures of PostgreSQL, with its own words and what an operator can do. */
+/** Failures of PostgreSQL, with the server's own message and what an operator can do. */
 import { connectionProblem } from "../port/connection-problem.ts";
 
 export interface PostgresEndpoint {

@@ -1,4 +1,4 @@
-/** The driver behind PgBouncer, which here forgets a session's settings after each transaction. */
+/** Tests the PostgreSQL driver behind PgBouncer, configured to reset a session's settings after each transaction. */
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -9,11 +9,11 @@ import { firstRecord, open, until } from "../port/driver.test-support.ts";
 import { PostgresCluster, skipWithoutPostgres } from "./postgres-cluster.test-support.ts";
 import { userForPostgres } from "./postgres-programs.test-support.ts";
 
-/** Debian has it outside of an ordinary user's search path. */
+/** Debian installs PgBouncer outside an ordinary user's search path. */
 const program = ["pgbouncer", "/usr/sbin/pgbouncer"].find((one) => spawnSync(one, ["-V"]).status === 0);
 const skip = skipWithoutPostgres || (program === undefined && "PgBouncer is not installed");
 
-test("behind a pooler, a wait for a dead standby confirms nothing, and does not stay", {
+test("behind a pooler, a write that waits for a dead standby is not confirmed, and its wait is cancelled", {
   skip,
 }, async (t) => {
   const cluster = await PostgresCluster.start("a", "b");

@@ -17,10 +17,9 @@ export interface PostgresOptions extends ConnectOptions {
 }
 
 /**
- * This belongs in the FROM clause of every statement whose commit matters. It holds for that transaction, whatever the
- * server, the database, the role or the address have set, and although a pooler may run it in another session than the
- * one before. The
- * commit waits for the standbys, and the warning after a cancelled wait reaches the client.
+ * Include this in the FROM clause of every statement that must be durable. It makes the commit wait for the standbys,
+ * and lets the warning after a cancelled wait reach the client. It applies to that one transaction, so it works behind
+ * a pooler, and overrides the settings of the server, database, role and address.
  */
 export const durably = `pg_catalog.set_config('synchronous_commit', 'on', true) AS synchronous,
   pg_catalog.set_config('client_min_messages', 'warning', true) AS warned`;
@@ -49,7 +48,7 @@ interface Inspection {
   readonly synchronous: boolean;
 }
 
-/** Why Bazaar must not use this server; `undefined`: it may. */
+/** Returns why Bazaar must not use this server, or `undefined` if the server is suitable. */
 function objection(found: Inspection, replicatedExternally: boolean): string | undefined {
   if (found.version < minVersion) return "is older than version 12";
   if (found.read_only)
@@ -59,7 +58,7 @@ function objection(found: Inspection, replicatedExternally: boolean): string | u
   return found.replicated ? undefined : notReplicated;
 }
 
-/** After a failover, orders that were confirmed would be missing. */
+/** A server without synchronous standbys is refused, because a failover would lose confirmed orders. */
 const notReplicated =
   "has no synchronous standby, so a failover would lose orders: set synchronous_standby_names, or add replication=external to the address if the storage below PostgreSQL replicates every commit";
 
@@ -130,7 +129,7 @@ export class PostgresSession {
     }
   }
 
-  /** `found`: a row with the column `standbys`. Throws `PostgresError` if it names none. */
+  /** Throws `PostgresError` if the column `standbys` of the row `found` names no standby. */
   requireStandbys(found: unknown): void {
     if (!(found as { readonly standbys?: string } | undefined)?.standbys)
       throw new PostgresError(this.endpoint, notReplicated);
@@ -171,7 +170,7 @@ async function cancelStatement(
   client: Client,
   timeoutMs: number,
 ): Promise<void> {
-  // Present in every client that has connected, but missing in its types.
+  // Every connected `pg` client has these fields, but its type declarations omit them.
   const { processID, secretKey } = client as unknown as Readonly<Record<string, unknown>>;
   if (typeof processID !== "number" || typeof secretKey !== "number") return;
   const request = Buffer.alloc(16);

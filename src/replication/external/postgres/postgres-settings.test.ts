@@ -1,4 +1,4 @@
-/** The driver on a real server whose role has settings that work against it. */
+/** Tests the PostgreSQL driver against a real server whose role has settings that conflict with what the driver needs. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client } from "pg";
@@ -16,7 +16,7 @@ const settings = [
   "search_path = other, pg_catalog",
 ];
 
-test("a role's settings", { skip }, async (t) => {
+test("the driver works despite unusual settings of its PostgreSQL role", { skip }, async (t) => {
   const cluster = await PostgresCluster.start("single");
   t.after(() => cluster.close());
   const server = cluster.server("single");
@@ -29,7 +29,7 @@ test("a role's settings", { skip }, async (t) => {
   const url = `postgres://market:x@127.0.0.1:${server.port}/postgres`;
   const external = `${url}?replication=external`;
 
-  await t.test("do not change what is stored", async (t) => {
+  await t.test("role settings do not change the stored data", async (t) => {
     const engine = open(t, external);
     assert.ok(await engine.write(firstRecord, firstChunk));
     const [chunk] = await engine.chunks(logIndex(0), 1);
@@ -38,7 +38,7 @@ test("a role's settings", { skip }, async (t) => {
     assert.deepEqual(await engine.records("a\\"), new Map([["a\\", "é € \\'"]]));
   });
 
-  await t.test("do not turn a lost race into an error", async (t) => {
+  await t.test("role settings do not turn a write conflict into an error", async (t) => {
     const rival = new Client({ connectionString: url });
     await rival.connect();
     t.after(() => rival.end());
@@ -49,7 +49,7 @@ test("a role's settings", { skip }, async (t) => {
     assert.equal(await write, false);
   });
 
-  await t.test("may end idle sessions", async (t) => {
+  await t.test("the driver reconnects after the server ends an idle session", async (t) => {
     const engine = open(t, `${external}&application_name=idle&options=-c%20idle_session_timeout%3D500`);
     await engine.read();
     await until(
@@ -72,7 +72,7 @@ test("a role's settings", { skip }, async (t) => {
   await sql("CREATE FUNCTION other.set_config(text, text, boolean) RETURNS text LANGUAGE sql AS 'SELECT $2'");
   await setStandbys("nobody");
 
-  await t.test("do not hide that a wait for the standby was cancelled", async (t) => {
+  await t.test("role settings do not hide that a wait for the standby was cancelled", async (t) => {
     const engine = open(t, url);
     for (const ask of [
       () => engine.write({ ...firstRecord, sequence: 3 }, undefined),
@@ -90,7 +90,7 @@ test("a role's settings", { skip }, async (t) => {
       ]);
   });
 
-  await t.test("do not hide that the wait ended because the list of standbys was cleared", async (t) => {
+  await t.test("role settings do not hide that the wait ended because the list of standbys was cleared", async (t) => {
     const write = open(t, url).write({ ...firstRecord, sequence: 4 }, undefined);
     await Promise.all([
       assert.rejects(write, /has no synchronous standby/),

@@ -4,9 +4,9 @@ import { durably, type PostgresSession } from "./postgres-session.ts";
 export interface PostgresTables {
   /** One row: the record, and its sequence, which is 0 before the first write. */
   readonly state: string;
-  /** The chunks by their last index, so that the index finds the chunk of any entry. */
+  /** The table of chunks, keyed by each chunk's last log index, so that one lookup finds the chunk of any entry. */
   readonly chunks: string;
-  /** The texts beside the log. */
+  /** The table of key-value pairs that are stored beside the log. */
   readonly texts: string;
 }
 
@@ -17,7 +17,10 @@ export function tablesIn(schema: string): PostgresTables {
   return { state: table("state"), chunks: table("chunks"), texts: table("texts") };
 }
 
-/** Any constant: replicas start together, and `IF NOT EXISTS` alone fails if two of them create the same table. */
+/**
+ * An arbitrary key for an advisory lock. Replicas start together, and `IF NOT EXISTS` alone fails if two of them create
+ * the same table.
+ */
 const creationLock = 4_122_409_853;
 
 export async function createTables(session: PostgresSession, schema: string): Promise<void> {

@@ -20,8 +20,8 @@ export class CrashContent {
   #before = new Uint8Array(4 * sectorBytes);
   #beforeLength = 0;
   /**
-   * The same for sectors that the cache considers clean after a failed sync. Only another write brings them
-   * to the disk.
+   * What the disk still holds for sectors that the cache considers clean after a failed sync. Only another write brings
+   * them to the disk.
    */
   readonly #forgotten = new Map<number, Uint8Array>();
   #syncedLength = 0;
@@ -79,7 +79,7 @@ export class CrashContent {
     return at;
   }
 
-  /** Returns a view. */
+  /** Returns a view of the saved sector at this offset. */
   #kept(at: number): Uint8Array {
     return at === allZeros ? new Uint8Array(sectorBytes) : this.#before.subarray(at, at + sectorBytes);
   }

@@ -118,7 +118,7 @@ export class CrashFiles implements WalFiles {
   /** Delete a file or a whole directory, permanently. */
   wipe(path: string): void {
     const isBelow = (name: string): boolean => name === path || name.startsWith(`${path}/`);
-    // Unsynced changes in it must not bring anything back.
+    // Unsynced changes under this path must not bring deleted files back.
     this.#unsynced = this.#unsynced.filter(({ directory }) => directory !== path && !isBelow(directory));
     for (const name of this.#names.keys()) if (isBelow(name)) this.#names.delete(name);
   }
@@ -228,7 +228,7 @@ export class CrashFiles implements WalFiles {
     return {
       pwrite,
       fdatasync,
-      // Two calls, because the system may crash or fail between them.
+      // The write and the sync are separate calls, because the system may crash or fail between them.
       writeThrough: async (bytes, position) => {
         await pwrite(bytes, position);
         await fdatasync();

@@ -1,6 +1,7 @@
 /**
- * Finds the sales that an archive knows and this host's data lacks, except those that an operator has chosen to go
- * without. `up` asks before every start, and the archive's maintenance asks again while the market runs. It writes no note.
+ * Finds sales that are in the archive but missing from this host's data, except those whose loss an operator has
+ * accepted. `up` runs this before every start, and the archive's maintenance repeats it while the market runs.
+ * Recording the findings is left to the caller.
  */
 import { restoredAtMs } from "../../backup/restored-state.ts";
 import { endOf, takeInventory } from "../maintenance/inventory.ts";
@@ -32,19 +33,22 @@ export interface Comparison {
   readonly ignored: readonly string[];
   /** The market's name. */
   readonly name: string;
-  /** `undefined`: the market is about to be created. */
+  /** This host's data, or `undefined` if the market is about to be created. */
   readonly data: LocalData | undefined;
 }
 
 export interface Finding extends Place {
-  /** `archive` stands for the list of folders. */
+  /** What was examined: the archive's list of folders, the market's own folder, or another market's folder. */
   readonly of: "archive" | "own" | "other";
   readonly verdict: Verdict;
   /** The log index up to which the folder was compared. Absent if there is nothing new to remember. */
   readonly end?: number;
-  /** The operator has chosen to go without the folder's sales up to this index, and no note says so yet. */
+  /**
+   * The log index up to which the operator has accepted losing the folder's sales. It is set only until that is
+   * recorded in a note.
+   */
   readonly accepted?: number;
-  /** Whether the data does not continue its own folder. Absent if that was not examined. */
+  /** Whether the local data has diverged from the market's own archive folder. Absent if that was not examined. */
   readonly isForked?: boolean;
 }
 
@@ -58,7 +62,7 @@ export const ownFolder = ({ storage, location }: Comparison, id: string): Market
   objects: within(storage, `${id}/`),
 });
 
-/** Rejects only if the data cannot be read. */
+/** Compares the local data with the archive. Rejects only if the local data cannot be read. */
 export async function compareArchive(comparison: Comparison): Promise<readonly Finding[]> {
   const { data } = comparison;
   if (data === undefined) return await examineOthers(comparison, undefined);
@@ -84,7 +88,7 @@ async function examineOwn(
   const end = endOf(listed);
   const found = end === 0 ? "contained" : await compareReplicas(listed, data);
   if (found === "contained") return { verdict: clear, isForked: false };
-  // Only this exact value counts, so that a flag that stays in a service file cannot excuse the next accident.
+  // Only this exact value is accepted, so that a flag left in a service file cannot hide a later loss of data.
   if (ignored.includes(`${folder.id}@${end}`) || (await readFork(notes, location)) === end)
     return { verdict: clear, isForked: true, end };
   if (found === "unknown" && (await readFolderNote(notes, folder)).clearThrough === end)
@@ -92,7 +96,7 @@ async function examineOwn(
   return { ...(await compareOwn(folder, listed, data, found === "forked")), end };
 }
 
-/** The first finding is that of the whole archive. */
+/** Examines the folders of other markets. The first finding in the result concerns the archive as a whole. */
 async function examineOthers(
   comparison: Comparison,
   own: MarketFolder | undefined,
@@ -118,14 +122,14 @@ async function examineOthers(
   }
 }
 
-/** `noted`: the index up to which the folder's sales were accepted earlier. */
+/** Examines another market's folder. `noted` is the index up to which the loss of its sales was accepted earlier. */
 async function examineOther(comparison: Comparison, folder: MarketFolder, noted: number): Promise<Outcome> {
   const { notes, ignored, name, data } = comparison;
   const { id, objects } = folder;
   const exempt = ignoredThrough(ignored, id);
   const known = Math.max(noted, (await readFolderNote(notes, folder)).clearThrough);
   if (exempt === Number.POSITIVE_INFINITY) {
-    // What the folder has now stays accepted when the flag is removed.
+    // Record the folder's current end, so that its sales up to there stay ignored after the flag is removed.
     const end = await listEnd(objects, known).then(endOf, () => 0);
     return { verdict: clear, ...(end > noted && { accepted: end }) };
   }

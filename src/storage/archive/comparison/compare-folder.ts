@@ -1,6 +1,6 @@
 /**
  * Decides whether one folder of an archive has sales that this host's data lacks. An ordinary start only lists keys and
- * reads one log entry. A folder is replayed only if that leaves a doubt.
+ * reads one log entry. A folder is replayed only if that is inconclusive.
  */
 
 import type { Origin } from "../../backup/metadata.ts";
@@ -25,12 +25,12 @@ import {
 export type Verdict =
   | { readonly kind: "clear"; readonly isSuccessor?: boolean }
   | { readonly kind: "unchecked"; readonly reason: string }
-  /** The folder shares a part of the data's history, or may do so. */
+  /** The folder has sales that the local data lacks, and the two share some history, or may do so. */
   | { readonly kind: "missing"; readonly sales: MissingSales }
   /** The folder's market has the same name, and the data has none of its sales. */
   | { readonly kind: "unrelated"; readonly summary: MarketSummary };
 
-/** What a comparison may use only while no host runs the market. */
+/** The resources that a comparison may use only while the market is stopped on all hosts. */
 export interface StoppedMarket {
   readonly history: LocalHistory | undefined;
   /** Names a new directory in which this folder can be replayed. */
@@ -39,7 +39,10 @@ export interface StoppedMarket {
 
 export interface LocalData {
   readonly origin: Pick<Origin, "market" | "cluster" | "secret" | "restorations">;
-  /** Empty for a running market, whose shippers compare its own folder. */
+  /**
+   * The replicas on this host. The list is empty for a running market, because its log shippers check the market's own
+   * folder.
+   */
   readonly replicas: readonly StoredReplica[];
   /** An index near the end of the log. */
   readonly recentIndex: number;
@@ -49,7 +52,7 @@ export interface LocalData {
 
 export const clear: Verdict = { kind: "clear" };
 
-/** Whatever keeps a folder from being compared must not keep the market from starting. */
+/** Turns an error into the verdict "unchecked": a failed comparison must not keep the market from starting. */
 export const unchecked = (error: unknown): Verdict => ({ kind: "unchecked", reason: reasonOf(error) });
 
 const reasonOf = (error: unknown): string =>
@@ -81,8 +84,8 @@ export async function compareReplicas(
 }
 
 /**
- * Compares the data with its own folder when no replica's log has that folder's end. `isForked` says that the data is
- * known not to continue the folder.
+ * Compares the local data with the market's own folder, when no replica's log contains the folder's last entry.
+ * `isForked` says that the two are known to have diverged.
  */
 export async function compareOwn(
   folder: MarketFolder,
@@ -111,8 +114,8 @@ export async function compareOwn(
 }
 
 /**
- * Judges a folder for a market that is about to be created. A folder that is too large or too damaged to count may have
- * sales.
+ * Checks a folder for sales before a new market is created. A folder that is too large or too damaged to replay is
+ * reported as possibly having sales.
  */
 export async function compareWithNothing(folder: MarketFolder, name: string): Promise<Verdict> {
   const summary = await summaryIfNamed(folder, name);
@@ -120,7 +123,7 @@ export async function compareWithNothing(folder: MarketFolder, name: string): Pr
 }
 
 /**
- * Compares the data with the folder of another market, whose entries up to `acceptedIndex` do not count. Rejects if it
+ * Compares the local data with another market's folder, ignoring entries up to `acceptedIndex`. Rejects if the folder
  * cannot be read.
  */
 export async function compareOther(
@@ -152,7 +155,10 @@ export async function compareOther(
 const begunMs = ({ restorations }: Pick<Origin, "restorations">): number =>
   Math.max(0, ...restorations.map(restoredAtMs));
 
-/** Without a full copy, the folder may be that of an ancestor, whose earlier sales the data has. */
+/**
+ * Compares a folder that has no full copy to identify its market. The local data may have been restored from that
+ * market, and then has its earlier sales.
+ */
 async function compareUnidentified(
   archive: ArchivedMarket,
   { origin }: LocalData,
@@ -162,7 +168,7 @@ async function compareUnidentified(
   return isSelling ? unknownSales(archive.inventory, lacksCopy) : unchecked(lacksCopy);
 }
 
-/** `shared`: the position at which a restore has separated the two markets. */
+/** Compares by replaying the folder. `shared` is the position at which a restore separated the two markets. */
 async function compareByReplay(
   folder: MarketFolder,
   data: LocalData,
@@ -173,7 +179,8 @@ async function compareByReplay(
   const [archive, stopped] = [await opened(folder), await data.ifStopped()];
   const history = stopped?.history?.isComplete ? stopped.history : undefined;
   const known: KnownSales = {
-    // Without the replicas' files, the restorations tell what is shared, and an original counts in its own folder.
+    // Without the replicas' files, the list of restorations shows which changes are shared. A change that a restore
+    // carried over is counted only in its original folder.
     has: history?.has ?? ((position) => position <= shared),
     hasOriginal: history?.has ?? (() => true),
     carried: highestOfEach(restorations.map(({ carriedThrough = {} }) => carriedThrough)),

@@ -19,7 +19,7 @@ export type ReadStoredLog = (from: number, each: (entry: LogEntry) => boolean) =
  */
 export type LogComparison = "contained" | "ahead" | "forked" | "unknown";
 
-/** The full copies and the last segment. A week has up to 600,000 segments, so the search begins at the index `near`. */
+/** Lists the full copies and the last segment. A week has up to 600,000 segments, so the search begins at the index `near`. */
 export async function listEnd(objects: MarketObjects, near: number): Promise<Inventory> {
   const copies = await listCopies(objects);
   for (let back = 256; ; back *= 16) {

@@ -1,4 +1,4 @@
-/** What a host remembers of its comparisons with the archive, among its notes (shipping/local-notes.ts). */
+/** The results of earlier comparisons with the archive, which a host stores in its local notes (shipping/local-notes.ts). */
 import type { MarketObjects } from "../objects/objects.ts";
 import { readNote, writeNote } from "../shipping/local-notes.ts";
 
@@ -23,7 +23,7 @@ export interface Place {
 export interface FolderNote {
   /** The data lacks no sale of the folder up to this log index. */
   readonly clearThrough: number;
-  /** Whether the operator was warned that it could not be compared. */
+  /** Whether the operator was warned that the folder could not be compared. */
   readonly isUnchecked: boolean;
 }
 
@@ -38,7 +38,10 @@ export const writeFolderNote = (
   note: FolderNote,
 ): Promise<void> => writeNote(notes, `compared/${id}.json`, { ...note, location });
 
-/** When version 0.4 created this market although the archive had the one with this id; 0 if it did not. */
+/**
+ * The time at which version 0.4 created this market although the archive already held the market with this id; 0 if
+ * that did not happen.
+ */
 export async function createdDespiteMs(notes: MarketObjects, id: string): Promise<number> {
   const note = await readNote<{ atMs: number; checked: readonly string[] }>(notes, "creation.json");
   return note?.checked.includes(id) ? note.atMs : 0;

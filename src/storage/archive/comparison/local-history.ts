@@ -1,6 +1,6 @@
 /**
- * Says which changes a host's data has. Position and time identify a change: a copy of the data that was put back uses
- * the same positions again, but at other times.
+ * Determines which changes a host's data contains. Position and time identify a change: data that was rolled back to an
+ * older copy reuses the same positions, but at other times.
  */
 import { firstWhere } from "../../../lib/binary-search.ts";
 import type { ReadOnlyView } from "../../sqlite/read-only-view.ts";
@@ -9,20 +9,20 @@ import type { ReadStoredLog } from "./compare-log.ts";
 
 export interface StoredReplica {
   readonly readLog: ReadStoredLog;
-  /** `undefined`: it is empty, incomplete or damaged. */
+  /** The replica's database, or `undefined` if it is empty, incomplete or damaged. */
   readonly database: Pick<ReadOnlyView, "index" | "position" | "timeAt"> | undefined;
 }
 
 export type HasChange = (position: number, atMs: number) => boolean;
 
 export interface LocalHistory {
-  /** One replica with the change is enough, because the others catch up from it. */
+  /** Whether any replica has the change. One is enough, because the others catch up from it. */
   readonly has: HasChange;
-  /** Otherwise a replica's log may have changes that `has` denies. */
+  /** Whether every replica's history could be read. If not, `has` may return false for a change that a log contains. */
   readonly isComplete: boolean;
 }
 
-/** `undefined`: no replica's history is known. */
+/** Reads the combined history of this host's replicas. Returns `undefined` if no replica's history is known. */
 export async function readLocalHistory(
   replicas: readonly StoredReplica[],
 ): Promise<LocalHistory | undefined> {
@@ -40,7 +40,10 @@ export async function readLocalHistory(
   return { has: (position, atMs) => known.some(({ timeAt }) => timeAt(position) === atMs), isComplete };
 }
 
-/** `undefined`: the log does not continue the database, so the positions of its commands are unknown. */
+/**
+ * Reads one replica's history. Returns `undefined` if its log does not continue its database, because the positions of
+ * the log's commands are then unknown.
+ */
 async function historyOf({ readLog, database }: StoredReplica) {
   const { index: storedIndex = 0, position: storedPosition = 0 } = database ?? {};
   const batches: { readonly lastPosition: number; readonly at: number }[] = [];

@@ -1,4 +1,4 @@
-/** Counts the sales of an archived market that some data lacks. Shipments, refunds and open holds count as sales. */
+/** Counts the sales of an archived market that the local data lacks. Shipments, refunds and open holds count as sales. */
 import { type JournalChange, schema } from "../../../app/schema.ts";
 import { formatHash } from "../../../lib/hash128.ts";
 import { position } from "../../../lib/units.ts";
@@ -17,11 +17,11 @@ import type { HasChange } from "./local-history.ts";
 export interface MissingSales {
   readonly orders: number;
   readonly holds: number;
-  /** Shipments, refunds, returns, cancellations and refused payments. */
+  /** The number of shipments, refunds, returns, cancellations and refused payments. */
   readonly others: number;
-  /** The time of the last one, in Unix milliseconds. */
+  /** The time of the last missing sale, in Unix milliseconds. */
   readonly untilMs: number;
-  /** Why the archive could not be replayed to its end, so that there may be more. */
+  /** Why the archive could not be replayed to its end, in which case more sales may be missing. */
   readonly problem: string | undefined;
 }
 
@@ -29,9 +29,9 @@ export const hasSales = ({ orders, holds, others }: MissingSales): boolean => or
 
 export interface KnownSales {
   readonly has: HasChange;
-  /** The same for the original of a change that the archived market's restore has carried over. */
+  /** Whether the local data has the original of a change that a restore carried over into the archived market. */
   readonly hasOriginal: HasChange;
-  /** The changes of orders that the data's restores have carried over, or undone on request. */
+  /** The changes to orders that restores of the local data have carried over, or undone on request. */
   readonly carried: Branches;
   /** Entries up to this index do not count. */
   readonly acceptedIndex: number;
@@ -45,8 +45,8 @@ export interface Difference extends MissingSales {
 }
 
 /**
- * Looks at the commands after an index, and after a time, without replaying them. `selling`: one of them may have sold.
- * `unreadable`: none of the readable ones has.
+ * Scans the commands after a given index and time, without replaying them. The result is `selling` if one of them may
+ * be a sale, and `unreadable` if no readable command is, but some could not be read.
  */
 export async function commandsAfter(
   archive: ArchivedMarket,
@@ -83,7 +83,7 @@ export async function missingSales(
   if (copy === undefined) throw new ArchiveFailure(lacksCopy);
   const full = Promise.withResolvers<never>();
   const onFull = (): void => full.reject(new ArchiveFailure(`there is no room to replay it in ${directory}`));
-  // The disk may be full before the race begins.
+  // Avoid an unhandled rejection if the disk fills up before `Promise.race` awaits this promise.
   full.promise.catch(() => {});
   return await inScratch({ scratch: directory, onFull }, (store) =>
     Promise.race([
@@ -126,7 +126,10 @@ function isKnownCopy(row: ChangeRow<JournalChange>, { hasOriginal, carried }: Kn
   return covers(carried, original) || hasOriginal(original, row.at);
 }
 
-/** The position of the last change that both have. Two histories never meet again, so a binary search finds it. */
+/**
+ * The position of the last change that both the archive and the local data have. Histories that have diverged never
+ * agree again, so a binary search finds it.
+ */
 async function lastShared(end: NewestState, has: HasChange): Promise<number> {
   let [low, high]: [number, number] = [0, end.market.position];
   while (low < high) {

@@ -1,4 +1,7 @@
-/** Turns the findings of a market that runs, or is about to, into notes and standing warnings. */
+/**
+ * Records the findings of an archive comparison as local notes and standing warnings, for a market that is running or
+ * starting.
+ */
 import { isoTime } from "../../../lib/iso-time.ts";
 import { shellWord } from "../../../lib/shell-word.ts";
 import type { ArchiveWarning } from "../../../protocol/archive.ts";
@@ -26,7 +29,7 @@ export function salesText({ orders, holds, others, untilMs, problem }: MissingSa
   return `${counts === "" ? "an unknown number of orders" : `at least ${counts}`} ${until} (${problem})`;
 }
 
-/** Whether sales were counted. Otherwise the folder only may have some. */
+/** Whether the verdict has counted missing sales, rather than only suspecting some. */
 export function isCertain(verdict: Verdict): boolean {
   if (verdict.kind === "missing") return hasSales(verdict.sales);
   return verdict.kind === "unrelated" && (verdict.summary.orders > 0 || verdict.summary.hasHolds === true);
@@ -71,7 +74,8 @@ export async function recordFinding(
   const before = await readFolderNote(notes, finding);
   const warning = warningOf(finding);
   const isUnchecked = verdict.kind === "unchecked";
-  // An acknowledged warning stays away. But each start may be from other data, so a blind start always warns.
+  // A warning that was acknowledged is not repeated. A start without a comparison always warns, though, because the
+  // data may have been replaced.
   const isRepeated = isUnchecked && before.isUnchecked && !(isStart && of !== "other");
   const topic = isUnchecked ? "unchecked" : verdict.kind === "clear" ? "successor" : "missing-sales";
   if (warning !== undefined && !isRepeated) await raiseWarning(notes, `${topic}-${id}`, warning);

@@ -8,13 +8,13 @@ import type { Findings } from "./findings.ts";
 import { type Inventory, surveyOf } from "./inventory.ts";
 import { verifyCopies } from "./verification.ts";
 
-/** The inventory has merged segments, and nothing that is known to be damaged. */
+/** The result of examining an archive. In its inventory, consecutive segments are merged, and damaged objects are left out. */
 export interface Examination extends Inventory {
   readonly damagedCopies: readonly FullCopy[];
   readonly survey: ArchiveSurvey;
 }
 
-/** Updates `findings`. `through`: the index of an entry that the archive must include. */
+/** Examines the archive, and updates `findings`. `through` is the index of an entry that the archive must include. */
 export async function examine(
   objects: MarketObjects,
   findings: Findings,
@@ -23,7 +23,7 @@ export async function examine(
 ): Promise<Examination> {
   const { damaged } = findings;
   const { copies: all, unfinished } = await verifyCopies(objects, findings, nowMs);
-  // Forgets what was deleted, or is needed by no copy.
+  // Forget damaged objects that were deleted, or that no full copy needs.
   for (const [key, index] of Object.entries(damaged)) {
     const isKept = key.endsWith("/")
       ? all.some(({ folder }) => folder === key)

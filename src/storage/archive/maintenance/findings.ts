@@ -1,7 +1,7 @@
 /**
- * What maintenance has found out about an archive, so that the next run need not list and read all of it. It is kept in
- * the archive, so exactly those replicas share it that share the archive. If it is lost, damaged or overwritten by a
- * concurrent run, the work is done again. A restore does not need it.
+ * What maintenance has found out about an archive, so that the next run need not list and read all of it. The findings
+ * are stored in the archive, so replicas that share an archive share them too. If they are lost, damaged or overwritten
+ * by a concurrent run, the work is done again. A restore does not need them.
  */
 import { gunzipSync, gzipSync } from "node:zlib";
 import type { ArchiveSurvey } from "../../../protocol/archive.ts";
@@ -9,29 +9,35 @@ import type { MarketObjects } from "../objects/objects.ts";
 import type { Segment } from "../objects/segment.ts";
 import { persistentRead } from "./persistent-read.ts";
 
-/** The number is that of the format. */
+/** The number in this key is the version of the file format. */
 const findingsKey = "findings-1.json.gz";
 
-/** Times are Unix milliseconds. */
+/** The state that one maintenance run passes to the next. Times are Unix milliseconds. */
 export interface Findings {
-  /** The surveyors that have examined the archive, the latest last. See `MaintenanceRun`. */
+  /** The ids of the replicas that have examined the archive, the most recent last. See `MaintenanceRun`. */
   surveyors: readonly string[];
   survey?: ArchiveSurvey;
-  /** The keys of segments and the folders of copies, each with the index of its last entry. */
+  /** The keys of damaged segments and the folders of damaged copies, each with the index of its last entry. */
   readonly damaged: Record<string, number>;
-  /** Since when each verification has stopped at an object that the storage did not return. */
+  /** The time since which every verification has failed on an object that the storage did not return. */
   unreadableSinceMs: number | undefined;
-  /** Segments that end after this index are new to the verification. */
+  /** Segments that end after this index have not been verified yet. */
   verifiedThrough: number;
-  /** The pass over older segments. It continues with those that end before `below`, and is complete at 0. */
+  /**
+   * The progress of re-verifying older segments. Segments that end before `below` are still to do; 0 means that the
+   * pass is complete.
+   */
   sweep: { readonly below: number; readonly begunMs: number; readonly continuedMs: number };
-  /** The full copy that was last found sound. */
+  /** The full copy that last passed verification. */
   verifiedCopy?: { readonly folder: string; readonly atMs: number };
-  /** The merged segments in the last list of everything, and a hash of the copies and the damage at that time. */
+  /**
+   * The cached result of the last full listing: the merged segments, and a hash of the copies and the known damage at
+   * that time.
+   */
   listed?: { readonly segments: readonly Segment[]; readonly validFor: string };
 }
 
-/** Findings that trust nothing but the known damage and failures. */
+/** Resets the findings, keeping only the known damage and failures. */
 export const freshFindings = ({
   surveyors = [],
   damaged = {},

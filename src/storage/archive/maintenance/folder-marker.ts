@@ -13,7 +13,7 @@ const noteKey = "marker.json";
 interface MarkerNote {
   readonly folder: string;
   readonly marker: string;
-  /** The marker of the folder that has vanished. Its return is no reason for another warning. */
+  /** The marker of the folder that vanished. If that folder reappears, no second warning is raised. */
   readonly vanished?: string;
 }
 
@@ -29,7 +29,8 @@ export async function checkMarker(
     const isAcknowledged = known.vanished !== undefined && (await standingWarnings(notes)).size === 0;
     const markers = await keysOf(objects, markersFolder);
     if (markers.includes(known.marker)) {
-      // The operator has accepted this folder. The earlier one may lie under the mount point, and return with an unmount.
+      // The operator has accepted the current folder. The earlier folder may be hidden under the mount point, and
+      // reappear after an unmount.
       if (isAcknowledged) await writeNote(notes, noteKey, { folder, marker: known.marker });
       return;
     }

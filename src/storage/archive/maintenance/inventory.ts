@@ -1,4 +1,4 @@
-/** What the archive of one market has, and which times can be restored from it, judged by the keys alone. */
+/** Lists the contents of one market's archive, and derives from the object keys alone which times can be restored. */
 
 import { isoTime } from "../../../lib/iso-time.ts";
 import type { ArchiveSurvey } from "../../../protocol/archive.ts";
@@ -7,14 +7,14 @@ import type { MarketObjects } from "../objects/objects.ts";
 import { chainAfter, listSegments, type Segment } from "../objects/segment.ts";
 
 export interface Inventory {
-  /** Ascending by index. */
+  /** The full copies, in ascending order of log index. */
   readonly copies: readonly FullCopy[];
   readonly unfinished: readonly CopyFolder[];
-  /** Ascending by their last index. */
+  /** The segments, in ascending order of their last index. */
   readonly segments: readonly Segment[];
 }
 
-/** Every moment from a full copy to the end of the segments that follow it. Times are Unix milliseconds. */
+/** A restorable period: from a full copy to the end of the segments that follow it. Times are Unix milliseconds. */
 export interface Span {
   readonly fromMs: number;
   readonly toMs: number;
@@ -34,7 +34,7 @@ export async function takeInventory(objects: MarketObjects): Promise<Inventory> 
 export const endOf = ({ copies, segments }: Inventory): number =>
   Math.max(copies.at(-1)?.index ?? 0, segments.at(-1)?.last ?? 0);
 
-/** Oldest first. The archive lacks entries between any two. */
+/** The restorable periods, oldest first. Between any two of them, the archive lacks entries. */
 export function spansOf({ copies, segments }: Inventory): readonly Span[] {
   const spans: Span[] = [];
   for (const { index, atMs } of copies.filter(hasAllParts)) {
@@ -60,7 +60,10 @@ export function spanLines(spans: readonly Span[], logEnd: number): readonly stri
   });
 }
 
-/** `through`: the index of an entry that must be included. No key tells of entries that a shipper had to skip. */
+/**
+ * Summarises whether the archive can be restored. It must include the entry at `through`, because the keys alone do not
+ * reveal entries that a shipper had to skip.
+ */
 export function surveyOf(inventory: Inventory, through: number): ArchiveSurvey {
   const spans = spansOf(inventory);
   const newest = inventory.copies.findLast(hasAllParts);

@@ -44,7 +44,7 @@ class Archive {
   }
 }
 
-test("there is a full copy of each day, and nothing older than the oldest moment needs", async (t) => {
+test("maintenance takes a full copy every day, and deletes what the retention period does not need", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 1e12 });
   const archive = new Archive();
   const halfDays = async (count: number) => {
@@ -63,7 +63,7 @@ test("there is a full copy of each day, and nothing older than the oldest moment
   assert.equal(await archive.contents(), "copies 5,9,11,13; log 6,7,8,9,10,11,12,13,14", "7 was damaged");
 });
 
-test("a gap is followed by a full copy, and stays in the report", async (t) => {
+test("a gap in the archived log triggers a full copy, and is still reported afterwards", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 1_000 });
   const archive = new Archive();
   await archive.maintain();
@@ -80,7 +80,7 @@ test("a gap is followed by a full copy, and stays in the report", async (t) => {
   });
 });
 
-test("a clock that is far ahead deletes nothing, and neither a full nor a locked archive is stuck", async (t) => {
+test("maintenance deletes nothing under a clock far ahead, and makes progress on a full or locked archive", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 1e12 });
   const archive = new Archive();
   for (const days of [0, 1, 1]) {

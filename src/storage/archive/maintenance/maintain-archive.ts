@@ -22,12 +22,15 @@ import { checkMarker } from "./folder-marker.ts";
 import { persistentRead } from "./persistent-read.ts";
 import { verifySegments } from "./verification.ts";
 
-/** More than a market has replicas. */
+/** How many examining replicas the findings remember. No market has that many replicas. */
 const surveyorsKept = 32;
 /** An unfinished copy is deleted when nothing was written to it for this long. */
 const abandonedMs = 60 * 60_000;
 
-/** The object with what may have changed since the newest full copy, and is not in the log. */
+/**
+ * The key of the object that holds the market's metadata, which is not in the log and may have changed since the newest
+ * full copy.
+ */
 export const currentKey = "market.json";
 export type Current = Pick<Origin, "market" | "tokenHash">;
 
@@ -39,7 +42,7 @@ export interface MaintenanceOptions extends MaintenanceRun {
   readonly notes: MarketObjects;
   readonly keepDays: number;
   readonly origin: Origin;
-  /** Unix milliseconds. */
+  /** The current time, in Unix milliseconds. */
   now(): number;
   takeBackup(output: BackupOutput): Promise<Pick<Contents, "index">>;
 }
@@ -58,14 +61,14 @@ export async function maintainArchive(maintenance: MaintenanceOptions): Promise<
     -surveyorsKept,
   );
   let examined = await verify(maintenance, findings, stored);
-  // Bad news does not wait for the writes, which may fail.
+  // Report an unrestorable archive at once, because the writes below may fail.
   if (!examined.survey.isRestorable) report(examined.survey);
   try {
-    // First, because a full archive needs the space.
+    // Prune first, because the storage may be too full for a new copy.
     if (await prune(objects, examined, keepDays, now()))
       examined = await examine(objects, findings, through, now());
   } finally {
-    // A due copy is made even if nothing may be deleted.
+    // Take a full copy that is due, even if pruning has failed.
     await renew(maintenance, findings, examined.survey);
   }
 }
@@ -89,7 +92,10 @@ async function verify(
   }
 }
 
-/** Of the replicas that share an archive, the last to examine it continues to do so, until it is late or finds trouble. */
+/**
+ * If replicas share an archive, only the one that examined it last keeps doing so. The others reuse its result, unless
+ * that is overdue or shows a problem.
+ */
 function surveyByAnother(
   { surveyors, survey }: Findings,
   { surveyor, keepDays, now }: MaintenanceOptions,
@@ -129,11 +135,14 @@ async function renew(
   }
   report((await examine(objects, findings, through, now())).survey);
   if (isRequested) await endCopyRequest(notes);
-  // This write may come too soon after the first. Without it, the next run only has more to read.
+  // The provider may refuse a second write so soon. That is harmless: the next run only has more to read.
   await writeFindings(objects, findings).catch(() => {});
 }
 
-/** Deletes everything before the newest copy from which the oldest kept moment can be restored. Returns whether there was a copy to delete. */
+/**
+ * Deletes everything before the newest copy from which the start of the retention period can be restored. Returns
+ * whether there was a copy to delete.
+ */
 async function prune(
   objects: MarketObjects,
   { copies, damagedCopies, unfinished, segments }: Examination,
@@ -141,9 +150,9 @@ async function prune(
   nowMs: number,
 ): Promise<boolean> {
   for (const copy of unfinished) if (nowMs - copy.atMs > abandonedMs) await deleteCopy(objects, copy);
-  // Both this host's clock and the leader's must say so, because either may be wrong.
+  // A copy must be too old by both this host's clock and the leader's, because either clock may be wrong.
   const oldestMs = Math.min(nowMs, segments.at(-1)?.atMs ?? 0) - keepDays * dayMs;
-  // On one machine they are the same clock. So the number of copies that these days bring stays in any case.
+  // On one machine, both clocks are the same. So always keep as many copies as the retention period normally produces.
   const kept = Math.ceil((keepDays * dayMs) / copyEveryMs(keepDays));
   const base = copies
     .filter(hasAllParts)
@@ -155,7 +164,7 @@ async function prune(
     ...copies.slice(0, copies.indexOf(base)),
   ];
   if (older.length > 0 && (await damageOfCopy(objects, base)) !== undefined) {
-    // The older copies and the log still restore its time.
+    // Delete this damaged copy: an older copy and the log cover its period.
     await deleteCopy(objects, base);
     return true;
   }

@@ -1,11 +1,14 @@
-/** Tells an object that cannot be read, as on a bad sector, from a read that went wrong and from a storage that is down. */
+/**
+ * Retries reads, to distinguish a permanently unreadable object (as on a bad sector) from a transient error and from a
+ * storage outage.
+ */
 import { getIfPresent, keysOf, type MarketObjects } from "../objects/objects.ts";
 
 const attempts = 3;
 
 /**
  * The first truthy result of `read`, or `undefined` if every attempt fails. Throws if the whole storage fails.
- * `onFailure` hears of each error that `read` throws while the rest of the storage works, and may throw it.
+ * `onFailure` is called with each error that `read` throws while the rest of the storage works, and may rethrow it.
  */
 export async function persistentRead<Result>(
   objects: MarketObjects,
@@ -17,7 +20,7 @@ export async function persistentRead<Result>(
       const result = await read();
       if (result) return result;
     } catch (error) {
-      // A storage may refuse all reads and still list. No object has this key.
+      // Probe with a key that does not exist, because a storage may refuse all reads while listing still works.
       await getIfPresent(objects, "probe");
       await keysOf(objects, "copies/");
       onFailure?.(error);

@@ -7,20 +7,23 @@ import { decodeSegment, type Segment, type SegmentContents } from "../objects/se
 
 const fetchedAhead = 16;
 
-/** Instead of `contents` there is `damage` if the bytes are wrong or missing. */
+/** A segment with its `contents`, or with `damage` if its bytes are corrupt or missing. */
 export type ReadSegment = { readonly segment: Segment } & (
   | { readonly contents: SegmentContents }
   | { readonly damage: string }
 );
 
-/** Throws `ArchiveFailure` if the storage fails, or `Pruned`. */
+/**
+ * Yields the segments in order. Throws `ArchiveFailure` if the storage fails, and `Pruned` if a segment was pruned
+ * meanwhile.
+ */
 export async function* readSegments(
   objects: MarketObjects,
   segments: readonly Segment[],
 ): AsyncGenerator<ReadSegment> {
   const fetch = ({ key }: Segment): Promise<Uint8Array | undefined> => {
     const bytes = getIfPresent(objects, key);
-    // A failure is handled where it is awaited, and not at all if the reader stops before.
+    // Avoid an unhandled rejection: the caller may stop before this prefetch is awaited.
     bytes.catch(() => {});
     return bytes;
   };

@@ -1,4 +1,4 @@
-/** What a running market notices about its archive, and what that costs. */
+/** Tests which damage to its archive a running market detects, and how many requests that takes. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { dayMs } from "../../../lib/iso-time.ts";
@@ -66,7 +66,7 @@ for (const [folder, place] of [
         assert.equal(market.status.gaps?.length, folder === "log/" ? 1 : 0);
       });
 
-test("verification begins with the newest segments, keeps its budget, and reaches all", async (t) => {
+test("verification begins with the newest segments, stays within its budget, and eventually covers all", async (t) => {
   const objects = new MemoryObjects();
   const keys = Array.from(
     { length: 3_200 },
@@ -94,7 +94,7 @@ test("verification begins with the newest segments, keeps its budget, and reache
   assert.deepEqual([read[keys.length], findings.damaged], [keys.at(-1), {}]);
 });
 
-test("an outage is no damage, but a single object that stays unreadable is", async (t) => {
+test("a storage outage does not count as damage, but a single object that stays unreadable does", async (t) => {
   const { objects, market, copies, assertWhole } = await started(t);
   const [, bad] = await keysOf(objects, "log/");
   const get = objects.get.bind(objects);
@@ -122,7 +122,7 @@ for (const [folder, reason, minutes] of [
   ["copies/", "unavailable", 5],
   ["", "forbidden", 60],
 ] as const)
-  test(`objects in /${folder} that are twice ${reason} for ${minutes} minutes are not damaged`, async (t) => {
+  test(`objects in /${folder} do not count as damaged after being ${reason} twice for ${minutes} minutes`, async (t) => {
     const { objects, market, copies, assertWhole } = await started(t);
     const get = objects.get.bind(objects);
     for (let outage = 0; outage < 2; outage++) {
@@ -140,7 +140,7 @@ for (const [folder, reason, minutes] of [
     assert.deepEqual([market.status.gaps, await copies()], [[], 1]);
   });
 
-test("a storage that lists but refuses all reads has no damage", async (t) => {
+test("a storage that lists but refuses all reads is not reported as damaged", async (t) => {
   const { objects, market, copies, assertWhole } = await started(t);
   const refusal = t.mock.method(objects, "get", () => Promise.reject(new ArchiveFailure("503"))).mock;
   await market.skip();
@@ -175,14 +175,14 @@ test("the loss of a volume is reported although the mount point has an older fol
   assert.deepEqual(counts, [0, 1, 0, 1]);
 });
 
-test("a request brings one full copy", async (t) => {
+test("an operator's request triggers exactly one full copy", async (t) => {
   const { market, copies } = await started(t);
   await requestCopy(market.notes);
   await market.run(10);
   assert.deepEqual([await isCopyRequested(market.notes), await copies()], [false, 2]);
 });
 
-test("a full copy of an idle market shows no gap, and the log reaches it at once", async (t) => {
+test("a full copy of an idle market leaves no gap, because the log up to it is archived at once", async (t) => {
   const { objects, market, copies } = await started(t);
   const shown = async (): Promise<string> => {
     const inventory = await takeInventory(objects);
@@ -198,7 +198,7 @@ test("a full copy of an idle market shows no gap, and the log reaches it at once
   assert.match(await shown(), /^archive .*$/);
 });
 
-test("each loss of the folder is reported until it is acknowledged, and its return is not", async (t) => {
+test("each loss of the archive folder is reported until acknowledged, but its reappearance is not", async (t) => {
   const { objects, market, assertWhole } = await started(t);
   const warnings = () => market.archivers.map(({ status }) => status.warnings?.length);
   let hidden = new Map<string, Uint8Array>();
@@ -226,7 +226,7 @@ test("each loss of the folder is reported until it is acknowledged, and its retu
   }
 });
 
-test("the lag survives a restart, and a clean stop leaves none", async (t) => {
+test("the archive's lag is remembered across a restart, and is zero after a clean stop", async (t) => {
   const { market, refuseWrites, assertWhole } = await started(t);
   const refusal = refuseWrites();
   await market.run(10);
@@ -245,7 +245,7 @@ test("the lag survives a restart, and a clean stop leaves none", async (t) => {
   assert.ok(market.status.lagMs <= 1_000);
 });
 
-test("a market that stops before its first full copy says so", async (t) => {
+test("a market warns if it stops before its first full copy", async (t) => {
   const objects = new MemoryObjects();
   const market = new SimulatedMarket(t, () => objects);
   const stop = async (): Promise<string> => {
@@ -276,7 +276,7 @@ test("a healthy archive is rarely listed, and market.json is written only if it 
   assert.equal(writes("market.json"), 1);
 });
 
-test("followers keep the five seconds if the leader cannot write, or writes elsewhere", async (t) => {
+test("followers archive entries within five seconds if the leader cannot write, or uses another archive", async (t) => {
   const [shared, separate] = [new MemoryObjects(), new MemoryObjects()];
   const ofLeader: MemoryObjects = Object.create(shared);
   const market = new SimulatedMarket(t, (replica) => [ofLeader, shared][replica] ?? separate);
@@ -289,7 +289,7 @@ test("followers keep the five seconds if the leader cannot write, or writes else
   }
 });
 
-test("a check and a restore tell pruning from loss", async (t) => {
+test("a check and a restore distinguish pruned objects from lost ones", async (t) => {
   const { objects, market } = await started(t);
   const passDays = async (): Promise<void> => {
     for (let day = 0; day < 4; day++) await market.skip(dayMs);

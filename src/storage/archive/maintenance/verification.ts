@@ -8,7 +8,7 @@ import type { Findings } from "./findings.ts";
 import { persistentRead } from "./persistent-read.ts";
 
 const mebibyte = 1024 * 1024;
-/** What is read in a period. A busy market writes about 750 segments in that time. */
+/** How much the verification may read in one period. A busy market writes about 750 segments in that time. */
 const budget = {
   periodMs: 15 * 60_000,
   segments: 1_500,
@@ -21,14 +21,20 @@ const concurrentReads = 8;
 /** An object that the storage has not returned for this long counts as damaged, so that a full copy replaces it. */
 const unreadableMaxMs = 10 * 60_000;
 
-/** Wrong bytes prove damage, but a failed request does not: this throws it until the failures have lasted too long. */
+/**
+ * Corrupt bytes prove damage, but a failed request does not. So this rethrows the error until the failures have lasted
+ * `unreadableMaxMs`.
+ */
 function postponeVerdict(findings: Findings, key: string, nowMs: number, failure: unknown): void {
   if (key in findings.damaged) return;
   findings.unreadableSinceMs ??= nowMs;
   if (Math.abs(nowMs - findings.unreadableSinceMs) < unreadableMaxMs) throw failure;
 }
 
-/** Reads the new segments, newest first, and older ones with the rest of the budget. `end`: about the newest index. */
+/**
+ * Reads the new segments, newest first, and older ones with the rest of the budget. `end` is approximately the newest
+ * index.
+ */
 export async function verifySegments(
   objects: MarketObjects,
   findings: Findings,
@@ -39,7 +45,7 @@ export async function verifySegments(
   const read = async (segment: Segment): Promise<boolean> => {
     const bytes = await getIfPresent(objects, segment.key);
     left.bytes -= bytes?.length ?? 0;
-    // A list shows whether a missing one was pruned or leaves a gap.
+    // A missing segment is not counted as damage here: the next listing shows whether it was pruned or leaves a gap.
     return bytes === undefined || (await isIntact(segment, bytes));
   };
   const verify = async (segment: Segment): Promise<void> => {
@@ -69,7 +75,10 @@ export async function verifySegments(
     findings.sweep = { ...begun, below: await verifyBetween(1, verifiedThrough + 1) };
 }
 
-/** Up to `count` of those that end in the range, newest first. A list only ascends, so this lists ever wider windows. */
+/**
+ * Lists up to `count` segments that end in the range, newest first. The storage lists only in ascending order, so this
+ * tries ever wider windows.
+ */
 async function newestSegments(
   objects: MarketObjects,
   { from, below, end }: { readonly from: number; readonly below: number; readonly end: number },
@@ -90,8 +99,8 @@ async function newestSegments(
 }
 
 /**
- * Reads copies, newest first, until one is sound. A sound one is read again as often as the budget allows, and a damaged
- * one at a start, because the cause may have been fixed.
+ * Verifies full copies, newest first, until one is intact. An intact copy is verified again as often as the budget
+ * allows. A damaged copy is retried after a restart, because the cause may have been fixed.
  */
 export async function verifyCopies(
   objects: MarketObjects,

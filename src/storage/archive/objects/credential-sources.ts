@@ -8,7 +8,10 @@ import type { CredentialSource } from "./credentials.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Contacts and loads nothing. `undefined`: none is named, or only half a key. Amazon's providers read `process.env`. */
+/**
+ * Chooses the source of credentials, without contacting or loading it. Returns `undefined` if the variables name no
+ * source, or only half of an access key. Amazon's providers read `process.env`.
+ */
 export function credentialSource(environment: Environment, region: string): CredentialSource | undefined {
   const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_PROFILE: profile } = environment;
   if (id || secret) return id && secret ? accessKey(environment) : undefined;
@@ -41,7 +44,10 @@ export function credentialSource(environment: Environment, region: string): Cred
   };
 }
 
-/** Reads the secrets that came from files again. While a file is missing or empty, its last value holds. */
+/**
+ * An access key from the environment. Secrets that came from files are read again on renewal; while a file is missing
+ * or empty, its last value is used.
+ */
 function accessKey(environment: Environment): CredentialSource {
   const values = { ...environment };
   const read = async (name: string): Promise<string> => {

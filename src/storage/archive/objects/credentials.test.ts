@@ -15,7 +15,7 @@ import { MockS3 } from "./mock-s3.test-support.ts";
 const hourMs = 3_600_000;
 const role = "arn:aws:iam::123456789012:role/shop";
 
-/** Answers as STS and as the credential services of containers and instances. The tokens are numbered. */
+/** Starts a fake of STS and of the credential services of containers and instances. The tokens are numbered. */
 async function startIssuer(t: TestContext): Promise<string> {
   let issued = 0;
   const server = createServer(({ method, url = "" }, response) => {
@@ -83,7 +83,7 @@ for (const [name, variables] of Object.entries(sources)) {
   });
 }
 
-test("a misspelt profile or half a key is reported, and the instance's role does not replace it", async (t) => {
+test("a misspelt profile or an incomplete access key is reported, without a fallback to the instance's role", async (t) => {
   const instance = { AWS_EC2_METADATA_DISABLED: "false" };
   const { objects } = await start(t, () => ({ ...instance, AWS_PROFILE: "shpo" }));
   await assert.rejects(objects.folders(), /no credentials for S3 from AWS_PROFILE: .*shpo/);
@@ -93,7 +93,7 @@ test("a misspelt profile or half a key is reported, and the instance's role does
   );
 });
 
-test("credentials are renewed before they expire, and outlast a failure of their source until then", async (t) => {
+test("credentials are renewed before they expire, and stay in use until expiry if their source fails", async (t) => {
   t.mock.timers.enable({ apis: ["Date"] });
   let loads = 0;
   const credentials = new Credentials({

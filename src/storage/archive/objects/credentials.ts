@@ -15,7 +15,10 @@ export interface CredentialSource {
   load(): Promise<Keys>;
 }
 
-/** Temporary credentials are renewed after half their lifetime. Others, and those whose renewal failed, after this time. */
+/**
+ * Temporary credentials are renewed after half their lifetime. Permanent credentials are renewed, and failed renewals
+ * retried, after this time.
+ */
 const renewMs = 60_000;
 const timeoutMs = 20_000;
 
@@ -29,7 +32,7 @@ export class Credentials {
     this.#source = source;
   }
 
-  /** Rejects with `ArchiveFailure`. */
+  /** Returns the current credentials. Rejects with `ArchiveFailure` if none can be obtained. */
   async current(): Promise<Keys> {
     const keys = this.#keys;
     if (keys === undefined || (keys.expiration && keys.expiration.getTime() <= Date.now()))
@@ -38,7 +41,7 @@ export class Credentials {
     return keys;
   }
 
-  /** The server has rejected the credentials. */
+  /** Call this when the server has rejected the credentials, so that they are renewed. */
   invalidate(): void {
     this.#keys = undefined;
   }

@@ -20,7 +20,7 @@ import { dirname, join } from "node:path";
 import { systemCode } from "../../../lib/failure.ts";
 import { ArchiveFailure, type FailureReason, type Objects } from "./objects.ts";
 
-/** An archive has customers' texts and the market's secret. */
+/** Only the owner gets access, because an archive contains customer data and the market's secret. */
 const modes = { file: 0o600, directory: 0o700 } as const;
 
 const reasons: Readonly<Record<string, FailureReason>> = {
@@ -60,7 +60,7 @@ async function writeAndClose(handle: FileHandle, bytes: Uint8Array): Promise<voi
 export class DirectoryObjects implements Objects {
   readonly #root: string;
 
-  /** `root` is never created here. If it is missing, its volume probably is. */
+  /** `root` is never created here. If it is missing, its volume is probably not mounted. */
   constructor(root: string) {
     this.#root = root;
   }
@@ -97,7 +97,7 @@ export class DirectoryObjects implements Objects {
     return (await this.#names("")).filter((name) => name.endsWith("/")).map((name) => name.slice(0, -1));
   }
 
-  /** Ascending. Those of folders end with `/`. */
+  /** The names in a folder, in ascending order. Names of subfolders end with `/`. */
   async #names(folder: string): Promise<readonly string[]> {
     try {
       const entries = await readdir(join(this.#root, folder), { withFileTypes: true });
@@ -109,7 +109,7 @@ export class DirectoryObjects implements Objects {
     }
   }
 
-  /** If the root is missing, the failure says what to do. */
+  /** Throws an error with advice for the operator if the root directory is missing. */
   async #requireRoot(): Promise<void> {
     try {
       await stat(this.#root);

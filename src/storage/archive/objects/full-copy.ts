@@ -17,9 +17,9 @@ const aliveEveryMs = 10_000;
 /** The objects of one copy, complete or not. */
 export interface CopyFolder {
   readonly folder: string;
-  /** Ascending, so `done-` comes before the parts. */
+  /** The keys in ascending order, so `done-` comes before the parts. */
   readonly keys: readonly string[];
-  /** When it was last written to, in Unix milliseconds. */
+  /** When the folder was last written to, in Unix milliseconds. */
   readonly atMs: number;
 }
 
@@ -35,7 +35,7 @@ export const hasAllParts = ({ folder, keys, bytes }: Omit<FullCopy, "index" | "a
   return Array.from({ length: Math.ceil(bytes / partBytes) }).every((_, i) => there.has(partKey(folder, i)));
 };
 
-/** `copies` ascend by their index. */
+/** Lists the full copies. In the result, `copies` is in ascending order of log index. */
 export async function listCopies(
   objects: MarketObjects,
 ): Promise<{ readonly copies: readonly FullCopy[]; readonly unfinished: readonly CopyFolder[] }> {
@@ -53,7 +53,7 @@ export async function listCopies(
   return { copies: copies.sort((a, b) => a.index - b.index || a.atMs - b.atMs), unfinished };
 }
 
-/** Whether a process is still writing it. */
+/** Whether a process is still writing this copy. */
 export const isAlive = ({ keys, atMs }: CopyFolder, nowMs: number): boolean =>
   Math.abs(nowMs - atMs) < 3 * aliveEveryMs && keys.some((key) => key.includes("/alive-"));
 
@@ -91,7 +91,7 @@ export function copyFile(objects: MarketObjects, copy: FullCopy): BackupFile {
   };
 }
 
-/** Reads all of it. Returns what is wrong with it, if anything. */
+/** Reads the entire copy, and returns a description of its damage, if any. */
 export async function damageOfCopy(objects: MarketObjects, copy: FullCopy): Promise<string | undefined> {
   try {
     for await (const _ of readChunks(copyFile(objects, copy)));
@@ -139,7 +139,7 @@ export class CopyOutput implements BackupOutput {
     await deleteCopy(this.#objects, { keys: await this.#keys("part-") });
   }
 
-  /** `index`: of the last entry that the copy includes. */
+  /** Completes the copy. `index` is the last log entry that it includes. */
   async finish(index: number): Promise<void> {
     const [folder, bytes] = [this.#folder, this.#bytes];
     if (bytes % partBytes > 0) await this.#putPart(bytes % partBytes);

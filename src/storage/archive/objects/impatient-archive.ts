@@ -1,4 +1,4 @@
-/** Opens an archive for a start, which must not wait long for one that is down. */
+/** Opens an archive with short timeouts, so that a starting market does not wait long for an archive that is down. */
 import { within } from "../../../lib/waiting.ts";
 import { isUrl, openArchive } from "./location.ts";
 import { ArchiveFailure, type Objects } from "./objects.ts";
@@ -8,7 +8,10 @@ const answerMs = 10_000;
 /** A brief failure of S3 must not let a market start unchecked. */
 const retries = { forMs: 4_000, attempts: 1 } as const;
 
-/** After one request has timed out, all others fail at once. Throws as `openArchive` does. */
+/**
+ * Opens an archive with short timeouts. After one request has timed out, all others fail at once. Throws as
+ * `openArchive` does.
+ */
 export function openImpatiently(location: string): Objects {
   const storage = openArchive(location, process.env, retries);
   let isSilent = false;
@@ -20,7 +23,8 @@ export function openImpatiently(location: string): Objects {
       isSilent = true;
       throw new ArchiveFailure(`no answer within ${answerMs / 1_000} s`);
     });
-    // Each request to a mount that hangs blocks one of Node's four threads for files, so these requests take turns.
+    // Each request to a mount that hangs blocks one of Node's four threads for file I/O, so requests to a directory run
+    // one at a time.
     if (!isUrl(location)) previous = answered.catch(() => {});
     return answered;
   };

@@ -8,7 +8,10 @@ import type { Objects } from "./objects.ts";
 import { type Bucket, promptly, type Retries } from "./s3-client.ts";
 import { S3Objects } from "./s3-objects.ts";
 
-/** The retry policy for a restore or a check, which one failed request of thousands would abort. */
+/**
+ * The retry policy for a restore or a check. It retries for long, because one failed request among thousands would
+ * abort the whole run.
+ */
 export const patiently: Retries = {
   forMs: 60_000,
   attempts: 3,
@@ -17,7 +20,10 @@ export const patiently: Retries = {
 
 export const isUrl = (location: string): boolean => /^[a-z][a-z0-9+]*:\/\//i.test(location);
 
-/** Contacts nothing. Throws `CommandFailure` if the location or the variables are invalid. */
+/**
+ * Creates the client for an archive, without sending any request. Throws `CommandFailure` if the location or the
+ * variables are invalid.
+ */
 export function openArchive(
   location: string,
   environment: Environment,
@@ -72,7 +78,7 @@ function bucketUrl(name: string, region: string, environment: Environment): stri
   const style = environment.AWS_S3_ADDRESSING_STYLE || "auto";
   if (!["auto", "path", "virtual"].includes(style))
     throw usageFailure(`AWS_S3_ADDRESSING_STYLE must be auto, path or virtual, not ${shown(style)}.`);
-  // Amazon's certificate does not cover a host name with further dots.
+  // Amazon's wildcard certificate does not cover a bucket name that contains dots.
   if (style === "path" || (style === "auto" && (custom || name.includes(".")))) return `${base}${name}/`;
   const url = base.replace("://", `://${name}.`);
   if (URL.canParse(url)) return url;

@@ -32,7 +32,7 @@ export class MockS3 {
   readonly requests: S3Request[] = [];
   /** Answers 403 for a missing key, as Ceph does if a policy allows lists only below a prefix. */
   hidesMissingKeys = false;
-  /** Is asked before each request. */
+  /** Called before each request, to choose the fault to inject. */
   fault: (request: S3Request) => S3Fault | undefined = () => undefined;
   readonly #server = createServer((request, response) => {
     this.#serve(request, response).catch(() => response.destroy());
@@ -44,7 +44,7 @@ export class MockS3 {
     return mock;
   }
 
-  /** The variables with which `s3://BUCKET/PATH` names this server. */
+  /** The environment variables that make `s3://BUCKET/PATH` refer to this server. */
   get environment(): Readonly<
     Record<`AWS_${"ACCESS_KEY_ID" | "SECRET_ACCESS_KEY" | "ENDPOINT_URL"}`, string>
   > {

@@ -1,4 +1,4 @@
-/** The contract of `Objects`, for each kind of storage. */
+/** The conformance tests for `Objects`, which every kind of storage runs. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import type { TestContext } from "node:test";
@@ -13,7 +13,7 @@ export async function testObjects(t: TestContext, objects: Objects, many: number
     await objects.delete("a/missing");
   });
 
-  await t.test("an object is read as it was written last", async () => {
+  await t.test("reading an object returns the bytes that were written last", async () => {
     for (const bytes of [randomBytes(9_000_000), none, randomBytes(3)]) {
       await objects.put("a/b/c.gz", bytes);
       assert.ok(Buffer.from(await objects.get("a/b/c.gz")).equals(bytes));
@@ -24,7 +24,7 @@ export async function testObjects(t: TestContext, objects: Objects, many: number
   const keys = Array.from({ length: many }, (_, i) => `${i}`.padStart(5, "0")).map(
     (digits) => `m/log/${digits.slice(0, 3)}/${digits[3]}/${digits}-x.gz`,
   );
-  await t.test("a list ascends across folders, from any key on", async () => {
+  await t.test("keys are listed in ascending order across folders, starting after any key", async () => {
     for (const key of keys.toReversed()) await objects.put(key, none);
     assert.deepEqual(await keysOf(objects, "m/log/"), keys);
     for (const after of [
@@ -39,7 +39,7 @@ export async function testObjects(t: TestContext, objects: Objects, many: number
     }
   });
 
-  await t.test("a list passes over folders that were emptied", async () => {
+  await t.test("a listing skips folders that were emptied", async () => {
     const kept = keys.slice(-3);
     for (const key of keys.slice(0, -3)) await objects.delete(key);
     assert.deepEqual(await keysOf(objects, "m/log/"), kept);

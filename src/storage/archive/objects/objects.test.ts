@@ -13,7 +13,7 @@ import { ArchiveFailure, keysOf } from "./objects.ts";
 
 const keys = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "secret" };
 
-test("a directory", async (t) => {
+test("a directory fulfils the contract of an object storage", async (t) => {
   const root = mkdtempSync(join(tmpdir(), "bazaar-test-"));
   t.after(() => rmSync(root, { recursive: true, force: true }));
   const objects = new DirectoryObjects(root);
@@ -39,7 +39,7 @@ test("a directory that cannot be created or written is reported with the reason"
   );
 });
 
-test("the address of a bucket", () => {
+test("a bucket's URL is derived from the location and the environment", () => {
   const place = (location: string, more = {}) => {
     const { url, prefix } = bucketOf(location, { ...keys, ...more });
     return `${url} ${prefix}`;
@@ -72,7 +72,7 @@ test("the address of a bucket", () => {
   assert.throws(() => place("s3://shop", { AWS_ENDPOINT_URL: "s3.example" }), /AWS_ENDPOINT_URL must/);
 });
 
-test("answers of S3 that a small server does not give", async (t) => {
+test("the client handles S3 responses that a small test server never sends", async (t) => {
   const page = (inner: string) => [200, `<ListBucketResult>${inner}</ListBucketResult>`] as const;
   const answers = [
     [503, "<Error><Code>SlowDown</Code></Error>"] as const,

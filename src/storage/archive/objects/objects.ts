@@ -5,10 +5,13 @@
 import { OperatingFailure } from "../../../lib/failure.ts";
 
 export interface Objects {
-  /** Durable when it resolves. Readers see the whole object or none. Replaces an object with the same key. */
+  /**
+   * Stores an object, and resolves when it is durable. Readers see the whole object or none. Replaces an object with
+   * the same key.
+   */
   put(key: string, bytes: Uint8Array): Promise<void>;
   get(key: string): Promise<Uint8Array>;
-  /** Succeeds also if there is no such object. */
+  /** Deletes an object. It is no error if the object does not exist. */
   delete(key: string): Promise<void>;
   /** The keys at any depth below `folder` that are greater than `after`, ascending. A folder ends with `/`. */
   list(folder: string, after?: string): AsyncIterable<string>;
@@ -23,7 +26,7 @@ export interface Objects {
  */
 export type FailureReason = "missing" | "forbidden" | "unavailable";
 
-/** The storage cannot be reached, or refuses. Its contents may be sound. */
+/** The storage is unreachable, or has refused a request. Its contents may still be intact. */
 export class ArchiveFailure extends OperatingFailure {
   readonly reason: FailureReason;
 
@@ -52,7 +55,7 @@ export function within(objects: Objects, folder: string): Omit<Objects, "folders
 /** The objects of one market. */
 export type MarketObjects = ReturnType<typeof within>;
 
-/** `undefined`: there is no such object. */
+/** Reads an object. Returns `undefined` if it does not exist. */
 export function getIfPresent(objects: Pick<Objects, "get">, key: string): Promise<Uint8Array | undefined> {
   return objects.get(key).catch((error: unknown) => {
     if (error instanceof ArchiveFailure && error.isMissing) return undefined;

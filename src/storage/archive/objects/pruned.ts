@@ -1,4 +1,4 @@
-/** A running market deletes old parts of its archive, also while a restore or a check reads them. */
+/** A running market deletes old parts of its archive, even while a restore or a check reads them. */
 import { ArchiveFailure } from "./objects.ts";
 
 const attempts = 5;
@@ -14,7 +14,7 @@ export class Pruned extends ArchiveFailure {
   }
 }
 
-/** Repeats `read` while pruning overtakes it. `read` must take a new inventory each time. */
+/** Retries `read` whenever an object that it needs is pruned meanwhile. `read` must list the archive again each time. */
 export async function despitePruning<Result>(
   read: () => Promise<Result>,
   say: (line: string) => void,

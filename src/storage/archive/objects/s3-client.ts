@@ -5,15 +5,15 @@ import { type CredentialSource, Credentials } from "./credentials.ts";
 import { ArchiveFailure, type FailureReason } from "./objects.ts";
 
 export interface Bucket {
-  /** Ends with `/`. */
+  /** The bucket's URL, which ends with `/`. */
   readonly url: string;
-  /** Empty, or ends with `/`. It needs no escaping in a URL or in XML. */
+  /** The prefix of all keys, which is empty or ends with `/`. It needs no escaping in a URL or in XML. */
   readonly prefix: string;
   readonly region: string;
   readonly credentials: CredentialSource;
 }
 
-/** A request fails when it was tried for `forMs`, and at least `attempts` times: one timeout may use up all the time. */
+/** A request fails only after both `forMs` and `attempts` are used up, because a single timeout may take all of that time. */
 export interface Retries {
   readonly forMs: number;
   readonly attempts: number;
@@ -31,7 +31,7 @@ const throttled: Retries = { forMs: 4_000, attempts: 1 };
 
 const pauseMs = { first: 100, most: 5_000 } as const;
 const delayNoticeMs = 2_000;
-/** An attempt may take this long, and longer by the time that its bytes need at the lowest rate. */
+/** The timeout of one attempt: a fixed time, plus the time to transfer its bytes at this minimum rate. */
 const timeout = { ms: 10_000, bytesPerMs: 100 } as const;
 
 const transientCodes = /^(RequestTimeout|IncompleteBody|BadDigest|OperationAborted)$/;
@@ -48,14 +48,14 @@ export const unescaped = (text: string): string =>
   text.replace(/&(\w+);/g, (all, name) => entities[name] ?? all);
 
 function reasonOf({ status, url }: Response, code: string): FailureReason {
-  // Only a list has a query. Its 404 is about the bucket, or comes from a proxy.
+  // Only list requests have a query string. For them, a 404 concerns the bucket or comes from a proxy.
   if (status === 404 && code !== "NoSuchBucket" && !url.includes("?")) return "missing";
   return status === 401 || status === 403 || credentialCodes.test(code) ? "forbidden" : "unavailable";
 }
 
 interface Failed {
   readonly failure: ArchiveFailure;
-  /** Absent: another attempt would fail in the same way. */
+  /** The retry policy for this failure. Absent if another attempt would fail in the same way. */
   readonly retries?: Retries;
   readonly rejectsCredentials?: boolean;
 }
@@ -73,7 +73,10 @@ export class S3Client {
     this.#credentials = new Credentials(bucket.credentials);
   }
 
-  /** The whole body of the reply. `bytes`: about how many are transferred. Rejects with `ArchiveFailure`. */
+  /**
+   * Sends a request, and returns the body of the reply. `bytes` is the expected size of the transfer. Rejects with
+   * `ArchiveFailure`.
+   */
   async request(path: string, request: RequestInit, bytes = 0): Promise<Buffer> {
     const beganMs = performance.now();
     let { onDelay } = this.#retries;
@@ -104,7 +107,7 @@ export class S3Client {
         this.#signer = { keys, client: new AwsClient({ ...keys, region, service: "s3" }) };
       const signed = await this.#signer.client.sign(url + path, request);
       const signal = AbortSignal.timeout(timeout.ms + Math.ceil(bytes / timeout.bytesPerMs));
-      // A signature is valid for one host only.
+      // Do not follow redirects: a signature is valid for one host only.
       const response = await fetch(signed, { signal, redirect: "manual" });
       this.#hasAnswered = true;
       const body = Buffer.from(await response.arrayBuffer());

@@ -15,13 +15,13 @@ async function start(t: TestContext, retries?: Retries) {
   return { s3, objects: openArchive("s3://shop/x", s3.environment, retries) };
 }
 
-/** Makes each request take this long on the client's clock, and meet the fault. */
+/** Makes each request take this long on the client's clock, and then fail with this fault. */
 function failSlowly(t: TestContext, s3: MockS3, eachMs: number, fault: MockS3["fault"]): void {
   t.mock.method(performance, "now", () => s3.requests.length * eachMs);
   s3.fault = fault;
 }
 
-test("a bucket", async (t) => testObjects(t, (await start(t)).objects, 35));
+test("an S3 bucket fulfils the contract of an object storage", async (t) => testObjects(t, (await start(t)).objects, 35));
 
 test("every kind of request is retried after a transient fault, also in the reply's body", async (t) => {
   const faults: readonly S3Fault[] = [
@@ -56,28 +56,28 @@ for (const [eachMs, attempts] of [
   });
 }
 
-test("a running market learns of a failure within a second", async (t) => {
+test("a running market's request to a failing S3 gives up within a second", async (t) => {
   const { s3, objects } = await start(t);
   failSlowly(t, s3, 400, () => refused(503));
   await assert.rejects(objects.put("a", bytes), /503/);
   assert.equal(s3.requests.length, 2);
 });
 
-test("a write outlasts R2's limit of one a second, while two other replicas go first", async (t) => {
+test("a write succeeds despite R2's limit of one write a second, when two other replicas write first", async (t) => {
   const { s3, objects } = await start(t);
   failSlowly(t, s3, 1_000, () => (performance.now() <= 2_000 ? refused(429) : undefined));
   await objects.put("market.json", bytes);
   assert.deepEqual(s3.stored.get("x/market.json"), bytes);
 });
 
-test("a running market's read outlasts two seconds of SlowDown", async (t) => {
+test("a running market's read succeeds after two seconds of SlowDown responses", async (t) => {
   const { s3, objects } = await start(t);
   s3.stored.set("x/a", bytes);
   failSlowly(t, s3, 1_000, () => (performance.now() <= 2_000 ? refused(503) : undefined));
   assert.deepEqual(await objects.get("a"), bytes);
 });
 
-test("after a 403, an object is missing only if a list lacks it", async (t) => {
+test("after a 403, an object counts as missing only if a listing does not show it", async (t) => {
   const { s3, objects } = await start(t, { forMs: 0, attempts: 1 });
   const denied = refused(403, "AccessDenied");
   s3.stored.set("x/ab", bytes);
@@ -93,14 +93,14 @@ test("after a 403, an object is missing only if a list lacks it", async (t) => {
   }
 });
 
-test("an object that is written between a 403 and the list is read", async (t) => {
+test("an object that appears between a 403 and the following listing is read successfully", async (t) => {
   const { s3, objects } = await start(t);
   s3.hidesMissingKeys = true;
   s3.fault = ({ method }) => void (method === "LIST" && s3.stored.set("x/a", bytes));
   assert.deepEqual(await objects.get("a"), bytes);
 });
 
-test("a restore does not wait for what cannot get better", async (t) => {
+test("a restore does not keep retrying after a permanent error", async (t) => {
   const { s3, objects } = await start(t, patiently);
   for (const [code, attempts, message] of [
     ["AccessDenied", 1, /403 AccessDenied$/],

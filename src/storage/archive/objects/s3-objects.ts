@@ -16,7 +16,7 @@ export class S3Objects implements Objects {
   }
 
   async put(key: string, body: Uint8Array): Promise<void> {
-    // The server verifies it. Buckets with Object Lock refuse a write without.
+    // The server verifies this checksum. Buckets with Object Lock refuse a write that lacks it.
     const headers = { "content-md5": hash("md5", body, "base64") };
     await this.#client.request(this.#bucket.prefix + key, { method: "PUT", headers, body }, body.length);
   }

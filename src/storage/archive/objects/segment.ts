@@ -19,7 +19,7 @@ import type { LogEntry } from "../../../replication/log/port.ts";
 import type { MarketObjects } from "./objects.ts";
 
 const segmentFormat = 1;
-/** Far more than a writer puts into one. */
+/** The maximum size of a segment, far above what a shipper ever writes. */
 const segmentBytesMax = 256 * 1024 * 1024;
 
 export const segmentsFolder = "log/";
@@ -28,7 +28,7 @@ export interface Segment {
   readonly key: string;
   readonly first: number;
   readonly last: number;
-  /** The time of the last entry that has one, in Unix milliseconds. */
+  /** The timestamp of the last entry that has a timestamp, in Unix milliseconds. */
   readonly atMs: number;
   readonly fingerprint: string;
 }
@@ -39,11 +39,14 @@ export interface SegmentContents {
   readonly stateHash: string | undefined;
 }
 
-/** Differs between two histories of a market, because a payload has the leader's time. */
+/**
+ * A hash of an entry. It differs between two diverged histories of a market, because the payload includes the leader's
+ * time.
+ */
 export const fingerprintOf = (entry: LogEntry): string =>
   hash("sha256", Buffer.concat([Buffer.from(`${entry.term} `), entry.payload])).slice(0, 16);
 
-/** Sorts before the keys of all segments that end at `last` or later, and after all others. */
+/** Returns a key that sorts before the keys of all segments that end at `last` or later, and after all others. */
 export function keyBefore(last: number): string {
   const digits = `${last}`.padStart(16, "0");
   return `${segmentsFolder}${digits.slice(0, 10)}/${digits.slice(10, 13)}/${digits}`;
@@ -55,7 +58,7 @@ export function segmentOf(first: number, last: LogEntry, atMs: number): Segment 
   return { key, first, last: last.index, atMs, fingerprint };
 }
 
-/** `undefined`: the key is not that of a segment. */
+/** Parses an object key. Returns `undefined` if it is not the key of a segment. */
 export function segmentWithKey(key: string): Segment | undefined {
   const [, last, first, atMs, fingerprint] = /\/(\d{16})-(\d+)-(\d+)-(\w{16})\.gz$/.exec(key) ?? [];
   if (fingerprint === undefined) return undefined;
@@ -74,8 +77,8 @@ export async function* segmentsFrom(
 }
 
 /**
- * Collects `segmentsFrom`. With `isMerged`, those without a gap between them
- * count as one, with the key of the last: a busy market has 86,400 a day.
+ * Lists the segments as an array. With `isMerged`, consecutive segments are merged into one element with the key of the
+ * last, because a busy market writes 86,400 a day.
  */
 export async function listSegments(
   objects: Pick<MarketObjects, "list">,

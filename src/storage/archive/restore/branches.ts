@@ -1,12 +1,18 @@
-/** Records which changes of related markets a market has dealt with, so that no later restore carries them over again. */
+/**
+ * Records which changes of related markets earlier restores have already handled, so that no later restore carries them
+ * over again.
+ */
 import type { Branches, Restoration } from "../../../protocol/restoration.ts";
 
-/** For each key, the highest value. */
+/** Merges the records, keeping the highest value for each key. */
 export function highestOfEach(all: readonly Readonly<Record<string, number>>[]): Record<string, number> {
   return Object.fromEntries(all.flatMap((each) => Object.entries(each)).sort(([, a], [, b]) => a - b));
 }
 
-/** The history of a market up to this position, and all that its restores have carried over or undone. */
+/**
+ * The branches of history that a market covers: its own up to this position, and those that its restores have carried
+ * over or undone.
+ */
 export function branchesOf(restorations: readonly Restoration[], position: number): Branches {
   const starts = [0, ...restorations.map(({ resumedAfter }) => resumedAfter)];
   return highestOfEach([

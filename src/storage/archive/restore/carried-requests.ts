@@ -17,7 +17,10 @@ export interface KeyedRequest {
   readonly batch?: BatchMember;
 }
 
-/** Finds the requests that were decided at these ascending positions. Those without a client's own key are absent. */
+/**
+ * Finds the requests that were decided at these ascending positions. Requests without an idempotency key from the
+ * client are left out.
+ */
 export async function keyedRequestsAt(
   store: Store,
   positions: readonly Position[],
@@ -43,8 +46,8 @@ export async function keyedRequestsAt(
 }
 
 /**
- * As `keyedRequestsAt`, for orders. An order of a batch that began after `shared` gets the batch's key, because its derived
- * key counts only while the market has the batch's first answer (market/core/idempotency-keys.ts).
+ * Finds the requests that placed these orders. An order of a batch that began after `shared` gets the batch's key,
+ * because its derived key counts only while the market has the batch's first answer (market/core/idempotency-keys.ts).
  */
 export async function keyedOrdersAt(
   store: Store,
@@ -52,7 +55,7 @@ export async function keyedOrdersAt(
   shared: Position,
 ): Promise<ReadonlyMap<Position, KeyedRequest>> {
   const requests = new Map(await keyedRequestsAt(store, positions));
-  // The size of a batch is not stored, so every place is tried. Formatting each key would be too slow.
+  // The size of a batch is not stored, so every index within a batch is tried. Formatting each key would be too slow.
   const byFirstWord = Map.groupBy(requests, ([, { key }]) => key[0]);
   const last = [...requests.keys()].at(-1);
   if (last === undefined) return requests;

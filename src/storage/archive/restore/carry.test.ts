@@ -47,7 +47,7 @@ async function histories({ store }: Replayed): Promise<unknown> {
   return JSON.parse(JSON.stringify(shown, (key, value) => (key === "position" ? undefined : value)));
 }
 
-test("after any rewind, surviving orders are as they were in the newest state", async () => {
+test("after any point-in-time restore, surviving orders are as they were in the newest state", async () => {
   const seen = new Set<string>();
   const property = fc.asyncProperty(commands(10), commands(40), async (before, after) => {
     const [moment, newest] = [await marketAfter(before), await marketAfter([...before, ...after])];

@@ -1,4 +1,7 @@
-/** Applies later shipments, refunds, returns and cancellations to the restored market, each once. */
+/**
+ * Carries over the shipments, refunds, returns and cancellations that happened after the restore point: applies each to
+ * the restored market exactly once.
+ */
 
 import { type ChangeGroup, carrierOf, orderNumberOf, unlessErased } from "../../../app/carried-changes.ts";
 import { present } from "../../../lib/assert.ts";
@@ -12,12 +15,12 @@ type Outcome = "carried" | UncarriedChange["reason"];
 export type Outcomes = Map<LaterChange, Outcome>;
 
 export interface Carried {
-  /** How many changes were carried over whole, other than those that the operator wanted to undo. */
+  /** How many changes were carried over completely, other than those that the operator wanted to undo. */
   readonly counts: ReadonlyMap<ChangeGroup, number>;
   readonly uncarried: readonly UncarriedChange[];
 }
 
-/** `undo`: the groups of changes and the numbers of the orders to leave out. */
+/** Carries the changes over. `undo` names the groups of changes and the order numbers to leave out. */
 export async function carry(
   restored: Replayed,
   changes: readonly LaterChange[],
@@ -44,7 +47,10 @@ export function summarize(outcomes: Outcomes): Carried {
   return { counts, uncarried };
 }
 
-/** Returns each change once, by its origin. The original is preferred to a copy, which may be partial. */
+/**
+ * Removes duplicates among the changes, identified by their origin. The original is preferred to a copy, which may be
+ * partial.
+ */
 function inSequence(changes: readonly LaterChange[]): readonly LaterChange[] {
   const distinct = changes
     .toSorted((a, b) => a.origin - b.origin || a.row.position - b.row.position)
@@ -54,15 +60,15 @@ function inSequence(changes: readonly LaterChange[]): readonly LaterChange[] {
       change.kind === "order-fulfilled" ? [[change.order, origin]] : [],
     ),
   );
-  // A cancellation waits for the parcels of other markets, or it would put their units on sale.
+  // Apply a cancellation after the shipments of other markets. Otherwise it would put shipped units back on sale.
   const waits = ({ change, origin }: LaterChange): boolean =>
     change.kind === "order-cancelled" && origin < (lastShipped.get(change.order.number) ?? 0);
   return [...distinct.filter((each) => !waits(each)), ...distinct.filter(waits)];
 }
 
 /**
- * Whether the order has a refund, return or parcel that the market which recorded this one did not know. Somebody may have
- * recorded one event in both markets. Both still count, because each market's feed has asked the shop to act.
+ * Whether the order has a refund, return or parcel that was unknown to the market that recorded this change. Somebody
+ * may have recorded one event in both markets. Both still count, because each market's feed has asked the shop to act.
  */
 function mayBeDuplicate({ change: { kind }, row, source }: LaterChange, state: OrderState): boolean {
   if (kind !== "order-refunded" && kind !== "units-returned" && kind !== "order-fulfilled") return false;
@@ -71,7 +77,7 @@ function mayBeDuplicate({ change: { kind }, row, source }: LaterChange, state: O
   return ofKind(state).length > ofKind(source).filter(({ position }) => position < row.position).length;
 }
 
-/** The outcome is `conflict` unless the change has its whole effect. */
+/** Repeats a change in the restored market. The outcome is `conflict` unless the change takes full effect. */
 export async function applyCopy(restored: Replayed, later: LaterChange): Promise<Outcome> {
   const { market, store } = restored;
   const { change, location, request } = later;
@@ -94,7 +100,8 @@ export async function applyCopy(restored: Replayed, later: LaterChange): Promise
   // If two markets have accepted the same key, both changes have happened, and the first keeps the key.
   const hasFreeKey = request !== undefined && (await store.answers([request.key]))[0] === undefined;
   const id = hasFreeKey ? ({ kind: "client", key: request.key, earlier: [] } as const) : undefined;
-  // The reply to a partial copy would not answer the original request, so its retry is refused as a reused key.
+  // If a change was carried over only in part, its reply would not match the original request. A retry is then refused
+  // as a reused key.
   const isWhole = isExact && !(change.kind === "units-returned" && change.exchangedFor !== undefined);
   const body = isWhole ? request?.body : undefined;
   const isAccepted = await runAsRestorer(restored, { ...command, ...(id && { id }), by }, { at, body });

@@ -6,8 +6,8 @@ import { Pruned } from "../objects/pruned.ts";
 import type { ArchivedMarket } from "./replay.ts";
 
 /**
- * One sentence for each damaged object, by its key or its copy's folder; none for one that is pruned meanwhile. Throws
- * `ArchiveFailure` if the storage fails.
+ * Describes each damaged object in one sentence, keyed by its key or by its copy's folder. Objects that are pruned
+ * meanwhile are skipped. Throws `ArchiveFailure` if the storage fails.
  */
 export async function damageIn({ objects, inventory }: ArchivedMarket): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>();

@@ -1,4 +1,7 @@
-/** Finds the parcels that no order of a restored market accounts for. A restore can drop an order, but cannot call them back. */
+/**
+ * Finds shipped parcels that no order of the restored market accounts for. A restore can drop an order, but its goods
+ * have already left.
+ */
 
 import { itemsToImport } from "../../../app/reserved-stock.ts";
 import type { JournalChange } from "../../../app/schema.ts";
@@ -18,20 +21,23 @@ import type { Replayed } from "./replay.ts";
 export interface ShippedUnits {
   readonly id: ItemId;
   readonly quantity: number;
-  /** The location that they left, and then those from which dropped transfers may have brought them there. */
+  /**
+   * The location from which the units were shipped, followed by locations from which dropped transfers may have moved
+   * them there.
+   */
   readonly locations: readonly string[];
 }
 
 export interface DroppedParcel {
-  /** See later-changes.ts. */
+  /** The position at which the shipment first happened (see later-changes.ts). */
   readonly origin: Position;
   readonly order: OrderNumber;
   readonly atMs: number;
-  /** The hold that became its order. */
+  /** The hold that became the parcel's order. */
   readonly hold?: Hash128 | undefined;
-  /** The request that placed its order, if that had no hold. */
+  /** The request that placed the parcel's order, if the order did not come from a hold. */
   readonly request?: KeyedRequest | undefined;
-  /** Whether its fulfillment was cancelled, so that it never left. */
+  /** Whether the parcel's fulfillment was cancelled, so that it never left. */
   readonly isCancelled?: boolean;
   /** The units that have not come back. */
   readonly parts: readonly ShippedUnits[];
@@ -43,7 +49,7 @@ export interface DroppedShipping {
   readonly abandonedHolds: readonly string[];
 }
 
-/** What became of holds in a dropped history. */
+/** Tracks how each hold ended in the part of the history that the restore drops. */
 class HoldOutcomes {
   readonly byOrder = new Map<OrderNumber, Hash128>();
   readonly abandoned = new Set<string>();
@@ -63,7 +69,7 @@ class HoldOutcomes {
   }
 }
 
-/** `shared`: the position up to which `source` and `moment` have the same history. */
+/** Finds the parcels of dropped orders. `shared` is the position up to which `source` and `moment` have the same history. */
 export async function droppedShipping(
   moment: Replayed,
   source: Replayed,
@@ -73,7 +79,7 @@ export async function droppedShipping(
   const holds = new HoldOutcomes();
   const itemCount = moment.market.items.length;
   const imported = itemsToImport(moment.market);
-  // Later ids name no item of the restored market, or another one.
+  // In the restored market, a higher item id either does not exist or belongs to a different item.
   let lastSharedItem = itemCount + imported.length;
   for await (const row of changesAfter(source, shared)) {
     for (const change of row.changes) {
@@ -133,7 +139,10 @@ function unitsGone(
     }));
 }
 
-/** The part of a carried parcel that did not fit its order, because another market has shipped or cancelled that too. */
+/**
+ * The units of a carried-over parcel that exceed what its order has left, because another market has also shipped or
+ * cancelled them.
+ */
 export async function excessOf(restored: Replayed, later: LaterChange): Promise<DroppedParcel | undefined> {
   const { change, origin, row, source } = later;
   if (change.kind !== "order-fulfilled") return undefined;

@@ -27,7 +27,7 @@ test("a market is chosen for a restore only if it has taken over from all others
     assert.equal(successorOf([market("a", 10, 20), other])?.id, expected, why);
 });
 
-test("the orders of a large market are read from the end of its full copy", async () => {
+test("the order count of a large market is read from the end of its full copy", async () => {
   const objects = new MemoryObjects();
   const [output, encoder] = [new CopyOutput(objects), new ChunkEncoder()];
   const contents = {

@@ -4,11 +4,14 @@ import { ArchiveFailure } from "../objects/objects.ts";
 import { readCurrent } from "./find-market.ts";
 import { lastWrittenFirst, type MarketFolder, type MarketSummary, summarize } from "./market-summary.ts";
 
-/** Holds count, because their payments may be under way. */
+/** Whether the market may have sold anything. Holds count as sales, because their payments may be in progress. */
 export const mayHaveSold = ({ orders, isExact, hasHolds = false }: MarketSummary): boolean =>
   orders > 0 || hasHolds || !isExact;
 
-/** `undefined`: the market certainly has another name, or the folder is empty. Throws `ArchiveFailure` if not even the name can be read. */
+/**
+ * Summarises the folder's market. Returns `undefined` if the market certainly has another name, or the folder is empty.
+ * Throws `ArchiveFailure` if not even the name can be read.
+ */
 export async function summaryIfNamed(folder: MarketFolder, name: string): Promise<MarketSummary | undefined> {
   const named = (await readCurrent(folder.objects))?.market;
   if ((named ?? name) !== name) return undefined;

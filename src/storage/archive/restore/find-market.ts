@@ -1,4 +1,4 @@
-/** Finds the market in an archive. Each identity has a folder, so a restored market never writes over the original. */
+/** Finds the market in an archive. Each cluster id has its own folder, so a restored market never writes over the original. */
 
 import { CommandFailure, exitCodes, usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { takeInventory } from "../maintenance/inventory.ts";
@@ -8,7 +8,10 @@ import { ArchiveFailure, type MarketObjects } from "../objects/objects.ts";
 import { type MarketSummary, marketFolders, marketLines, summarize } from "./market-summary.ts";
 import type { ArchivedMarket } from "./replay.ts";
 
-/** `location`: an archive with one market, or the folder of one. Throws `CommandFailure` if there are none or several. */
+/**
+ * Finds the market at `location`, which is either an archive or one market's folder. Throws `CommandFailure` unless
+ * there is exactly one market.
+ */
 export async function findMarket(location: string): Promise<ArchivedMarket> {
   const storage = openArchive(location, process.env, patiently);
   const folders = await marketFolders(storage, location);
@@ -29,7 +32,10 @@ export async function findMarket(location: string): Promise<ArchivedMarket> {
   );
 }
 
-/** `undefined`: the object is missing or damaged, so the full copy's own facts hold. Throws if the storage fails. */
+/**
+ * Reads the market's current metadata. Returns `undefined` if that is missing or damaged; the full copy's metadata then
+ * applies. Throws if the storage fails.
+ */
 export async function readCurrent(objects: MarketObjects): Promise<Current | undefined> {
   try {
     const { market, tokenHash } = JSON.parse(Buffer.from(await objects.get(currentKey)).toString());

@@ -1,4 +1,4 @@
-/** Says which changes have effects outside the market, so that a market without them may sell, ship or pay twice. */
+/** Says which changes have effects outside the market. A market that loses such changes may sell, ship or pay twice. */
 
 import { carriedKinds } from "../../../app/carried-changes.ts";
 import { type JournalChange, schema } from "../../../app/schema.ts";
@@ -13,7 +13,7 @@ const irreversibleKinds = new Set<string>([
   ...schema.features.flatMap(({ rewind }) => rewind?.final?.map(({ change }) => change.name) ?? []),
 ]);
 
-/** A hold counts, because its payment may be under way. */
+/** Whether a change has effects outside the market. A hold does, because its payment may be in progress. */
 export const isIrreversible = ({ kind }: AnyChange): boolean => irreversibleKinds.has(kind);
 
 /** Whether a restore has added this row. It then only repeats what a related market has done. */

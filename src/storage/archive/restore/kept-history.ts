@@ -1,4 +1,7 @@
-/** Reads what a restored market keeps of the histories that it does not continue: its source's later one, and its relatives'. */
+/**
+ * Reads what a restore must keep from the histories that it drops: the source market's history after the restore point,
+ * and those of related markets.
+ */
 import { isoTime } from "../../../lib/iso-time.ts";
 import { position } from "../../../lib/units.ts";
 import type { AnyCommand } from "../../../market/core/command.ts";
@@ -22,7 +25,7 @@ export interface HistoryReading extends Scratch {
   /** The groups of changes, the order numbers and the ids of relatives whose changes are not carried over. */
   readonly undo?: ReadonlySet<string>;
   readonly dropped?: DroppedSink;
-  /** If a moment was requested, this is called while `scratch` has the closed database of the newest state. */
+  /** Called during a point-in-time restore, while `scratch` holds the closed database of the newest state. */
   onNewest?(moment: Replayed): void;
 }
 
@@ -31,11 +34,11 @@ export interface KeptHistory extends DroppedShipping {
   /** The commands that protect the market and its customers. */
   readonly commands: readonly AnyCommand[];
   readonly changes: readonly LaterChange[];
-  /** The origins of changes that the operator does not want, not even as another market's copies. */
+  /** The origins of changes that the operator has chosen to drop. Copies of them in other markets are dropped too. */
   readonly dismissed?: readonly number[];
   /** How far the history was read. */
   readonly branches: Branches;
-  /** Present if it could not be read to its end. */
+  /** The requests found after a damaged part of the archive. Present only if the history could not be read to its end. */
   readonly beyondDamage?: readonly UncarriedChange[];
 }
 
@@ -58,7 +61,10 @@ async function readHistory(
   };
 }
 
-/** Returns `undefined` if the relative cannot be read, which must not prevent the restore. */
+/**
+ * Reads what to keep from a related market. Returns `undefined` if that market cannot be read, which must not prevent
+ * the restore.
+ */
 export function keptOfRelative(
   reading: HistoryReading,
   moment: Replayed,

@@ -28,9 +28,9 @@ export interface LaterChange {
   readonly origin: Position;
   readonly row: ChangeRow<JournalChange>;
   readonly change: CarriedChange;
-  /** Its order, in the newest state of the market that has this row. */
+  /** The changed order, in the newest state of the market that has this row. */
   readonly source: OrderState;
-  /** The origin of the earlier change that it refers to. */
+  /** The origin of the earlier change that this change refers to. */
   readonly target: Position | undefined;
   readonly location: Location | undefined;
   readonly request?: KeyedRequest | undefined;
@@ -40,7 +40,7 @@ export interface LaterChange {
 export interface UncarriedChange {
   readonly order: OrderNumber;
   readonly atMs: number;
-  /** The change's kind; beyond damage, the command's. */
+  /** The kind of the change. After a damaged part of the archive, only the command's kind is known. */
   readonly kind: string;
   readonly reason:
     | "undone"
@@ -65,14 +65,17 @@ export async function originsOfOrder(
   return origins;
 }
 
-/** Whether `moment` has this order. Two markets that ran at once may have given its number to different orders. */
+/**
+ * Whether the state at the restore point (`moment`) has this order. Two markets that ran at once may have given its
+ * number to different orders.
+ */
 export async function survives(moment: Replayed, { order }: OrderState): Promise<boolean> {
   if (!hasOrder(moment.market, order.number)) return false;
   const [own] = await moment.store.ordersNumbered([order.number]);
   return own?.order.position === order.position && own.order.at === order.at;
 }
 
-/** `shared`: the position up to which `source` and `moment` have the same history. */
+/** Finds the changes to carry over. `shared` is the position up to which `source` and `moment` have the same history. */
 export async function laterChanges(
   moment: Replayed,
   source: Replayed,

@@ -5,7 +5,7 @@ import { endOf } from "../maintenance/inventory.ts";
 import { readSegments } from "../maintenance/read-segments.ts";
 import type { ArchivedMarket } from "./replay.ts";
 
-/** Yields each entry that has commands, and for each stretch that cannot be read the number of its entries. */
+/** Yields each entry that has commands. For each unreadable range, it yields the number of entries in that range. */
 export async function* laterEntries(
   { objects, inventory }: ArchivedMarket,
   after: number,

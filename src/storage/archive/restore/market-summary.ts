@@ -1,4 +1,4 @@
-/** Says which markets an archive has, and what each has sold, from a bounded part of their objects. */
+/** Summarises the markets in an archive and their sales, reading only a bounded number of objects. */
 import { basename } from "node:path";
 import { isoTime } from "../../../lib/iso-time.ts";
 import { marketState } from "../../../market/state/market.ts";
@@ -14,30 +14,33 @@ import { ArchiveFailure, type MarketObjects, type Objects, within } from "../obj
 import type { NewestState } from "./newest-state.ts";
 import { type ArchivedMarket, replay } from "./replay.ts";
 
-/** Orders after the full copy are counted by a replay in memory, which reads at most this. An idle day has 1,440 segments. */
+/**
+ * Orders after the full copy are counted by a replay in memory, which reads at most this much. An idle day has 1,440
+ * segments.
+ */
 const replayed = { bytesMax: 2 * 1024 * 1024, objectsMax: 2_000 } as const;
 
 export interface MarketFolder {
   /** The market's cluster id. */
   readonly id: string;
-  /** What `restore` takes. */
+  /** The location to pass to `restore`. */
   readonly location: string;
   readonly objects: MarketObjects;
 }
 
-/** What cannot be read is absent. Times are Unix milliseconds. */
+/** A summary of an archived market. Fields that could not be read are absent. Times are Unix milliseconds. */
 export interface MarketSummary extends MarketFolder {
   readonly name?: string | undefined;
   readonly restorations?: readonly Restoration[];
   readonly firstMs?: number;
   readonly lastMs?: number;
   readonly orders: number;
-  /** Otherwise there may be more orders. */
+  /** Whether the count of orders is exact. If not, it is a lower bound. */
   readonly isExact: boolean;
   readonly hasHolds?: boolean;
 }
 
-/** If `location` is itself the folder of a market, that one is the first. */
+/** Lists the markets' folders. If `location` is itself the folder of a market, it comes first. */
 export async function marketFolders(storage: Objects, location: string): Promise<readonly MarketFolder[]> {
   const names = await storage.folders();
   const inner = names
@@ -51,7 +54,10 @@ export async function marketFolders(storage: Objects, location: string): Promise
   return [{ id: basename(location), location, objects: within(storage, "") }, ...inner];
 }
 
-/** `name`: from market.json. Throws `ArchiveFailure` if the objects cannot be listed. */
+/**
+ * Summarises one market. `name` is its name according to market.json. Throws `ArchiveFailure` if the objects cannot be
+ * listed.
+ */
 export async function summarize(folder: MarketFolder, name: string | undefined): Promise<MarketSummary> {
   const { objects } = folder;
   const inventory = await takeInventory(objects);
@@ -70,7 +76,10 @@ export async function summarize(folder: MarketFolder, name: string | undefined):
   return { ...known, orders: 0, isExact: false };
 }
 
-/** `undefined`: the archive is too large for that, or a read has failed. `store` then has what was replayed so far. */
+/**
+ * Replays the archive into `store`. Returns `undefined` if the archive is too large or a read fails; `store` then has
+ * what was replayed so far.
+ */
 export async function replayInMemory(
   { objects, inventory }: ArchivedMarket,
   copy: FullCopy,
@@ -114,7 +123,10 @@ export function ordersText({ orders, isExact, hasHolds }: MarketSummary): string
   return `${count(orders, "order")}${hasHolds ? " and open holds" : ""}`;
 }
 
-/** A restored market has its parent's restorations, and one more. Among several created markets the parent is unknown. */
+/**
+ * Describes where a market came from. A restored market has its parent's restorations plus one. If several markets were
+ * never restored, the parent cannot be identified.
+ */
 function originText({ name, restorations }: MarketSummary, all: readonly MarketSummary[]): string {
   if (restorations === undefined) return "no usable full copy";
   const last = restorations.at(-1);
@@ -128,7 +140,7 @@ function originText({ name, restorations }: MarketSummary, all: readonly MarketS
   return `restored from position ${last.backupPosition}${parent && !another ? ` of ${parent.id}` : ""}`;
 }
 
-/** One line for each market, the one that was written last first. */
+/** Formats one line for each market, the most recently written first. */
 export function marketLines(markets: readonly MarketSummary[]): string {
   const lines = markets.toSorted(lastWrittenFirst).map((market) => {
     const { location, name, lastMs } = market;

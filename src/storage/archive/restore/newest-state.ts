@@ -16,14 +16,14 @@ import { type ArchivedMarket, type Replayed, replay, soundCopy } from "./replay.
 const changesPerPage = 1_000;
 
 export interface Scratch {
-  /** A directory for a temporary database. It is deleted before and after. */
+  /** A directory for a temporary database. It is deleted before and after use. */
   readonly scratch: string;
   onFull(full: boolean): void;
-  /** Hears of damaged full copies. */
+  /** Called with a warning for each damaged full copy. */
   warn?(message: string): void;
 }
 
-/** `problem` says why the archive could not be replayed to its end. */
+/** The newest state that could be replayed. `problem` says why the replay stopped before the archive's end. */
 export type NewestState = Replayed & { readonly problem?: string };
 
 export const noUsableCopy = (): CommandFailure =>
@@ -33,7 +33,7 @@ export const noUsableCopy = (): CommandFailure =>
     ["If the market runs, `status` says why there is none yet. Otherwise restore a backup file."],
   );
 
-/** Runs `use` with an empty store in the scratch directory, and `after` when that is closed. */
+/** Runs `use` with an empty store in the scratch directory, and calls `after` once the store is closed. */
 export async function inScratch<Result>(
   { scratch, onFull }: Scratch,
   use: (store: Store) => Promise<Result>,
@@ -49,7 +49,10 @@ export async function inScratch<Result>(
   }
 }
 
-/** Like `inScratch`, with the newest state that can be read. Throws `CommandFailure` if no full copy can be used. */
+/**
+ * Replays the archive as far as possible in the scratch directory, and runs `use` with that state. Throws
+ * `CommandFailure` if no full copy can be used.
+ */
 export async function withNewest<Result>(
   archive: ArchivedMarket,
   scratch: Scratch,
@@ -61,7 +64,7 @@ export async function withNewest<Result>(
   const replayAndUse = async (store: Store): Promise<Result> => {
     const end = await replay(archive, copy, Number.POSITIVE_INFINITY, store);
     if (end.problem !== undefined) {
-      // The market may have a part of an entry that threw. The store has none of it.
+      // Reload the market from the store, because an entry that threw may have been partly applied in memory.
       replaceMarket(end.market, present((await store.load()).state, "the replayed state"));
     }
     return await use(end);

@@ -1,6 +1,7 @@
 /**
- * Finds the markets in an archive that descend from the same original as the one to be restored, such as the result of a
- * first attempt to undo a mistake. They share its secret and its clients, who hold their numbers too.
+ * Finds the markets in an archive that descend from the same original as the one to be restored, such as the result of
+ * a first attempt to undo a mistake. Such *relatives* share its secret and its clients, who may hold order numbers from
+ * any of them.
  */
 import { dirname, resolve } from "node:path";
 import type { Restoration } from "../../../protocol/restoration.ts";
@@ -18,15 +19,15 @@ export interface Relative extends ArchivedMarket {
   readonly id: string;
   readonly location: string;
   readonly restorations: readonly Restoration[];
-  /** The operator has gone on without what it did up to this time, and may have recorded that by hand. */
+  /** The operator has accepted losing this relative's changes up to this time, and may have re-entered them by hand. */
   readonly dismissedUntilMs: number;
   /** Both markets have the same history up to this position. */
   readonly sharedThrough: number;
 }
 
 /**
- * `location`: what `restore` was given. Only the folder of a market can have others beside it.
- * `accepted`: see shipping/accepted.ts.
+ * Finds the related markets next to `location`, the argument of `restore`. There can be some only if that is a market's
+ * folder. For `accepted`, see shipping/accepted.ts.
  */
 export async function findRelatives(
   location: string,
@@ -69,7 +70,7 @@ async function ifRelated(
   if (other === undefined || shared === undefined) return [];
   const inventory = await takeInventory(folder.objects);
   const ends = [...inventory.copies, ...inventory.segments.map(({ last, atMs }) => ({ index: last, atMs }))];
-  // A restore before version 0.5 did not record what it had read, so only its time tells.
+  // A restore before version 0.5 did not record what it had read, so its time is used instead.
   const unrecorded = own.restorations.findLast(({ accepted }) => accepted === undefined);
   const sinceMs = unrecorded === undefined ? 0 : restoredAtMs(unrecorded);
   const wasRead =
@@ -99,7 +100,7 @@ export function sharedThrough(own: Ancestry, other: Ancestry): number | undefine
 const unshared = (of: Ancestry, other: Ancestry): readonly Restoration[] =>
   of.restorations.filter(({ resumedAfter }, i) => resumedAfter !== other.restorations[i]?.resumedAfter);
 
-/** `undefined`: no full copy has a readable description. */
+/** Reads the origin from a full copy's metadata. Returns `undefined` if no copy has readable metadata. */
 export async function originOf(objects: MarketObjects): Promise<Origin | undefined> {
   for (const copy of (await listCopies(objects)).copies.toReversed()) {
     try {

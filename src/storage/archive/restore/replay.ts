@@ -42,7 +42,10 @@ export interface Replayed {
   atMs: number;
 }
 
-/** The newest full copy that has nothing from after `untilMs`. `onDamage` hears of each that is passed over. */
+/**
+ * Finds the newest intact full copy that contains nothing after `untilMs`. `onDamage` is called for each damaged copy
+ * that is skipped.
+ */
 export async function soundCopy(
   { objects, inventory }: ArchivedMarket,
   untilMs: number,
@@ -74,7 +77,7 @@ export async function replay(
   const market = restoreMarket(await fillStore(copyFile(objects, copy), backup, undefined, store));
   const last = { index: logIndex(backup.contents.index), term: term(backup.contents.term) };
   const replayed: Replayed = { market, store, last, atMs: copy.atMs };
-  /** Everything up to `untilMs` may be there although later entries are not. */
+  /** Stopping early is no problem if everything up to `untilMs` has been replayed. */
   const stopped = (problem: string): Replayed & { readonly problem?: string } =>
     replayed.atMs >= untilMs ? replayed : { ...replayed, problem };
   for await (const read of readSegments(objects, chainAfter(inventory.segments, last.index))) {
@@ -84,7 +87,8 @@ export async function replay(
     if (problem !== undefined) return { ...replayed, problem };
     if (!isSound)
       return { ...replayed, atMs, problem: `the state after ${read.segment.key} does not match its hash` };
-    // Entries with the very same time may follow, but the next segment is not needed to name this moment.
+    // Stop at exactly `untilMs`. The next segment may have entries with the same timestamp, but a restore to this time
+    // must not depend on it.
     if (isCut || replayed.atMs === untilMs) return { ...replayed, atMs: untilMs };
   }
   const missing = replayed.last.index + 1;
@@ -114,7 +118,7 @@ async function applySegment(
     } catch (error) {
       if (beyond !== undefined) return { isSound: true, isCut: true };
       replayed.atMs = Math.min(replayed.atMs, batch.at - 1);
-      // Only applied entries are archived.
+      // This is unexpected: an entry is archived only after a replica has applied it.
       const problem = `${new EntryError(id.index, batch.commands, error).message}. The version that wrote the archive can apply it`;
       return { isSound: false, isCut: true, problem };
     }

@@ -1,4 +1,4 @@
-/** Restores an archive to its end, or to a moment. */
+/** Restores an archive to its end, or to a point in time. */
 
 import { endImport, mayMakeOffers } from "../../../app/reserved-stock.ts";
 import { restoreMarket } from "../../../app/schema.ts";
@@ -26,10 +26,10 @@ export const newest = Number.POSITIVE_INFINITY;
 
 export interface ArchiveRestore extends HistoryReading {
   readonly archive: ArchivedMarket;
-  /** Unix milliseconds, or `newest`. */
+  /** The time to restore to, in Unix milliseconds, or `newest`. */
   readonly untilMs: number;
   readonly relatives?: readonly Relative[];
-  /** What the archived market's operator has accepted (shipping/accepted.ts). */
+  /** The losses of other markets' sales that the archived market's operator has accepted (shipping/accepted.ts). */
   readonly accepted?: Readonly<Record<string, number>>;
 }
 
@@ -48,7 +48,7 @@ export async function startingCopy({ archive, untilMs, warn }: ArchiveRestore): 
   );
 }
 
-/** Throws `CommandFailure` if a gap or damage comes before the goal. */
+/** Replays the archive up to the requested time. Throws `CommandFailure` if a gap or damage comes first. */
 export async function replayToGoal(
   { archive, untilMs }: ArchiveRestore,
   copy: SoundCopy,
@@ -98,7 +98,7 @@ export async function fillFromArchive(
   await store.flush();
   await (await store.beginCopy()).install(moment.last.index, moment.last.term, state);
   const restored = { ...moment, market: restoreMarket(state) };
-  // An import locks the stock, and its items must get their ids before those are skipped.
+  // End any open import first: it locks the stock, and its items must get their ids before the restore skips ids.
   if (histories.length > 0) await runAll(restored, endImport(restored.market));
   await protect(restored, commands);
   const corrections = await correct(restored, histories, known, restore.undo ?? new Set());
@@ -114,7 +114,10 @@ export async function fillFromArchive(
   };
 }
 
-/** Applies what the histories have shipped and paid beyond the `known` branches. `undo`: as for `carry`. */
+/**
+ * Applies the shipments and payments from the dropped histories that the `known` branches do not cover. `undo` is
+ * passed on to `carry`.
+ */
 async function correct(
   restored: Replayed,
   histories: readonly KeptHistory[],
@@ -133,7 +136,8 @@ async function correct(
     .filter(({ order, isCancelled }) => !isCancelled && !undo.has("fulfillments") && !undo.has(`${order}`));
   const abandonedHolds = histories.flatMap((history) => history.abandonedHolds);
   const beyondDamage = histories.flatMap((history) => history.beyondDamage ?? []);
-  // Freed units must stay free until the parcels have taken theirs. The market makes the due offers when it starts.
+  // Pause offers to waiting lists, so that freed units stay available for writing off shipped parcels. The market makes
+  // the due offers when it starts.
   const pausesOffers = later.length + parcels.length > 0 && mayMakeOffers(restored.market);
   if (pausesOffers) await runAsRestorer(restored, { kind: "set-offers", isPaused: true });
   const outcomes = await carry(restored, later, undo);
@@ -160,7 +164,7 @@ async function readHistories(restore: ArchiveRestore, copy: SoundCopy, moment: R
   for (const relative of relatives) {
     const history = await keptOfRelative(restore, moment, relative);
     read.push(history);
-    // A market that began after the moment has only sales that the operator has chosen to drop.
+    // A market that began after the restore point has only sales that the operator has chosen to drop.
     if (isWhole(history) && relative.restorations.some((each) => restoredAtMs(each) > untilMs))
       accepted[relative.id] = endOf(relative.inventory);
   }

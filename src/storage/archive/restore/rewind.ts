@@ -26,14 +26,20 @@ const finals = new Map(rewinds.flatMap(({ final = [] }) => final.map((each) => [
 export interface DroppedSink {
   /** The rows of a `ChangesPage`. */
   changes(rows: Uint8Array): void;
-  /** A client's command that no change shows. `isReplayed`: otherwise it lies beyond damage. */
+  /**
+   * Receives a client's command that produced no change in the feed. `isReplayed` is false if it comes after a damaged
+   * part of the archive.
+   */
   command(command: AnyCommand, atMs: number, isReplayed: boolean): void;
 }
 
 const repeatedIn = (market: Market, command: AnyCommand): readonly AnyCommand[] =>
   rewinds.flatMap(({ repeat }) => repeat?.(market, command) ?? []);
 
-/** `isComplete`: whether all later entries could be read. Erasures beyond damage are also applied to `newest`. */
+/**
+ * Collects the dropped commands that protect the market or its customers. In the result, `isComplete` says whether all
+ * later entries could be read. Erasures found after damage are also applied to `newest`.
+ */
 export async function protectingCommands(
   archive: ArchivedMarket,
   moment: Replayed,
@@ -58,7 +64,7 @@ export async function protectingCommands(
         dropped?.command(command, entry.at, isReplayed);
     }
   }
-  // These come after the erasures, which do not know the rows that they add.
+  // Add these commands after the erasures, because the erasures do not cover the rows that these commands create.
   for await (const rows of changePages(newest.store, { after: market.position, through })) {
     dropped?.changes(rows);
     commands.push(...(await keepFinal(moment, changesOf(rows))));
@@ -66,7 +72,7 @@ export async function protectingCommands(
   return { commands, isComplete };
 }
 
-/** The names of the items that are visible at the moment, and hidden in the newest state. */
+/** The names of the items that are visible at the restore point, and hidden in the newest state. */
 export const revealedItems = (moment: Market, newest: Market): readonly string[] =>
   moment.items.flatMap((item, i) => {
     const later = newest.items[i];
@@ -74,8 +80,8 @@ export const revealedItems = (moment: Market, newest: Market): readonly string[]
   });
 
 /**
- * Keeps the final changes that a related market has made after a position. They lose their customers, who may have been
- * erased in another market.
+ * Returns commands that preserve the irreversible changes that a related market made after a position. Customers are
+ * left out, because another market may have erased them.
  */
 export async function finalCommands(
   moment: Replayed,
@@ -113,22 +119,22 @@ async function keepFinal(moment: Replayed, changes: readonly AnyChange[]): Promi
 const changesOf = (rows: Uint8Array): readonly AnyChange[] =>
   [...decodeRange(rows, readChangeRow)].flatMap(({ changes }) => changes);
 
-/** Does nothing if the market has this version or a later one. */
+/** Upgrades the restored market to this version of the rules, unless it already has this version or a later one. */
 async function adoptRules(restored: Replayed, version: number): Promise<void> {
   if (version > restored.market.rules.version)
     await appendEntry(restored, { at: restored.atMs, commands: [{ kind: "adopt-rules", version }] });
 }
 
 interface RestorerOptions {
-  /** Default: the moment's own time, so that no sale date passes. */
+  /** The command's time. The default is the time of the restore point, so that no scheduled sale begins or ends. */
   readonly at?: number;
   /** The version of the rules to adopt first. */
   readonly rules?: number;
-  /** Has the same meaning as in `appendEntry`. */
+  /** The hash of the request that the command stands for (see `appendEntry`). */
   readonly body?: Hash128 | undefined;
 }
 
-/** Applies a command in the name of the restore. Returns whether the market has accepted it. */
+/** Applies a command with the restore as its actor. Returns whether the market has accepted it. */
 export async function runAsRestorer<Given extends AnyCommand>(
   restored: Replayed,
   command: Given,
@@ -140,12 +146,12 @@ export async function runAsRestorer<Given extends AnyCommand>(
   return reply?.kind !== "refused";
 }
 
-/** Applies commands that may be refused. */
+/** Applies the commands in order, ignoring refusals. */
 export async function runAll(restored: Replayed, commands: Iterable<AnyCommand>): Promise<void> {
   for (const command of commands) await runAsRestorer(restored, command);
 }
 
-/** Makes them the first commands of the restored market. */
+/** Applies the protecting commands as the first commands of the restored market. */
 export async function protect(restored: Replayed, commands: readonly AnyCommand[]): Promise<void> {
   const rules = commands.reduce((most, command) => Math.max(most, requiredRules(command)), accessSince);
   for (const command of commands) {

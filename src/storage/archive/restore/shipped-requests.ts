@@ -4,7 +4,7 @@ import type { DroppedParcel } from "./dropped-parcels.ts";
 import type { Replayed } from "./replay.ts";
 import { runAsRestorer } from "./rewind.ts";
 
-/** A key that already has an answer keeps it. */
+/** Records the shipped orders' requests as refused. An idempotency key that already has an answer keeps that answer. */
 export async function refuseShippedRequests(
   restored: Replayed,
   parcels: readonly DroppedParcel[],

@@ -12,13 +12,16 @@ import { smallWork, workPerTurn } from "../../../market/values/work.ts";
 import { laterEntries } from "./later-entries.ts";
 import type { ArchivedMarket, Replayed } from "./replay.ts";
 
-/** The leader limits an entry by its work. */
+/** The most orders that one log entry can hold, given the leader's limit on the work per entry. */
 const ordersPerEntryMax = workPerTurn / smallWork;
 /** The most orders that are assumed for all unreadable entries together. The index of orders needs numbers below 2^32. */
 const unreadOrdersMax = 100_000_000;
-/** Retired items take dropped ids only up to this share of the limit on items, so that there is room for new ones. */
+/**
+ * Dropped item ids are reserved by retired placeholder items, but only up to this share of the item limit, to leave
+ * room for new items.
+ */
 const itemsShareMax = 0.9;
-/** All changes of a command are on one page of the feed. */
+/** Items per command are limited, because all changes of one command must fit on one page of the feed. */
 const itemsPerCommand = 500;
 
 export interface UsedNumbers {
@@ -26,7 +29,10 @@ export interface UsedNumbers {
   readonly lastItem: number;
 }
 
-/** `end`: as far as the archive can be replayed. Each command beyond it is taken to have succeeded. */
+/**
+ * Finds the numbers that were given out. `end` is the last state that could be replayed; every later command is assumed
+ * to have succeeded.
+ */
 export async function usedNumbers(archive: ArchivedMarket, end: Replayed): Promise<UsedNumbers> {
   let nextOrder: number = newOrderNumber(end.market);
   let lastItem = end.market.items.length;
@@ -42,7 +48,7 @@ export async function usedNumbers(archive: ArchivedMarket, end: Replayed): Promi
   return { nextOrder: nextOrder + Math.min(unread * ordersPerEntryMax, unreadOrdersMax), lastItem };
 }
 
-/** The commands after which `market` uses none of these numbers. */
+/** Returns the commands that make `market` skip the numbers that were already given out. */
 export function skippingCommands(
   market: Market,
   used: readonly UsedNumbers[],

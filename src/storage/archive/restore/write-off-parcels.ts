@@ -8,8 +8,8 @@
  * 4. orders whose cancellation or return the operator wanted to undo;
  * 5. any other hold, the newest first.
  *
- * From the third on, the operator is warned. A dropped delivery may explain such a shortage, but it may also be the
- * mistake that the restore undoes, so it is not trusted.
+ * If source 3, 4 or 5 is needed, the operator is warned. A dropped delivery may explain such a shortage, but it may
+ * also be the mistake that the restore undoes, so it is not trusted.
  */
 
 import {
@@ -46,11 +46,14 @@ interface Shortage extends ShippedUnits {
 interface Reserve {
   readonly id: ItemId;
   readonly location?: string;
-  /** Does nothing the second time. */
+  /** Frees the units. A second call does nothing. */
   release(): Promise<void>;
 }
 
-/** Offers must be paused. `outcomes` gets the changes that could not be undone. */
+/**
+ * Removes the parcels' units from the stock. Offers to waiting lists must be paused. Changes that could not be undone
+ * are recorded in `outcomes`.
+ */
 export async function writeOffParcels(
   restored: Replayed,
   dropped: DroppedShipping,
@@ -140,7 +143,10 @@ async function takeFree(restored: Replayed, shortage: Shortage, location: string
 const heldUnits = (holds: readonly HoldRow[], end: (hold: HoldRow) => Promise<void>): readonly Reserve[] =>
   holds.flatMap((hold) => partsOf(hold.lines).map((part) => ({ ...part, release: () => end(hold) })));
 
-/** The units that undone changes had freed. The oldest change is last, so that it is carried over first. */
+/**
+ * The units that the changes which the operator undid would have freed. The oldest change is last in the list, so it is
+ * carried over first.
+ */
 function undoneUnits(restored: Replayed, outcomes: Outcomes): readonly Reserve[] {
   const redo = async (later: LaterChange): Promise<void> => {
     if (outcomes.get(later) !== "undone") return;

@@ -1,6 +1,6 @@
 /**
- * Records in a market's folder that its operator goes on without the sales of another folder, up to a log index. Each
- * record is an empty object, so hosts never overwrite each other's.
+ * Records in a market's folder that its operator has accepted losing the sales of another folder, up to a log index.
+ * Each record is an empty object, so hosts never overwrite each other's records.
  */
 import { keysOf, type MarketObjects } from "../objects/objects.ts";
 

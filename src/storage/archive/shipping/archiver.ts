@@ -1,4 +1,7 @@
-/** The archive's part in an order replica: it joins the shipper, maintenance and the host's notes, and reports on them. */
+/**
+ * Archiving within an order replica: combines the log shipper, the maintenance schedule and the host's notes, and
+ * reports their status.
+ */
 import {
   type ArchiveConfig,
   type ArchiveLosses,
@@ -34,7 +37,7 @@ interface Lag {
   readonly sinceMs: number;
 }
 
-/** `shipper.poll`, `maintain` and `syncNotes` are to be called several times a second. They never reject. */
+/** The owner must call `shipper.poll`, `maintain` and `syncNotes` several times a second. They never reject. */
 export class Archiver {
   readonly shipper: Shipper;
   readonly #location: string;
@@ -96,11 +99,12 @@ export class Archiver {
     // The moments just before a new full copy can be restored only when the archived log reaches that copy.
     if (fullCopyAtMs !== this.#knownCopyAtMs) this.shipper.hurry();
     this.#knownCopyAtMs = fullCopyAtMs;
-    // A full copy of another history would spoil the archive.
+    // Run maintenance only once the archive is known to match this log: a full copy of a diverged history would corrupt
+    // it.
     if (this.shipper.isVerified) await this.#maintenance.poll(log.leadership.leading, this.shipper.cursor);
   }
 
-  /** Reads what other processes of this host have noted, and notes the lag for the next start. */
+  /** Reads the notes of this host's other processes, and saves the archive's lag for the next start. */
   async syncNotes(): Promise<void> {
     const { notes, now } = this.#ports;
     if (now() < this.#notesDueMs) return;
@@ -117,12 +121,12 @@ export class Archiver {
       this.#maintenance.setCopyRequested(await isCopyRequested(notes));
       await this.#noteLag(this.shipper.problem === undefined ? lagMaxMs : 0);
     } catch {
-      // The log and the store report a failing data directory.
+      // Ignore the error: the log and the store already report a failing data directory.
     }
     this.#notesDueMs = now() + syncNotesEveryMs;
   }
 
-  /** Ships what is left, until `timeout` resolves. */
+  /** Ships the remaining entries, until `timeout` resolves. */
   async close(timeout: Promise<void>): Promise<void> {
     await Promise.race([this.shipper.flush(), timeout]);
     await this.#noteLag(0).catch(() => {});
@@ -136,7 +140,7 @@ export class Archiver {
       );
   }
 
-  /** Resolves to `false` if the archive cannot be listed. */
+  /** Whether the archive has no full copy. Resolves to `false` if the archive cannot be listed. */
   async #lacksCopy(): Promise<boolean> {
     if (this.status.fullCopyAtMs !== undefined) return false;
     const listed = await listCopies(this.#ports.objects).catch(() => undefined);
@@ -149,7 +153,7 @@ export class Archiver {
     this.#notedLag = lag;
   }
 
-  /** A lag of up to `usualMs` is not worth a write. */
+  /** Saves the lag in a note, unless it is at most `usualMs`. */
   async #noteLag(usualMs: number): Promise<void> {
     await this.#lagResumed;
     const { notes } = this.#ports;

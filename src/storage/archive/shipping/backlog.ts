@@ -1,6 +1,9 @@
 /** Tracks how long entries have waited for the archive. Times are monotonic milliseconds. */
 
-/** Entries within this time share a mark, and so do all beyond the last mark that fits. */
+/**
+ * Entries added within `everyMs` share one timestamp. Once there are `most` timestamps, further entries share the last
+ * one.
+ */
 const marks = { everyMs: 100, most: 600 } as const;
 
 export class Backlog {
@@ -13,7 +16,7 @@ export class Backlog {
     else this.#marks.push({ through: index, sinceMs: nowMs });
   }
 
-  /** Entries up to `through` have waited since before all that were added. */
+  /** Records that the entries up to `through` have waited since `sinceMs`, which is earlier than all recorded times. */
   prepend(through: number, sinceMs: number): void {
     this.#marks.unshift({ through, sinceMs });
   }

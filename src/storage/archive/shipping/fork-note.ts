@@ -1,5 +1,5 @@
 /**
- * Remembers that the market was started from data that does not continue its folder in the archive. Nothing may be
+ * Remembers that the market was started from data that has diverged from its folder in the archive. Nothing may be
  * written there then, even when the log no longer has the entries that show the difference.
  */
 import type { MarketObjects } from "../objects/objects.ts";
@@ -7,7 +7,7 @@ import { readNote, writeNote } from "./local-notes.ts";
 
 const key = "fork.json";
 
-/** The log index at which the folder ended at that start; `undefined` if the data continues it. */
+/** The log index at which the archive folder ended when the divergence was found; `undefined` if the data has not diverged. */
 export async function readFork(notes: MarketObjects, location: string): Promise<number | undefined> {
   const note = await readNote<{ location: string; end: number }>(notes, key);
   return note?.location === location ? note.end : undefined;

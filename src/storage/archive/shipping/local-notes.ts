@@ -18,7 +18,7 @@ export async function forgetNotes(data: string): Promise<void> {
   for (const key of await keysOf(notes, "")) await notes.delete(key);
 }
 
-/** `undefined`: the note is missing or damaged. */
+/** Reads a note. Returns `undefined` if it is missing or damaged. */
 export async function readNote<Note>(notes: MarketObjects, key: string): Promise<Note | undefined> {
   try {
     return JSON.parse(Buffer.from(await notes.get(key)).toString()) ?? undefined;
@@ -31,14 +31,14 @@ export async function readNote<Note>(notes: MarketObjects, key: string): Promise
 export const writeNote = (notes: MarketObjects, key: string, note: unknown): Promise<void> =>
   notes.put(key, Buffer.from(JSON.stringify(note)));
 
-/** Replaces the losses that were acknowledged before. */
+/** Records the losses that the operator has acknowledged, replacing the previous record. */
 export const acknowledgeLosses = (notes: MarketObjects, losses: ArchiveLosses): Promise<void> =>
   writeNote(notes, lossesKey, losses);
 
 export const acknowledgedLosses = (notes: MarketObjects): Promise<ArchiveLosses | undefined> =>
   readNote(notes, lossesKey);
 
-/** The warning stands until the operator acknowledges it. It replaces one of the same name. */
+/** Raises a warning that stays until the operator acknowledges it. It replaces any warning of the same name. */
 export const raiseWarning = (notes: MarketObjects, name: string, warning: ArchiveWarning): Promise<void> =>
   writeNote(notes, `${warningsFolder}${name}.json`, warning);
 

@@ -11,7 +11,10 @@ import type { ArchiveConfig, ArchiveSurvey } from "../../../protocol/archive.ts"
 import { ArchiveFailure } from "../objects/objects.ts";
 import type { MaintenanceRun } from "./maintenance-schedule.ts";
 
-/** The process ends when its input does: when `stopped` is aborted, and also when this process is killed. */
+/**
+ * Runs maintenance in a child process. The child exits when its standard input closes: when `stopped` is aborted, or
+ * this process is killed.
+ */
 export async function runMaintenanceProcess(
   { location, keepDays, data }: ArchiveConfig,
   { through, surveyor, report }: MaintenanceRun,

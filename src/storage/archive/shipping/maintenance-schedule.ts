@@ -3,9 +3,9 @@ import { randomUUID } from "node:crypto";
 import { type ArchiveSurvey, maintenanceEveryMs } from "../../../protocol/archive.ts";
 
 const times = {
-  /** While the archive cannot be restored, the pause doubles from the first to the second. */
+  /** The shortest and longest pause between runs while the archive cannot be restored. The pause doubles each time. */
   retryMs: [2_000, 60_000],
-  /** A follower lets the leader begin first. */
+  /** A follower waits this long, so that the leader runs maintenance first. */
   followerMs: 4_000,
   /** A run that takes longer is reported as a problem. */
   runMs: 60 * 60_000,
@@ -14,14 +14,17 @@ const times = {
 export interface MaintenanceRun {
   /** The archive must include the entry with this index. */
   readonly through: number;
-  /** Identifies the replica. It changes at a start and at a gap, after which earlier findings cannot be trusted. */
+  /**
+   * An id for this replica as an examiner of the archive. It changes after a restart or a gap in the archive, when
+   * earlier findings can no longer be trusted.
+   */
   readonly surveyor: string;
   report(survey: ArchiveSurvey): void;
 }
 
 export interface MaintenanceRunner {
   runMaintenance(run: MaintenanceRun): Promise<void>;
-  /** Monotonic milliseconds. */
+  /** The monotonic clock, in milliseconds. */
   now(): number;
 }
 
@@ -35,9 +38,12 @@ export class MaintenanceSchedule {
   #failure: string | undefined;
   #isCopyRequested = false;
   #recheckMs: number = times.retryMs[0];
-  /** Whether a part of the archive could not be compared with the data. The pauses then begin short, and double. */
+  /**
+   * Whether a part of the archive could not be compared with the data. Maintenance is then retried with exponential
+   * backoff.
+   */
   hasOpenCheck = false;
-  /** The latest that a run has reported. */
+  /** The archive's state as last reported by a maintenance run. */
   survey: ArchiveSurvey | undefined;
 
   constructor(keepDays: number, runner: MaintenanceRunner) {
@@ -78,7 +84,7 @@ export class MaintenanceSchedule {
     return this.hasOpenCheck ? this.#recheckMs : this.#everyMs;
   }
 
-  /** The archive has a new gap, which a run that is under way may not know. */
+  /** Requests another run soon, because the archive has a new gap that a run in progress may have missed. */
   hurry(): void {
     this.#dueMs = undefined;
     this.#retryMs = times.retryMs[0];
@@ -87,7 +93,7 @@ export class MaintenanceSchedule {
       this.survey = { ...this.survey, isRestorable: false, surveyedAtMs: Date.now() };
   }
 
-  /** Whether an operator waits for a full copy. */
+  /** Records whether an operator is waiting for a full copy. */
   setCopyRequested(isRequested: boolean): void {
     if (isRequested && !this.#isCopyRequested) this.#dueMs = undefined;
     this.#isCopyRequested = isRequested;

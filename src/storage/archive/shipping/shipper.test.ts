@@ -66,7 +66,7 @@ class Group {
     return { state, shipper, step };
   }
 
-  /** A new entry every 200 ms. */
+  /** Simulates this many seconds, with a new entry every 200 ms. */
   async run(seconds: number, ...replicas: { step(): Promise<void> }[]): Promise<void> {
     for (let i = 0; i < 5 * seconds; i++) {
       this.nowMs += 200;
@@ -107,7 +107,7 @@ test("while leaders change, replicas restart and requests fail, the archive gets
   }
 });
 
-test("followers write nothing while the leader does", async () => {
+test("followers archive nothing while the leader is archiving", async () => {
   const group = new Group();
   const replicas = [0, 1, 2].map((id) => group.replica(id));
   await group.run(30, ...replicas);
@@ -147,7 +147,7 @@ test("an archive that was emptied is noticed", async () => {
   assert.equal(group.warnings.length, 1);
 });
 
-test("a data directory that was put back does not write into the archive of its later self", async () => {
+test("a data directory that was rolled back does not write into the archive of its newer history", async () => {
   const group = new Group();
   await group.run(5, group.replica(0));
   const keys = [...group.objects.stored.keys()];

@@ -4,10 +4,11 @@
  * Every replica has a shipper, and none is elected. Each looks at the archive when an entry has waited for a while, and
  * writes what is missing there. The leader waits least, so the others usually find nothing to do. Committed entries are
  * the same on all replicas, so it does no harm if two write them. Hosts that do not share the archive's directory thus
- * each get a whole archive.
+ * each get a complete archive.
  *
- * Lists are expensive, so a follower first asks the leader what it has written. It relies on the answer only after a list
- * has shown that both use the same storage. A segment counts as written once somebody has read it back.
+ * Listing the archive is expensive, so a follower first asks the leader what it has written. It relies on the answer
+ * only after a listing has shown that both use the same storage. A segment counts as written once somebody has read it
+ * back.
  *
  * Nothing waits for a shipper. It reads entries back from the log, and keeps none in memory between two writes.
  */
@@ -30,18 +31,21 @@ import {
 } from "../objects/segment.ts";
 import { Backlog } from "./backlog.ts";
 
-/** How long an entry waits before this replica writes it. A market at rest has only ticks, which wait `tickMs` longer. */
+/** How long an entry waits before this replica writes it. An idle market has only ticks, which wait `tickMs` longer. */
 const patience = { leaderMs: 1_000, followerMs: 2_500, tickMs: 60_000 } as const;
 /** While the leader's writes succeed, a replica lists the archive only this often. */
 const listEvery = { leaderMs: 10_000, followerMs: 60_000 } as const;
-/** The leader names so many of its newest segments, and a list is followed by at most so many reads. */
+/**
+ * How many of its newest segments the leader reports to followers, and how many segments are checked at most after a
+ * listing.
+ */
 const recentSegments = 16;
 const retryMs = 1_000;
-/** A segment ends with the entry that exceeds this. */
+/** A segment ends with the entry that makes it exceed this size. */
 const segmentBytes = 2 * 1024 * 1024;
-/** At its start, a shipper looks for the archive's end among so many of the newest entries first. */
+/** At its start, a shipper looks for the archive's end among this many of the newest entries first. */
 const recentEntries = 10_000;
-/** The log keeps no more entries for the archive. An engine's quota counts keys, however small they are. */
+/** The most entries that the log retains for the archive. An external engine's quota counts keys, however small they are. */
 const heldEntriesMax = 500_000;
 
 const otherHistory =
@@ -50,17 +54,17 @@ const otherHistory =
 export interface ShipperHost {
   readonly objects: Pick<MarketObjects, "put" | "get" | "list">;
   readonly log: Pick<OperatedLog, "read" | "leadership" | "lastIndex" | "stats">;
-  /** The log keeps entries for the archive while it is smaller than this. */
+  /** The log keeps entries for the archive while the log is smaller than this. */
   readonly keptBytes: number;
   /** The newest applied entry, and the state hash after it. */
   applied(): { readonly index: LogIndex; readonly stateHash: string };
-  /** The leader's `written`. Empty if the leader does not answer at once. */
+  /** Asks the leader for the keys of its newest segments. The result is empty if the leader does not answer at once. */
   writtenByLeader(): Promise<readonly string[]>;
-  /** Whether the start has found that the log does not continue the archive (fork-note.ts). */
+  /** Whether the check at startup found that the log has diverged from the archive (fork-note.ts). */
   isForked?(): Promise<boolean>;
-  /** Monotonic milliseconds. */
+  /** The monotonic clock, in milliseconds. */
   now(): number;
-  /** The archive needs a full copy. `warning` is unset if it is not known that anything was lost. */
+  /** Called when the archive has a gap and needs a full copy. `warning` is set only if entries are known to be lost. */
   onGap(warning: string | undefined): void;
 }
 
@@ -68,11 +72,17 @@ export class Shipper {
   readonly #host: ShipperHost;
   readonly #commands = new Backlog();
   readonly #ticks = new Backlog();
-  /** Entries up to here are in the archive, or were skipped. Until the first list, those applied before the start. */
+  /**
+   * Entries up to here are in the archive, or were skipped. Until the first listing, this is the index that was applied
+   * at startup.
+   */
   #cursor: number;
   /** The segment that ends at the cursor. */
   #last: Segment | undefined;
-  /** The same at the time of the previous list, or else the first since. If the next list lacks it, the archive was emptied. */
+  /**
+   * The value of `#last` at the previous listing, or else the first segment since then. If the next listing lacks this
+   * segment, the archive was emptied.
+   */
   #lastListed: Segment | undefined;
   /** The segments that were listed beyond a gap. */
   #later: readonly Segment[] = [];
@@ -130,7 +140,7 @@ export class Shipper {
     this.#urgentThrough = this.#host.applied().index;
   }
 
-  /** Entries up to `through` have waited for `lagMs` already, since before this replica started. */
+  /** Records that entries up to `through` have waited for `lagMs` already, since before this replica started. */
   resumeLag(through: number, lagMs: number): void {
     this.#commands.prepend(through, this.#host.now() - lagMs);
   }
@@ -140,7 +150,7 @@ export class Shipper {
     const { log, keptBytes } = this.#host;
     if (this.#hasOtherHistory || log.stats.bytes >= keptBytes || flushed - this.#cursor > heldEntriesMax)
       return flushed;
-    // The entry at the cursor stays too, for its fingerprint.
+    // Keep the entry at the cursor too, so that its fingerprint can be compared with the archive.
     return logIndex(this.#isLocated ? Math.max(0, Math.min(flushed, this.#cursor - 1)) : 0);
   }
 
@@ -199,7 +209,7 @@ export class Shipper {
     }
   }
 
-  /** Moves the cursor over what the leader has written. Lists the archive if that is not enough. */
+  /** Moves the cursor past the segments that the leader has written. Lists the archive if that is not enough. */
   async #followLeader(): Promise<void> {
     const { log, now, writtenByLeader } = this.#host;
     const { term } = log.leadership;
@@ -217,7 +227,10 @@ export class Shipper {
     this.#sharedTerm = listed.some(({ key }) => key === chain.at(-1)?.key) ? term : undefined;
   }
 
-  /** Moves the cursor over what the archive has, and returns the list. `readBack`: keys of segments that need no check. */
+  /**
+   * Lists the archive, moves the cursor past its segments, and returns them. `readBack` has the keys of segments that
+   * are already verified.
+   */
   async #follow(readBack: readonly string[] = []): Promise<readonly Segment[]> {
     const { objects, log, now, applied, onGap } = this.#host;
     const isStart = !this.#isLocated;
@@ -237,7 +250,7 @@ export class Shipper {
       this.#lastListed = undefined;
       onGap("The archive has lost its newest files. A new full copy is taken.");
     }
-    // At a start, maintenance reads the newest segments.
+    // Skip this check at startup, when maintenance verifies the newest segments anyway.
     if (!isStart)
       await this.#checkUnread(
         segments.filter(({ key, last }) => last > this.#cursor && !readBack.includes(key)),
@@ -247,7 +260,7 @@ export class Shipper {
     return segments;
   }
 
-  /** Their writer may have ended before it could read them back. */
+  /** Verifies segments that no replica is known to have read back: their writer may have crashed first. */
   async #checkUnread(segments: readonly Segment[]): Promise<void> {
     const { objects, onGap } = this.#host;
     for (const segment of segments.slice(-recentSegments)) {

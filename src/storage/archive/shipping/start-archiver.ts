@@ -20,8 +20,9 @@ export const usedDirectory = async (data: string): Promise<string | undefined> =
   (await readFile(noteIn(data), "utf8").catch(() => "")) || undefined;
 
 /**
- * Creates the archive's directory only when this host first uses it. If it is missing later, its volume probably is, and
- * a new one would be on the wrong disk. Never rejects: the shipper reports why the directory cannot be written.
+ * Creates the archive's directory only when this host first uses it. If it is missing later, its volume is probably not
+ * mounted, and a new directory would be on the wrong disk. Never rejects: the shipper reports why the directory cannot
+ * be written.
  */
 async function createOnce({ location, data }: ArchiveConfig): Promise<void> {
   if (isUrl(location) || (await usedDirectory(data)) === location) return;
@@ -34,7 +35,7 @@ async function createOnce({ location, data }: ArchiveConfig): Promise<void> {
 }
 
 export interface RunningArchiver extends Pick<Archiver, "shipper" | "status"> {
-  /** Ships what is left. To be called before the log is closed. */
+  /** Ships the remaining entries. Call this before the log is closed. */
   close(): Promise<void>;
 }
 

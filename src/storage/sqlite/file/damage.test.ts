@@ -116,19 +116,19 @@ describe("a damaged SQLite store", () => {
     });
   }
 
-  it("is set aside and replaced by an empty one if the writer finds the damage", async () => {
+  it("is quarantined and replaced by an empty one if the writer finds the damage", async () => {
     await fill(scratch, 200);
     alter("DROP TABLE answers");
     await assertSetAside(/a table or column is missing/);
   });
 
-  it("is set aside and replaced by an empty one if a reader finds the damage", async () => {
+  it("is quarantined and replaced by an empty one if a reader finds the damage", async () => {
     await fill(scratch, 200);
     alter("DELETE FROM items WHERE id = 2");
     await assertSetAside(/its rows cannot be read/);
   });
 
-  it("is set aside once; the next one gets the next free name", async () => {
+  it("is quarantined once, and a second damaged file gets the next free name", async () => {
     for (const n of [1, 2]) {
       writeFileSync(scratch.file, "not a database");
       const { store, setAside } = await scratch.openAnyhow();
@@ -146,7 +146,7 @@ describe("a damaged SQLite store", () => {
     assert.equal(readFileSync(scratch.file, "utf8"), "not a database");
   });
 
-  it("is set aside if only its write-ahead log is left", async () => {
+  it("is quarantined if only its write-ahead log is left", async () => {
     await fill(scratch, 5);
     rmSync(scratch.file);
     writeFileSync(`${scratch.file}-wal`, "frames");
@@ -155,7 +155,7 @@ describe("a damaged SQLite store", () => {
     assert.equal(readFileSync(`${scratch.file}.set-aside-1-wal`, "utf8"), "frames");
   });
 
-  it("stops the replica when a read finds the damage, and is set aside at the next start", async () => {
+  it("stops the replica when a read finds the damage, and is quarantined at the next start", async () => {
     await fill(scratch, 400);
     overwrite("orders");
     const store = await scratch.open();
@@ -203,7 +203,7 @@ describe("a damaged SQLite store", () => {
     }
   });
 
-  it("lists its keys for the filter, unless one has another length", async () => {
+  it("fails to list its idempotency keys if one has the wrong length", async () => {
     await fill(scratch, 200);
     const database = openForReading(scratch.file);
     try {
@@ -258,7 +258,7 @@ describe("a damaged SQLite store", () => {
     assert.deepEqual((await store.digest()).problems, []);
   });
 
-  it("can be set aside by request, but not while a store is open", async () => {
+  it("can be quarantined on request, but not while a store is open", async () => {
     assert.equal(setStoreAside(scratch.dir), undefined);
     await fill(scratch, 5);
     const store = await scratch.open();

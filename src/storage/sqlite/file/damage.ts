@@ -1,13 +1,13 @@
 /**
- * Handles damaged database files. If the log or another replica has all of the data, the file is *set aside* under
- * another name for inspection, and a new, empty file takes its place. The log or a copy refills it. Otherwise the file
- * stays until `restore --keep-log` replaces it. A damaged file is never repaired and never deleted.
+ * Handles damaged database files. If the log or another replica has all of the data, the file is *quarantined* (set
+ * aside) under another name for inspection, and a new, empty file takes its place. The log or a copy refills it.
+ * Otherwise the file stays until `restore --keep-log` replaces it. A damaged file is never repaired and never deleted.
  *
- * If damage is found while the store is in use, the file cannot be set aside at once, because threads have it open.
- * Instead the process leaves a *mark* beside the file and stops. The next process sets the file aside before it
- * opens anything. The mark also allows an interrupted set-aside to be completed.
+ * If damage is found while the store is in use, the file cannot be quarantined at once, because threads have it open.
+ * Instead the process leaves a *mark* beside the file and stops. The next process quarantines the file before it opens
+ * anything. The mark also allows an interrupted quarantine to be completed.
  *
- * A *note* says that a file was set aside and its replacement is being refilled. It is written before anything is
+ * A *note* says that a file was quarantined and its replacement is being refilled. It is written before anything is
  * renamed, and removed when the refill is complete. So every process started in between knows about it, even after a
  * crash. If it cannot be read, its existence is reported.
  */
@@ -39,7 +39,7 @@ const noteFile = (dir: string): string => `${storeFile(dir)}.refilling`;
 /** Suffixes of the database, its write-ahead log, and SQLite's index of that log. */
 const suffixes = ["", "-wal", "-shm"] as const;
 
-/** Why the store must be set aside before it is opened, if an earlier process found damage; `undefined` otherwise. */
+/** Why the store must be quarantined before it is opened, if an earlier process found damage; `undefined` otherwise. */
 export function damageFoundEarlier(dir: string): string | undefined {
   const marked = readMark(dir);
   if (marked !== undefined) return marked || "it was found damaged";
@@ -57,7 +57,7 @@ function readMark(dir: string): string | undefined {
 
 const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
 
-/** Leave a durable mark, so that the next start sets the file aside. */
+/** Leave a durable mark, so that the next start quarantines the file. */
 export function markDamaged(dir: string, { message }: StoreDamage): void {
   // Without the mark, the damage will be found again when the file is next read.
   changeIfPossible(dir, () => writeFileSync(markFile(dir), message, { flush: true }));
@@ -69,11 +69,11 @@ function changeIfPossible(dir: string, change: () => void): void {
     change();
     syncDirectory(dir);
   } catch {
-    // See above.
+    // Ignore the error: only diagnostic information is lost.
   }
 }
 
-/** The file that was set aside by this process or an earlier one, if the store is still being refilled. */
+/** The file that was quarantined by this process or an earlier one, if the store is still being refilled. */
 export function readRefillNote(dir: string): SetAside | undefined {
   const note = noteFile(dir);
   if (!existsSync(note)) return undefined;
@@ -97,8 +97,8 @@ export function endRefilling(dir: string): void {
 }
 
 /**
- * Set the store in `dir` aside, even if it is not damaged. The next start creates an empty one. Returns `undefined`
- * if there is no store. Throws `OperatingFailure("wrong-data")` if the directory is in use.
+ * Quarantine the store in `dir`, even if it is not damaged. The next start creates an empty one. Returns `undefined` if
+ * there is no store. Throws `OperatingFailure("wrong-data")` if the directory is in use.
  */
 export function setStoreAside(dir: string): SetAside | undefined {
   const lock = lockDirectory(dir);
@@ -110,10 +110,10 @@ export function setStoreAside(dir: string): SetAside | undefined {
 }
 
 /**
- * Set the store aside; the caller must hold the directory's lock. The order of the steps matters if the process is
- * killed between them. The mark and the note come first, because the next process needs them. The database is
- * renamed before its write-ahead log: a log without a database is recognised as incomplete, but a database without
- * its log would look valid. The mark is removed last.
+ * Quarantine the store by renaming its files; the caller must hold the directory's lock. The order of the steps matters
+ * if the process is killed between them. The mark and the note come first, because the next process needs them. The
+ * database is renamed before its write-ahead log: a log without a database is recognised as incomplete, but a database
+ * without its log would look valid. The mark is removed last.
  */
 export function renameAside(dir: string, damage: StoreDamage): SetAside | undefined {
   const file = storeFile(dir);
@@ -136,7 +136,7 @@ export function renameAside(dir: string, damage: StoreDamage): SetAside | undefi
   return begun !== undefined || existing.length > 0 ? setAside : undefined;
 }
 
-/** The new name of an earlier set-aside for the same reason that was interrupted, if the remaining files belong to it. */
+/** The target name of an earlier, interrupted quarantine for the same reason, if the remaining files belong to it. */
 function interruptedSetAside(
   dir: string,
   { message }: StoreDamage,

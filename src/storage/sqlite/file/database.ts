@@ -57,14 +57,16 @@ export function openForWriting(options: DatabaseOptions): Database.Database {
     database.pragma(`wal_autocheckpoint = ${checkpointPages}`);
     // Truncate a write-ahead log that grew while it could not be checkpointed.
     database.pragma(`journal_size_limit = ${2 * checkpointPages * pageBytes}`);
-    // Texts do not stay in unused parts of the file, so that customers can be erased (erase.ts).
+    // Overwrite deleted content, so that an erased customer's data does not stay in unused parts of the file
+    // (erase.ts).
     database.pragma("secure_delete = ON");
     limitMemory(database, cacheKiB.writer);
     if (empty) createTables(database, options.identity);
     else {
       checkIdentity(database, options);
       database.exec(laterTables);
-      // A program without these indexes may have run at any time while the market had older rules.
+      // While the market has older rules, an older program that does not maintain these indexes may have written the
+      // file.
       if ((readState(database)?.rules?.version ?? 1) < indexedSinceRules) {
         indexEarlierSpellings(database);
         indexEarlierSteps(database);
@@ -96,7 +98,7 @@ export function setUp<T>(database: Database.Database, use: (database: Database.D
 }
 
 /**
- * Open the file from another process than its replica's. An older program may have written it, so tables that it lacks
+ * Open the file from a process other than its replica. An older program may have written it, so tables that it lacks
  * are shown as empty. With `identity`, this checks the file and throws as `openForWriting` does.
  */
 export function openFromOutside(file: string, identity?: Identity): Database.Database {

@@ -16,7 +16,8 @@ export async function copyStore(from: string, to: string): Promise<void> {
     await database.backup(target, { progress: () => allPages }).finally(() => database.close());
   } catch (error) {
     if (!(error instanceof Database.SqliteError)) throw error;
-    // The first connection to a file needs space for SQLite's shared memory. Nothing writes the file in that case.
+    // On a full disk SQLite may be unable to create its shared memory. Then no process has the database open, so its
+    // files can be copied directly.
     for (const suffix of ["", "-wal"])
       if (existsSync(source + suffix)) await copyFile(source + suffix, target + suffix);
   }

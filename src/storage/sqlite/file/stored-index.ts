@@ -1,4 +1,4 @@
-/** How far a replica's database has got, for another process. */
+/** Lets another process read the last log index that a replica's database includes. */
 import { statSync } from "node:fs";
 import { readCopyMark, readState } from "../tables/tables.ts";
 import { storeFile } from "./damage.ts";

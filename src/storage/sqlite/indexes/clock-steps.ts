@@ -1,7 +1,7 @@
 /**
- * Finds the orders of a period. Times ascend with the numbers, so a binary search finds them, except where a leader's
- * clock was set back. The table `clock_steps` lists the first order after each such step, and the stretches between
- * them are searched one by one. A surplus row only splits a stretch.
+ * Finds the orders of a period. Order times ascend with order numbers, so a binary search finds them, except where a
+ * leader's clock was set back. The table `clock_steps` lists the first order after each such step, and the stretches
+ * between them are searched one by one. A surplus row only splits a stretch.
  */
 
 import type Database from "better-sqlite3";
@@ -10,12 +10,12 @@ import type { OrderRow } from "../../../market/tables/rows.ts";
 import type { OrderFilter } from "../../store/port.ts";
 import type { RowWriter } from "../tables/bulk-insert.ts";
 
-/** Smaller steps back are not listed. */
+/** A backward step of the clock is recorded only if it is at least this large. */
 const stepMsMin = 10_000;
-/** A search looks this far beyond the ends of a period, for orders after several smaller steps. */
+/** A search looks this far beyond the ends of a period, to allow for several unrecorded small steps of the clock. */
 const marginMs = 120_000;
 
-/** Call `end` at the end of each transaction. */
+/** Records backward steps of the clock as orders are written. Call `end` at the end of each transaction. */
 export function stepWriter(database: Database.Database): RowWriter<OrderRow> {
   const timeBefore = database
     .prepare("SELECT at FROM orders WHERE number < +? ORDER BY number DESC LIMIT 1")
@@ -34,7 +34,7 @@ export function stepWriter(database: Database.Database): RowWriter<OrderRow> {
   };
 }
 
-/** Lists the steps among orders that a program without this table has written. Reads all orders. */
+/** Records the clock's backward steps among orders that a program without this table has written. Reads all orders. */
 export function indexEarlierSteps(database: Database.Database): void {
   database.exec(
     `INSERT OR IGNORE INTO clock_steps SELECT later.number FROM orders
@@ -42,13 +42,16 @@ export function indexEarlierSteps(database: Database.Database): void {
   );
 }
 
-/** Order numbers, both exclusive. */
+/** A range of order numbers. Both bounds are exclusive. */
 interface NumberRange {
   readonly after: number;
   readonly before: number;
 }
 
-/** Returns a function that yields, newest first, a range for each stretch. Together they have all orders of the period. */
+/**
+ * Returns a function that yields ranges of order numbers, newest first, one for each stretch between steps of the
+ * clock. Together they cover all orders of the period.
+ */
 export function periodRanges(database: Database.Database): (filter: OrderFilter) => Iterable<NumberRange> {
   // A skipped number has the time of the order before it, because the one after it may begin another stretch.
   const timeOf = database

@@ -1,6 +1,7 @@
 /**
  * Finds a customer's orders in every spelling. The index of orders has each customer as sent, which for most orders is
- * the customer's key (market/values/customer-key.ts). The table `customer_spellings` lists the others under the hash of the key.
+ * the normalised customer key (market/values/customer-key.ts). The table `customer_spellings` lists the remaining
+ * orders under the hash of the key.
  */
 import type Database from "better-sqlite3";
 import { customerKey } from "../../../market/values/customer-key.ts";
@@ -8,7 +9,7 @@ import { hashOfText } from "./order-runs.ts";
 
 const insert = "INSERT OR IGNORE INTO customer_spellings";
 
-/** `null`: the customer is spelled like their key. */
+/** The hash of the customer's normalised key, or `null` if the customer is already spelled like that key. */
 function hashIfMisspelled(customer: string): number | null {
   const key = customerKey(customer);
   return key === customer ? null : hashOfText("customer", key);

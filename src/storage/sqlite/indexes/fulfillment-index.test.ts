@@ -52,7 +52,7 @@ function append(store: Store, from: number, to: number): Store {
   return store;
 }
 
-/** The memory store looks at every order. */
+/** Compares the store's results with those of the memory store, which examines every order. */
 async function assertLikeModel(store: Store, entryCount: number): Promise<void> {
   const model = append(openMemoryStore(), 0, entryCount);
   for (const fulfillment of [["unfulfilled"], ["fulfilled"], ["unfulfilled", "partial"]] as const) {
@@ -67,13 +67,13 @@ async function assertLikeModel(store: Store, entryCount: number): Promise<void> 
   assert.deepEqual(await store.revenue(bounds), await model.revenue(bounds));
 }
 
-test("lists by fulfilment and reports follow every change, also one that is not written yet", async () => {
+test("fulfilment lists and reports reflect every change, including changes that are still buffered", async () => {
   const store = await scratch.open();
   await assertLikeModel(append(store, 0, 300), 300);
   await assertLikeModel(append(store, 300, 600), 600);
 });
 
-test("they are right after a copy that began with a newer state than it ends with", async () => {
+test("fulfilment lists and reports are correct after a state copy that switched to an older source", async () => {
   const store = await scratch.open();
   const snapshotAt = (count: number) => append(openMemoryStore(), 0, count).openSnapshot();
   const [newer, copy] = [await snapshotAt(600), await store.beginCopy()];
@@ -111,7 +111,7 @@ test("a list by fulfilment searches its indexes instead of the orders", (t) => {
   ]);
 });
 
-test("the file finds an order by the reference of its hold", async () => {
+test("the SQLite store finds an order by the reference of its hold", async () => {
   const first = entries.findIndex(({ orders }) => orders.length > 0);
   const store = append(await scratch.open(), 0, first);
   const rows = present(entries[first], "an entry");

@@ -38,7 +38,7 @@ export function fulfillmentWriter(database: Database.Database): FulfillmentWrite
     if (row === undefined) return;
     const state = withChanges(stateFromColumns(row));
     const steps = [...(state.returns ?? []), ...(state.events ?? [])];
-    // Only a damaged copy names an unknown line. Its hash refuses it later.
+    // An unknown line can only come from a damaged state copy, which the hash check rejects later.
     if (
       steps.some((step) => "lines" in step && step.lines.some(({ line }) => line >= state.order.lines.length))
     )
@@ -51,7 +51,7 @@ export function fulfillmentWriter(database: Database.Database): FulfillmentWrite
     add({ number, details }) {
       if (details?.shipping === undefined) return;
       put.run(number, "unfulfilled", null);
-      // A copy may bring an order after its changes.
+      // During a state copy, an order may arrive after its changes.
       if (hasChanges.get({ number }) !== undefined) touched.add(number);
     },
     touch(number) {
@@ -66,7 +66,7 @@ export function fulfillmentWriter(database: Database.Database): FulfillmentWrite
 
 const changedAfter = "SELECT number FROM order_fulfillment WHERE changed > +?";
 
-/** Call it after the rows beyond these bounds were removed. */
+/** Updates the index after the rows beyond these bounds were removed. */
 export function trimFulfillments(database: Database.Database, { nextOrder, position }: StateBounds): void {
   database.prepare("DELETE FROM order_fulfillment WHERE number >= +?").run(nextOrder);
   const writer = fulfillmentWriter(database);

@@ -7,7 +7,7 @@ import { intersectDescending, type NumbersBelow } from "./intersect-descending.t
 function listOf(numbers: readonly number[], looked = { count: 0 }): NumbersBelow {
   const sorted = [...new Set(numbers)].sort((a, b) => b - a);
   return function* (before): Generator<number, void> {
-    // A look-up, as in an index.
+    // Seek to the start without counting reads, as an index would.
     const start = sorted.findIndex((number) => number < before);
     for (const number of start === -1 ? [] : sorted.slice(start)) {
       looked.count++;

@@ -12,7 +12,7 @@ import type { RowWriter } from "../tables/bulk-insert.ts";
 /** One to three rows serve a page of the API, and a row takes about one page of the file. */
 const runLength = 400;
 
-/** The numbers of the orders must ascend. */
+/** Writes rows of `item_orders`. Orders must be added in ascending order of their numbers. */
 export function itemOrdersWriter(database: Database.Database): RowWriter<OrderRow> {
   const insert = database.prepare("INSERT INTO item_orders VALUES (?, ?, ?)");
   const runs = new Map<ItemId, OrderNumber[]>();

@@ -1,6 +1,6 @@
 /**
- * Tells that an idempotency key is new without asking the file. Almost every key is new, and a question to the reader's
- * thread costs more than deciding the order.
+ * Detects that an idempotency key is new without reading the database. Almost every key is new, and a query to the
+ * reader's thread costs more than deciding the order.
  *
  * This is a Bloom filter with all bits of a key in one block of 64 (Putze et al., 2007). Keys are hashes already, so
  * their words choose the block and the bits. When the filter is full, one of four times the size is added (Almeida et
@@ -9,10 +9,13 @@
  */
 import type { Hash128 } from "../../../lib/hash128.ts";
 
-/** Sizes in words of 32 bits, each for as many keys. Powers of two. */
+/**
+ * The sizes of the first and the largest filter, in 32-bit words. They are powers of two, and a filter holds one key
+ * per word.
+ */
 const words = { first: 2 ** 18, most: 2 ** 24 } as const;
 
-/** Three of 32 bits. A shift uses only the lowest five bits of its count. */
+/** Selects three of a word's 32 bits. A shift uses only the lowest five bits of its count. */
 const bitsOf = (word: number): number => (1 << word) | (1 << (word >>> 5)) | (1 << (word >>> 10));
 
 export class KeyFilter {

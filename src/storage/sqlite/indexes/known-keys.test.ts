@@ -10,7 +10,7 @@ import { KnownKeys } from "./known-keys.ts";
 const bytes = Uint8Array.from({ length: 16 }, (_, i) => i);
 const key = (n: number) => hash128(bytes, n);
 
-test("a filter that has grown misses no key, and mistakes few new ones", () => {
+test("a Bloom filter that has grown has no false negatives and few false positives", () => {
   const filter = new KeyFilter();
   const count = 300_000;
   for (let n = 0; n < count; n++) filter.add(key(n));
@@ -23,7 +23,7 @@ test("a filter that has grown misses no key, and mistakes few new ones", () => {
   assert.ok(mistaken < count / 500, `${mistaken}`);
 });
 
-test("any key may be known until the whole file is read, also after a failed read", async () => {
+test("every key counts as possibly known until all stored keys are loaded, even after a failed read", async () => {
   const asked: number[] = [];
   const keys = new KnownKeys(async (after) => {
     if (asked.push(after) === 2) throw new OperatingFailure("unavailable", "overloaded");

@@ -1,7 +1,7 @@
 /**
- * Which idempotency keys a store may have. The store adds each key that is appended. Those of the file are read in the
- * background, from `load` or the first question on. Until that is done, any key may be known. Expired keys are read too,
- * because the store returns their answers.
+ * Tracks which idempotency keys a store may have. The store adds each key that is appended. The keys in the file are
+ * read in the background, starting at `load` or at the first lookup. Until that is done, any key may be known. Expired
+ * keys are read too, because the store returns their answers.
  */
 import { OperatingFailure } from "../../../lib/failure.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
@@ -51,7 +51,7 @@ export class KnownKeys {
       }
       this.#file = "read";
     } catch (error) {
-      // The reader is overloaded or closed. The next question continues.
+      // The reader is overloaded or closed. The next lookup resumes the loading.
       if (!(error instanceof OperatingFailure)) throw error;
       this.#file = "unread";
     }

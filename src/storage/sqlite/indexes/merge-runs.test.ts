@@ -29,7 +29,7 @@ const order = (number: number): OrderRow => ({
   at: 0,
 });
 
-/** A merge takes several groups. */
+/** With these limits, one merge is spread over several groups of orders. */
 const slow = { fanIn: 3, movedPerEntry: 4, movedMin: 10 };
 
 class Runs {
@@ -79,7 +79,7 @@ class Runs {
   }
 }
 
-describe("merged runs", () => {
+describe("merged runs of the order index", () => {
   it("contain every order once at any time, and remain few", () => {
     const runs = new Runs();
     let underWay = 0;

@@ -75,7 +75,7 @@ describe("the order finder", () => {
   });
 
   longTest(
-    "finds them in a file of the first format, also while the file is being upgraded to the newest",
+    "finds orders in a file of the first format, also while the file is being upgraded to the newest",
     async () => {
       const [store, model] = [await scratch.open(), openMemoryStore()];
       const entries = sampleRows();
@@ -98,7 +98,7 @@ describe("the order finder", () => {
     },
   );
 
-  longTest("finds them in a file of the format before the newest", async () => {
+  longTest("finds orders in a file of the format before the newest", async () => {
     const model = openMemoryStore();
     const entries = sampleRows();
     let store = await scratch.open();

@@ -9,7 +9,7 @@ import { spellingWriter } from "./customer-spellings.ts";
 import { itemOrdersWriter } from "./item-orders.ts";
 import { runWriter } from "./run-writer.ts";
 
-/** Numbers must ascend. */
+/** Indexes orders, which must be added in ascending order of their numbers. */
 export interface OrderIndexWriter extends RowWriter<OrderRow> {
   /** Upgrade the file to the newest format. Call it in a transaction, between two groups. */
   upgradeFile(): void;

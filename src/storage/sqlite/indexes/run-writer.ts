@@ -12,7 +12,10 @@ import { blockWriter, forEachHash } from "./order-runs.ts";
  */
 const placesMax = 2 ** 21;
 
-/** Numbers must ascend. `end` also does the group's share of the merging. `limits` are for tests. */
+/**
+ * Writes each group of orders as a run. Order numbers must ascend. `end` also does the group's share of the merging.
+ * `limits` are for tests.
+ */
 export function runWriter(database: Database.Database, limits?: MergeLimits): RowWriter<OrderRow> {
   const insert = database.prepare("INSERT INTO order_runs (level, live, first, next) VALUES (0, 1, ?, ?)");
   const blocks = blockWriter(database);
@@ -32,7 +35,7 @@ export function runWriter(database: Database.Database, limits?: MergeLimits): Ro
   const write = (): void => {
     if (length === 0) return;
     const run = Number(insert.run(first, first + place + 1).lastInsertRowid);
-    // Positive doubles have the order of their bits, and V8 sorts integers much faster.
+    // Positive doubles sort in the same order as their bit patterns, and V8 sorts integers much faster.
     new BigUint64Array(entries.buffer, 0, length).sort();
     let last = -1;
     for (let i = 0; i < length; i++) {

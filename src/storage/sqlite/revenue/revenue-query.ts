@@ -1,4 +1,4 @@
-/** Reads a revenue report from the file: the stored sums, and the rows beyond their mark. */
+/** Reads a revenue report from the file: the stored sums, and the newer rows that are not summed yet. */
 import type Database from "better-sqlite3";
 import { present } from "../../../lib/assert.ts";
 import { position } from "../../../lib/units.ts";
@@ -10,7 +10,10 @@ import {
 import { storedRevenue } from "./revenue-tables.ts";
 import { revenueWork, unsummedFrom, unsummedReader } from "./unsummed-revenue.ts";
 
-/** The function returns `undefined` while the sums are too far behind the state. */
+/**
+ * Returns a function that reads a report. That function returns `undefined` while the stored sums lag too far behind
+ * the state.
+ */
 export function revenueQuery(
   database: Database.Database,
 ): (bounds: PeriodBounds) => RevenueReport | undefined {

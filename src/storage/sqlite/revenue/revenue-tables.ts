@@ -19,7 +19,10 @@ import { ItemSums } from "../../../market/revenue/item-sums.ts";
 import { addTotals, type RevenueSums, type RevenueTotals } from "../../../market/revenue/revenue-sums.ts";
 import { noTax, plusTax, type TaxEntry } from "../../../market/revenue/tax-totals.ts";
 
-/** The number of the first order that is not summed, and the positions of the last return, cancellation and refund that are. */
+/**
+ * How far the sums reach: the number of the first unsummed order, and the positions of the last summed return,
+ * cancellation and refund.
+ */
 export interface RevenueMark {
   readonly nextOrder: number;
   readonly returns: number;
@@ -28,8 +31,8 @@ export interface RevenueMark {
 }
 
 /**
- * A span of level 0 is a quarter, and one of the next level has this many spans: 4 hours, 64 hours, about 43 days. Both
- * numbers are part of the file's format.
+ * A span of level 0 is a quarter of an hour. Each higher level combines this many spans: 4 hours, 64 hours, about 43
+ * days. The fan-out and the number of levels are part of the file format.
  */
 const fanOut = 16;
 const topLevel = 3;
@@ -53,7 +56,7 @@ function totalsFromColumns(row: TotalsColumns): RevenueTotals {
   };
 }
 
-/** A tax without a label has an empty one. */
+/** A row of tax totals. A tax without a label is stored with an empty string. */
 type TaxColumns = readonly [quarter: number, label: string, included: number, SumColumn, SumColumn];
 
 const taxFromColumns = ([quarter, label, included, collected, refunded]: TaxColumns): TaxEntry => [
@@ -62,14 +65,14 @@ const taxFromColumns = ([quarter, label, included, collected, refunded]: TaxColu
   { collectedMinor: fromColumn(collected), refundedMinor: fromColumn(refunded) },
 ];
 
-/** Ranges of quarters include `first` and exclude `end`. */
+/** Reads the stored sums. Ranges are in quarters of an hour; they include `first` and exclude `end`. */
 export interface StoredRevenue {
-  /** Undefined if there are no valid sums. */
+  /** How far the stored sums reach; `undefined` if there are no valid sums. */
   mark(): RevenueMark | undefined;
   cash(first: number, end: number): Iterable<readonly [quarter: number, cash: CashTotals]>;
   totals(first: number, end: number): Iterable<readonly [quarter: number, totals: RevenueTotals]>;
   taxes(first: number, end: number): Iterable<TaxEntry>;
-  /** Pieces, as in market/revenue/item-sums.ts. */
+  /** The partial sums by item for this range, encoded as in market/revenue/item-sums.ts. */
   items(first: number, end: number): Iterable<Uint8Array>;
 }
 

@@ -1,7 +1,7 @@
 /**
  * Keeps the stored revenue sums close behind the state. New orders are summed in memory while they are written, and the
- * sums are stored only now and then. Whatever a crash loses, an older program writes or a copy brings lies beyond the
- * mark, and is read from the file in steps.
+ * sums are stored only now and then. Rows that the stored sums miss, after a crash, a run of an older version or a
+ * state copy, are read from the file in steps.
  */
 import Database from "better-sqlite3";
 import type { OrderRow } from "../../../market/tables/rows.ts";
@@ -9,11 +9,11 @@ import { readFailure } from "../file/file-failure.ts";
 import { revenueAdder, storedRevenue } from "./revenue-tables.ts";
 import { addNextOrder, revenueWork, unsummedFrom, unsummedReader } from "./unsummed-revenue.ts";
 
-/** It must be replaced after a transaction has failed. */
+/** Maintains the revenue sums. Create a new writer after a transaction has failed. */
 export interface RevenueWriter {
-  /** An order that the current transaction writes. */
+  /** Adds an order that the current transaction writes. */
   add(order: OrderRow): void;
-  /** Sums a bounded part of what the file's state has beyond the sums. Call it in a transaction. */
+  /** Sums a bounded number of the rows that are not summed yet. Call it in a transaction. */
   step(): void;
   /** Whether the last step has left rows for further steps. */
   readonly isBehind: boolean;
@@ -38,7 +38,7 @@ export function revenueWriter(
         store(unsummed.sums, unsummed.mark);
         unsummed = unsummedFrom(unsummed.mark);
       } catch (error) {
-        // SQLite's own errors may mean that the disk is full.
+        // Pass SQLite's own errors on unchanged, because they may mean that the disk is full.
         throw error instanceof Database.SqliteError ? error : readFailure(database.name, error, false);
       }
     },

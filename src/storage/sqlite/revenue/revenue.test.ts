@@ -104,7 +104,7 @@ function randomEntries(
   return all;
 }
 
-/** Looks at every order, and shares no arithmetic with the product. */
+/** Computes the expected report from every order, without sharing any arithmetic with the production code. */
 function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): RevenueReport {
   const cancelled = new Map(
     entries.flatMap((rows) => rows.cancellations.map(({ order, at }) => [order, at] as const)),
@@ -167,7 +167,7 @@ function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): Reve
 
 const withoutSums: RevenueWriter = { add() {}, step() {}, isBehind: false };
 
-test("a report equals the naive sum, whatever the clock, restarts, older programs and copies do", () => {
+test("a revenue report equals the naive sum despite clock jumps, restarts, older versions and state copies", () => {
   const check = (seed: number, quartersPerJump: number, stored: number): void => {
     const random = seededRandom(seed + 1);
     const entries = randomEntries(seed, { entries: 70, quartersPerJump, linesMax: 3 });
@@ -196,7 +196,7 @@ test("a report equals the naive sum, whatever the clock, restarts, older program
       program.write(group.seal());
       if (random() < 0.5) program.revenue.step();
       if (random() < 0.05) {
-        // Version 0.3 moves only the other mark.
+        // Simulate version 0.3, which advances only `sales_mark`.
         if (random() < 0.5)
           database.exec("UPDATE cash_mark SET next_order = next_order - 1; DELETE FROM cash_totals");
         program = restart();
@@ -214,7 +214,7 @@ test("a report equals the naive sum, whatever the clock, restarts, older program
     const last = revenueWriter(database, { stored: 0, step: 50 });
     do last.step();
     while (last.isBehind);
-    // Everything is summed now, so the reports need no order.
+    // Everything is summed now, so reports must work without reading any order.
     database.exec("UPDATE orders SET lines = 'unread'");
     for (let i = 0; i < 5; i++) checkThrough(own);
     database.close();

@@ -24,13 +24,13 @@ import type { RevenueMark } from "./revenue-tables.ts";
 
 /** Work is counted in parts of orders, which take a few microseconds each. */
 export const revenueWork = {
-  /** The writer stores its sums once they have this much. Each report reads the rest from the orders. */
+  /** The writer stores its sums once they cover this much work. Each report reads the rest from the orders. */
   stored: 8_192,
   /** The writer reads this much in one transaction. */
   step: 16_384,
   /** A report is refused if more than this is not summed yet. */
   report: 32_768,
-  /** Added for each refund, whose order must be looked up with all its changes. */
+  /** The extra work for each refund, whose order must be looked up with all its changes. */
   lookUp: 3,
 } as const;
 
@@ -49,7 +49,7 @@ export const unsummedFrom = (
   work: 0,
 });
 
-/** The order must be the one that follows the mark. */
+/** Adds an order to the sums. It must be the first order that is not summed yet. */
 export function addNextOrder(unsummed: UnsummedRevenue, number: number, order: SummedOrder): void {
   unsummed.sums.addOrder(order);
   unsummed.mark.nextOrder = number + 1;
@@ -77,7 +77,7 @@ function orderFromColumns([side, at, lines, , totalMinor, details]: OrderColumns
 
 interface RefundedOrder {
   readonly state: OrderState;
-  /** Keyed by position. */
+  /** The refunds, keyed by position. */
   readonly refunds: ReadonlyMap<number, SummedRefund>;
 }
 
@@ -119,7 +119,7 @@ export function unsummedReader(
       const found = stateFromColumns(present(oneOrder.get(number) as OrderStateColumns, `order ${number}`));
       const current = { order: found.order, ...changesAsOf(withChanges(found), toPosition(position)) };
       const refunds = new Map(summedRefunds(current).map((refund) => [refund.position, refund]));
-      // Half a step is left, so that an order with very many refunds is not read again for each of them.
+      // Count at most half a step, so that an order with very many refunds is not read again for each of them.
       unsummed.work += Math.min(refunds.size - 1, workMax / 2);
       return { state: current, refunds };
     };

@@ -7,7 +7,7 @@ import { eventsIn } from "../../../market/changes/event-changes.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import { customerHash, eventText, orderText } from "./search-tables.ts";
 
-/** Both take the row as it is after the erasure. Rows beyond the index are ignored. */
+/** Both methods take the row as it is after the erasure. Rows that are not indexed yet are ignored. */
 export interface SearchEraser {
   order(erased: OrderRow): void;
   journalRow(erased: JournalRow): void;

@@ -8,14 +8,14 @@ import { type JournalColumns, journalFromColumns } from "../tables/columns.ts";
 import { rowsFrom, type StateBounds } from "../tables/tables.ts";
 import { customerHash, extentReader, oneLine } from "./search-tables.ts";
 
-/** The blocks that are read at a time. */
+/** How many blocks are read at a time. */
 const blocksPerRead = 8;
 
 interface Block {
   readonly first: number;
   readonly next: number;
   readonly items: string;
-  /** Null if the searched text is not among them. */
+  /** The block's texts, or null if they do not contain the search text. */
   readonly texts: string | null;
 }
 
@@ -86,7 +86,7 @@ export function searchFinder(database: Database.Database): SearchFinder {
       const blocks = selectBlocks.all({ pattern, below });
       const [next, first] = [blocks[0]?.next, blocks.at(-1)?.first];
       if (next === undefined || first === undefined) return;
-      // Every read proposes its oldest order, so that the caller can end a page there if nothing matches.
+      // Every read yields its oldest order as a candidate, so that the caller can end a page there if nothing matches.
       const found = new Set(scans.flatMap((scan) => scan(blocks, first, next))).add(first);
       yield* [...found]
         .filter((number) => number > after && number < before)
@@ -98,7 +98,7 @@ export function searchFinder(database: Database.Database): SearchFinder {
   return {
     ofUsedItem: (id, after, before) => find([scanItems(new Set([id]))], after, before),
     ofSearch({ text, items }, after, before) {
-      // An event beyond the index may belong to any order.
+      // An event that is not indexed yet may belong to any order.
       if (journalAfter.get(extent().position) !== undefined) return allOrders(undefined, after, before);
       const scanEvents: Scan = (_, first, next) => selectEvents.all(first, next, text) as number[];
       return find(

@@ -101,7 +101,7 @@ const filters: readonly Omit<OrderFilter, "limit">[] = [
   { uses: 1 },
 ];
 
-/** The memory store examines every row. */
+/** Compares the store's results with those of the memory store, which examines every row. */
 async function assertLikeModel(
   store: Pick<Store, "orders" | "changes">,
   count: number,
@@ -145,7 +145,7 @@ function openDatabase(t: TestContext) {
   return { database, store, write };
 }
 
-test("searches find the same before, while and after earlier orders are indexed", async (t) => {
+test("searches return the same results before, during and after the indexing of earlier orders", async (t) => {
   const { database, store, write } = openDatabase(t);
   write(0, underOldRules).step();
   assert.deepEqual(extentReader(database)(), { nextOrder: 0, position: 0 });

@@ -47,7 +47,7 @@ export function orderItems({ lines }: OrderRow): string {
   return ids;
 }
 
-/** The event's row in `event_texts`. It has none if the result is empty. */
+/** The event's text for `event_texts`. If the text is empty, the event gets no row. */
 export function eventText(event: OrderEvent): string {
   const { tracking = "", metadata } = "texts" in event ? event.texts : {};
   return (tracking + metadataText(metadata)).toLowerCase();

@@ -1,7 +1,7 @@
 /**
- * Keeps the search index close behind the state. New rows are indexed while they are written, and the last block is kept
- * in memory until it is full. Whatever a restart loses, an older program has written or a copy brings is read from the file
- * in steps.
+ * Keeps the search index close behind the state. New rows are indexed while they are written, and the last block is
+ * kept in memory until it is full. Rows that the index misses, after a restart, a run of an older version or a state
+ * copy, are read from the file in steps.
  */
 import Database from "better-sqlite3";
 import { schema } from "../../../app/schema.ts";
@@ -17,22 +17,29 @@ import { customerHash, eventText, extentReader, orderItems, orderText } from "./
 
 /** A block ends at either limit. */
 const blockLimits = { orders: 256, characters: 64 * 1024 } as const;
-/** The changes or lines of orders that one step reads. They take some tens of milliseconds. */
+/** How many changes or order lines one step reads. That takes some tens of milliseconds. */
 const workPerStep = 2_000;
 
-/** Call it in a transaction. It must be replaced after a transaction has failed, and after a copy was installed. */
+/**
+ * Maintains the search index. Call its methods in a transaction. Create a new writer after a transaction has failed, or
+ * a state copy was installed.
+ */
 export interface SearchWriter {
   addOrder(order: OrderRow): void;
-  /** Call it after the orders of the same group, and before the erasures among these rows are carried out. */
+  /**
+   * Indexes rows of the journal. Call it after adding the orders of the same group, and before the erasures among these
+   * rows are carried out.
+   */
   addJournal(rows: readonly JournalRow[]): void;
-  /** Indexes a bounded part of what the file's state has beyond the index. */
+  /** Indexes a bounded number of the rows that are not indexed yet. */
   step(): void;
-  /** Whether further steps are needed. Until then, added rows are left to the steps. */
+  /** Whether the index needs further steps to catch up. While it does, newly added rows are indexed by those steps too. */
   readonly isBehind: boolean;
 }
 
 export function searchWriter(database: Database.Database): SearchWriter {
-  // Under earlier rules an older program may return, which would erase customers everywhere but in the index.
+  // Do not index under earlier rules: a downgrade is still possible, and the older program would not erase customers
+  // from the index.
   const stateToIndex = database.prepare<[], StateBounds>(
     `SELECT next_order AS nextOrder, position FROM state, rules WHERE version >= ${correctionsSince}`,
   );
@@ -66,7 +73,7 @@ export function searchWriter(database: Database.Database): SearchWriter {
     addJournal(rows) {
       if (isCurrent) indexJournal(rows);
       const [erasure] = erasuresIn(rows);
-      // An erasure reaches only the blocks in the file.
+      // Write the open block first, because an erasure changes only blocks that are in the file.
       if (erasure !== undefined) blocks.end();
     },
     step() {
@@ -74,7 +81,7 @@ export function searchWriter(database: Database.Database): SearchWriter {
       try {
         if (state !== undefined) isCurrent = catchUp(state);
       } catch (error) {
-        // SQLite's own errors may mean that the disk is full.
+        // Pass SQLite's own errors on unchanged, because they may mean that the disk is full.
         throw error instanceof Database.SqliteError ? error : readFailure(database.name, error, false);
       }
     },

@@ -28,7 +28,7 @@ export function bulkInsert(
     return database.prepare(`${keyword} INTO ${table} VALUES ${Array(rows).fill(`(${row})`).join(",")}`);
   };
   const one = insertOf(1, -1);
-  /** Keyed by the bits of the columns that are bound. */
+  /** The prepared statements, keyed by the bit mask of their bound columns. */
   const many = new Map<number, Database.Statement>();
   const width = columns.length;
   /** The values of the rows that are not written yet. */

@@ -43,7 +43,7 @@ export function checkedInteger(value: number): number {
   return value;
 }
 
-/** Follows `orders` or `order_states` in a query for `OrderColumns`. */
+/** The join to put after `orders` or `order_states` in a query that selects `OrderColumns`. */
 export const joinDetails = "LEFT JOIN order_details USING (number)";
 
 export interface OrderColumns {
@@ -98,7 +98,7 @@ export function cancellationFromColumns(row: CancellationColumns): CancellationR
   return { order: orderNumber(row.number), position: position(row.position), at: checkedInteger(row.at) };
 }
 
-/** The source of `ReturnColumns`. */
+/** The FROM clause of a query that selects `ReturnColumns`. */
 export const returnsWithDetails = "returns LEFT JOIN return_details USING (position)";
 
 export interface ReturnColumns {

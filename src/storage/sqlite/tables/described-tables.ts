@@ -1,4 +1,7 @@
-/** The SQL of the described tables (market/tables/table.ts): how they are created, written and read. */
+/**
+ * The SQL of the *described* tables, which features declare (market/tables/table.ts): how they are created, written and
+ * read.
+ */
 
 import type Database from "better-sqlite3";
 import { assert, present } from "../../../lib/assert.ts";
@@ -12,7 +15,7 @@ import { checkedInteger, hashFromBlob, hashToBlob } from "./columns.ts";
 
 interface Column {
   readonly name: string;
-  /** The field, below those of the records that contain it. */
+  /** The path to the field: the names of its enclosing records, then its own name. */
   readonly path: readonly string[];
   readonly format: Format;
   readonly isRequired: boolean;
@@ -52,7 +55,8 @@ function columnsOf(fields: AnyFields, parent: readonly string[]): Column[] {
   return Object.entries(fields).flatMap(([field, codec]) => {
     const [path, isRequired] = [[...parent, field], codec.isOptional !== true];
     const nested = columnsOf(codec.fields ?? {}, path);
-    // A record without a required column is JSON: columns that are all null could not show that it is present.
+    // A record without a required column is stored as JSON: columns that are all null could not show that it is
+    // present.
     if (nested.some((column) => column.isRequired))
       return nested.map((column) => ({ ...column, isRequired: isRequired && column.isRequired }));
     const name = path.join("_").replace(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`);
@@ -127,7 +131,7 @@ function columnValue({ path, format }: Column, row: unknown): SqlValue {
 }
 
 export interface TableWriter {
-  /** A row may occur only once. */
+  /** Inserts or replaces rows. Each row may occur only once in a call. */
   put(rows: Iterable<unknown>): void;
   remove(key: KeyPrefix): void;
   clear(): void;
@@ -198,7 +202,7 @@ interface RowsAfter {
   readonly limit: number;
 }
 
-/** All rows or a part of them, ascending by key. An invalid one throws some error. */
+/** Yields all rows or a range of them, in ascending order of key. Throws if a row is invalid. */
 export function* readTable<Row>(
   database: Database.Database,
   table: Table<Row>,

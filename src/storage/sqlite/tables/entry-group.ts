@@ -39,7 +39,7 @@ export interface NewState {
   readonly definition: MarketDefinition | undefined;
 }
 
-/** The sequences of a session from `first` to `last`, both included. */
+/** A range of one session's sequence numbers, from `first` to `last` inclusive. */
 interface SequenceRange {
   readonly session: SessionId;
   readonly first: number;
@@ -49,14 +49,14 @@ interface SequenceRange {
 /** The changes from the previous group's state to `state`. The writer's thread writes them in one transaction. */
 export interface SealedGroup {
   readonly state: NewState;
-  /** Encoded as `orderRow`, one after another. */
+  /** The new orders, encoded as `orderRow`, one after another. */
   readonly orders: Uint8Array;
   readonly cancellations: readonly CancellationRow[];
   readonly journal: readonly JournalRow[];
-  /** Encoded as the schema's `answer`. */
+  /** The new answers, encoded as the schema's `answer`. */
   readonly answers: Uint8Array;
   readonly tables: readonly TableChanges[];
-  /** Answers that an earlier group has written. */
+  /** The session answers to delete, which an earlier group has written. */
   readonly forgotten: readonly Readonly<SequenceRange>[];
 }
 
@@ -65,7 +65,7 @@ export class EntryGroup {
   state: NewState | undefined;
   /** The approximate number of rows to write. The parts of orders count too, because they take memory and time. */
   weight = 0;
-  /** Ascending. */
+  /** The numbers of the group's orders, in ascending order. */
   readonly orderNumbers: OrderNumber[] = [];
   readonly cancellations = new Map<OrderNumber, CancellationRow>();
   readonly returns = new Map<OrderNumber, ReturnRow[]>();

@@ -65,8 +65,9 @@ CREATE UNIQUE INDEX IF NOT EXISTS order_blocks_by_place ON order_blocks (run, ha
 `;
 
 /**
- * What came with rules version 4. `clock` has the time that decides sale dates. `returns` repeats what the journal has about
- * returned units, so that they are found by order, and `erasures` has the rows of the journal that erase customers.
+ * The tables that were added in rules version 4. `clock` has the time that decides sale dates. `returns` repeats what
+ * the journal has about returned units, so that they are found by order, and `erasures` has the rows of the journal
+ * that erase customers.
  */
 const sales = `
 CREATE TABLE IF NOT EXISTS clock (
@@ -91,7 +92,10 @@ CREATE TABLE IF NOT EXISTS erasures (
 ) STRICT;
 `;
 
-/** What only some orders and returns have. `order_events` finds the rows of the journal with an order's events. `refunds` repeats those without goods. */
+/**
+ * Tables for data that only some orders and returns have. `order_events` finds the rows of the journal with an order's
+ * events. `refunds` repeats the refunds without returned goods.
+ */
 const details = `
 CREATE TABLE IF NOT EXISTS order_details (
   number INTEGER PRIMARY KEY,
@@ -233,7 +237,7 @@ CREATE TABLE IF NOT EXISTS batches (
 ) STRICT;
 ${runs}${earlierOrders}${sales}${details}${journalKeys}${orderIndexes}${searchIndex}${revenueSums}${schema.tables.map(createSql).join("")}`;
 
-/** Missing during a copy into an empty file. */
+/** The index of answers by idempotency key. It is dropped while a state is copied into an empty file. */
 export const answersByKey = "CREATE INDEX IF NOT EXISTS answers_by_key ON answers (substr(key, 1, 4))";
 
 export const allTables = `

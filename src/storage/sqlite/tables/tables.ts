@@ -150,7 +150,7 @@ export interface StateBounds {
 const allRows: StateBounds = { nextOrder: Number.MAX_SAFE_INTEGER, position: Number.MAX_SAFE_INTEGER };
 
 const rangeRows = 250;
-/** A row of the journal may have a change of every item. */
+/** The journal is read in small ranges, because a single row may contain a change for every item. */
 const journalRangeRows = 8;
 
 /**
