@@ -1,4 +1,4 @@
-/** What order replicas are told about the market's archive, and what they report. Times are Unix milliseconds. */
+/** The archive configuration that order replicas receive, and the status that they report. Times are Unix milliseconds. */
 import { dayMs } from "../lib/iso-time.ts";
 
 export interface ArchiveConfig {
@@ -20,7 +20,7 @@ export const maintenanceEveryMs = (keepDays: number): number =>
 /** The target for how far the archive may lag behind the log. */
 export const lagMaxMs = 5_000;
 
-/** What listing and verifying the archive have shown. */
+/** The result of listing and verifying the archive. */
 export interface ArchiveSurvey {
   /** Whether the archive has a full copy, with neither a gap nor damage after it. */
   readonly isRestorable: boolean;
@@ -33,7 +33,7 @@ export interface ArchiveSurvey {
   readonly gaps: readonly { readonly fromMs: number; readonly toMs: number }[];
 }
 
-/** Gaps and damage. They outlast a repair, until the retention period has passed. */
+/** The archive's gaps and damage. They remain after a repair, until the retention period has passed. */
 export type ArchiveLosses = Pick<ArchiveSurvey, "gaps"> & { readonly damaged: readonly string[] };
 
 /** A problem that is reported to the operator even after the archive works again. */
@@ -42,9 +42,9 @@ export interface ArchiveWarning {
   readonly title: string;
   readonly meaning: string;
   readonly advice: string;
-  /** The archive's maintenance withdraws it when its cause is gone, and runs more often until then. */
+  /** If true, archive maintenance withdraws the warning once its cause is gone, and runs more often until then. */
   readonly isProvisional?: boolean;
-  /** Acknowledging it accepts that this market lacks the sales of another, up to a log index. */
+  /** By acknowledging the warning, the operator accepts that this market lacks another market's sales up to this log index. */
   readonly accepts?: { readonly id: string; readonly index: number };
 }
 
@@ -53,7 +53,7 @@ export interface ArchiveStatus extends Partial<ArchiveSurvey> {
   readonly location: string;
   /** The age of the oldest command that this replica has not yet seen in the archive. */
   readonly lagMs: number;
-  /** Why the archive is not written. */
+  /** Why writing to the archive fails. */
   readonly problem?: string;
   /** The warnings that no operator has acknowledged on this host. */
   readonly warnings?: readonly ArchiveWarning[];
@@ -73,7 +73,7 @@ export function combinedStatus(
       Number(a.isRestorable) - Number(b.isRestorable),
   );
   const problem = reports.find((each) => each.problem !== undefined)?.problem;
-  // A follower learns late what the leader has written, and one that applies nothing has no lag.
+  // Prefer the leader's lag. A follower learns late what was archived, and a stalled follower reports no lag.
   const lagMs = ofLeader?.lagMs ?? Math.max(...reports.map((each) => each.lagMs));
   return best && { ...best, lagMs, ...(problem !== undefined && { problem }) };
 }

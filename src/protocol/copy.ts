@@ -25,7 +25,7 @@ const failureCode: Codec<FailureCode> = {
   },
 };
 
-/** Copier → source. */
+/** The requests from the copier to the source. */
 export const copyRequests = {
   /** Keep a snapshot of a state that includes this index. Sent once, first. The reply is the first part of the state. */
   begin: frame(48, record("a message", { atLeast: varint<LogIndex>() })),
@@ -45,7 +45,7 @@ export const copyRequests = {
 } as const;
 export type CopyRequest = MessageOf<typeof copyRequests>;
 
-/** Source → copier, one for each request. */
+/** The replies from the source to the copier, one for each request. */
 export const copyReplies = {
   state: frame(
     52,

@@ -36,9 +36,9 @@ export interface CourseFrontendConfig extends CourseProcess {
   readonly catalog: ServiceAddress;
   /** The address of its HTTP server. */
   readonly listen: Address;
-  /** Number of items that it caches; 0: none. */
+  /** The number of items that the front-end caches. 0 disables the cache. */
   readonly cache: number;
-  /** The published system whose API it serves besides Bazaar's own. */
+  /** The published system whose API the front-end serves besides Bazaar's own. */
   readonly dialect?: DialectName;
   readonly market: unknown;
 }

@@ -6,9 +6,9 @@
  * A catalog sends `follow`. The replica replies with all its items at one position, in one or more `feedItems`
  * frames, and then sends a `change` for every later entry without gaps. The feed contains only committed entries.
  *
- * A follower delays entries that nobody waits for (processes/replica/apply-pace.ts), so a catalog reports which position its
- * readers wait for. Older programs know neither frame for that: the catalog offers it in `follow`, and the replica
- * asks for it.
+ * A follower delays entries that nobody waits for (processes/replica/apply-pace.ts), so a catalog reports which
+ * position its readers wait for. Older versions do not support these reports, so they are negotiated: the catalog
+ * offers them in `follow`, and the replica requests them.
  */
 import type { Described } from "../lib/codec.ts";
 import { added, boolean, bytes, record, varint } from "../lib/codec.ts";
@@ -19,7 +19,7 @@ import type { LogIndex, Position } from "../lib/units.ts";
 export const follow = {
   kind: 27,
   ...record("a message", {
-    /** The newest version of the market's rules that the catalog knows; absent: the first. */
+    /** The newest version of the market's rules that the catalog knows. The default is 1. */
     knownRules: added(varint()),
     canReportAwaited: added(boolean),
   }),

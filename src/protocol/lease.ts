@@ -59,10 +59,7 @@ export const leaseRecall = frame(23, record("a message", { session: varint() }))
 export const leaseEnd = frame(24, record("a message", { session: varint() }));
 export type LeaseEnd = Described<typeof leaseEnd>;
 
-/**
- * Which cached replies an entry may affect: those about the named items; those and all lists (an item was added); or
- * all.
- */
+/** Which cached replies an entry may affect: only the named items, those items and all lists (an item was added), or everything. */
 export type InvalidationScope =
   | { readonly kind: "items" | "lists"; readonly items: readonly ItemId[] }
   | { readonly kind: "all" };
@@ -100,7 +97,7 @@ export const acknowledgement = frame(
 export type Acknowledgement = Described<typeof acknowledgement>;
 
 export const claimLimits = {
-  /** Submissions that leave together and name more items than this are not claimed. */
+  /** No claim is sent for a batch of submissions that names more items than this. */
   itemsPerClaim: 1_024,
   /** The leader ends the claims of a session at once if together they have more items than this. */
   itemsPerSession: 8_192,
@@ -118,7 +115,7 @@ const claimKey: Codec<ItemId | string> = {
 
 /**
  * Front-end → leader, before submissions, from version 3 of the protocol on. The front-end promises that until the claim
- * ends, the lease answers no new read, except with items that are not claimed. So an entry that changes no other items
+ * ends, it answers new reads under the lease only with unclaimed items. So an entry that changes no other items
  * is *covered*: it needs no acknowledgement. The promise does not depend on who submitted the entry's commands.
  */
 export const claim = frame(

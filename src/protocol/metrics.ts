@@ -10,7 +10,7 @@ import type { DurationCounts } from "../lib/duration-histogram.ts";
 import type { Families, Family } from "../lib/metric.ts";
 
 export const metricFamilies = {
-  // All processes, measured by the supervisor.
+  // Metrics of every process, measured by the supervisor.
   bazaar_process_up: {
     type: "gauge",
     help: "1 if the process is ready; 0 if it is starting, paused, down or has failed.",
@@ -20,7 +20,7 @@ export const metricFamilies = {
     help: "Restarts after an unexpected exit of the process.",
   },
   bazaar_draining: { type: "gauge", help: "1 for a front-end whose host is draining." },
-  // Each host, measured by its supervisor.
+  // Metrics of each host, measured by its supervisor.
   bazaar_data_size_bytes: { type: "gauge", help: "Space that the host's data directory takes on disk." },
   bazaar_disk_free_bytes: { type: "gauge", help: "Space that is left on the disk of the host's data." },
   bazaar_disk_size_bytes: { type: "gauge", help: "Size of the disk of the host's data." },
@@ -28,7 +28,7 @@ export const metricFamilies = {
     type: "counter",
     help: "Lines of the access log and of --print json that were dropped, because standard output did not take them.",
   },
-  // A market on several hosts, as the supervisor of the host that is asked sees it.
+  // Metrics of a multi-host market, as seen by the supervisor of the scraped host.
   bazaar_host_up: { type: "gauge", help: "1 if the host answers. A host is listed until it is removed." },
   bazaar_host_clock_offset_seconds: {
     type: "gauge",
@@ -38,7 +38,7 @@ export const metricFamilies = {
     type: "gauge",
     help: "1 if the external engine keeps refusing requests of the process, or does not answer them.",
   },
-  // All processes, measured by themselves.
+  // Metrics that every process measures itself.
   process_resident_memory_bytes: { type: "gauge", help: "Resident memory." },
   process_cpu_seconds_total: { type: "counter", help: "User and system CPU time of all threads." },
   process_start_time_seconds: { type: "gauge", help: "Unix time of the start of the process." },
@@ -47,7 +47,7 @@ export const metricFamilies = {
     help: "Time that the main thread was busy: at a rate of 1 it is fully loaded.",
   },
 
-  // Order replicas.
+  // Metrics of order replicas.
   bazaar_replica_state: { type: "gauge", help: "1 for the replica's current state, 0 for the others." },
   bazaar_replica_in_doubt: {
     type: "gauge",
@@ -115,7 +115,7 @@ export const metricFamilies = {
     help: "Entries for which this leader sent cache invalidations to front-ends.",
   },
 
-  // Order replicas and catalogs.
+  // Metrics of order replicas and catalogs.
   bazaar_lists_waiting: {
     type: "gauge",
     help: "Searches and lists of items that wait to be processed. Beyond 1,000 they are refused.",
@@ -125,7 +125,7 @@ export const metricFamilies = {
     help: "Searches and lists of items that were refused, or that timed out after 3 seconds.",
   },
 
-  // Front-ends.
+  // Metrics of front-ends.
   bazaar_leader_known: {
     type: "gauge",
     help: "1 if the front-end knows the leader, so that orders can be placed.",
@@ -204,7 +204,7 @@ export type MetricName = keyof typeof metricFamilies;
 
 type Labels = Readonly<Record<string, string>>;
 
-/** A sample of a feature's `gauges` brings its description, which an older front-end may lack. */
+/** A sample of a feature's gauge carries its own description, because an older front-end may not know the metric. */
 type Named =
   | { readonly name: MetricName; readonly family?: never }
   | { readonly name: string; readonly family: Family };

@@ -133,7 +133,7 @@ export const processEvents = {
     "warn",
   ),
   "disk-freed": good("recovery", "its disk has free space again"),
-  /** `isShared`: it concerns the market, so other processes may report it too. */
+  /** `isShared` marks a market-wide warning, which other processes may report too. */
   warning: bad<{ message: string; isShared?: true }>("processes", ({ message }) => message, "warn"),
   "peer-connected": quiet<{ peer: string }>("links", ({ peer }) => `connected to ${peer}`),
   "peer-lost": notable<{ peer: string }>("links", ({ peer }) => `lost the connection to ${peer}`),

@@ -22,7 +22,7 @@ import type { Restoration } from "./restoration.ts";
 export interface NewReplica {
   readonly cluster: string;
   readonly replica: number;
-  /** The initial members of a new cluster; unset: the replica joins an existing cluster. */
+  /** The initial members of a new cluster. Absent if the replica joins an existing cluster. */
   readonly bootstrapIds?: readonly number[];
 }
 
@@ -42,10 +42,13 @@ export interface OrderConfig {
   readonly isCommonStart?: boolean;
   /** Whether a failure of the replica ends the whole market. */
   readonly isStandalone?: boolean;
-  /** The address of the external engine that keeps the log (replication/external/port/engine-url.ts); absent: the log is embedded. */
+  /**
+   * The address of the external engine that keeps the log (replication/external/port/engine-url.ts). Absent if the log
+   * is embedded.
+   */
   readonly engine?: string;
   readonly archive?: ArchiveConfig;
-  /** The address on which it also listens for processes of other hosts. */
+  /** The address on which the replica also listens for processes of other hosts. */
   readonly outside?: Address;
   /**
    * The market's definition, validated by the supervisor (market/definition/definition.ts), if one command can create all its
@@ -69,7 +72,7 @@ export interface CatalogConfig {
   readonly id: number;
   readonly cluster: string;
   readonly orders: readonly ServiceAddress[];
-  /** The address on which it listens for front-ends. */
+  /** The address on which the catalog listens for front-ends. */
   readonly listen: Address;
 }
 
@@ -95,17 +98,20 @@ export interface FrontendConfig {
    * each, and the supervisor also passes them connections to the public port (`ToProcess`, `connection`).
    */
   readonly listen: Address;
-  /** Present: connections speak TLS, with the certificate of `ProcessHost`, except those to this port of the supervisor. */
+  /** If set, connections use TLS with the certificate from `ProcessHost`, except connections to the supervisor's `plainPort`. */
   readonly tls?: { readonly plainPort: number };
   /** How long a client's idle connection stays open. */
   readonly keepAliveMs?: number;
-  /** Number of replies that it caches; 0: it has no cache and requests no lease; unset: its memory is the bound. */
+  /**
+   * The number of replies that the front-end caches. With 0 it has no cache and requests no lease. If unset, the cache
+   * is limited by memory.
+   */
   readonly cache?: number | undefined;
   /** The market's definition, without its items. */
   readonly market: unknown;
-  /** The published system whose API it serves besides Bazaar's own. */
+  /** The published system whose API the front-end serves besides Bazaar's own. */
   readonly dialect?: DialectName;
-  /** The token that protected routes require as `Authorization: Bearer`; unset: they are open. */
+  /** The token that protected routes require as `Authorization: Bearer`. Without a token, those routes are open. */
   readonly token?: string;
   /** The SHA-256 of another token that is accepted, in hexadecimal digits. */
   readonly earlierTokenHash?: string;
@@ -119,7 +125,7 @@ export interface FrontendConfig {
   readonly isPublic?: boolean;
   /** Whether orders of type `sell` require the token too. */
   readonly guardsSells?: boolean;
-  /** Whether it passes a record of each request to `logRequest` of its `ProcessHost`. */
+  /** Whether the front-end passes a record of each request to `logRequest` of its `ProcessHost`. */
   readonly hasAccessLog?: boolean;
   /** Origins whose web pages may use the API; `*`: any. */
   readonly allowedOrigins?: readonly string[];
@@ -146,7 +152,7 @@ export interface ProcessStatus {
   readonly access?: string;
   /** For a front-end, whether other machines can reach it although it has neither a certificate nor a trusted proxy. */
   readonly isUnencrypted?: boolean;
-  /** What the operator should look into. */
+  /** Warnings that the operator should investigate. */
   readonly warnings?: readonly string[];
   /** For the leader, the activities that are paused until an operator resumes them. */
   readonly paused?: readonly (Readonly<Record<"feature" | "title" | "meaning" | "advice", string>> & {
@@ -177,11 +183,11 @@ export interface ProcessStatus {
   readonly recovering?: string;
   /** What a recovering replica needs from its peers. */
   readonly awaits?: "log" | "state";
-  /** The end of its log was damaged at the start: until it has caught up, its vote counts only if all replicas agree. */
+  /** The end of the replica's log was damaged at the start: until it has caught up, its vote counts only if all replicas agree. */
   readonly inDoubt?: boolean;
-  /** Its disk has only the reserved space left: it accepts no new entries until there is more. */
+  /** The replica's disk has only the reserved space left: it accepts no new entries until there is more. */
   readonly diskFull?: boolean;
-  /** How long its disk has completed no write although some are pending. Set only while the disk hangs. */
+  /** How long the replica's pending disk writes have made no progress. Set only while the disk hangs. */
   readonly diskHangsMs?: number;
   /** For an order replica, the external engine's error message, if some kind of request to the engine keeps failing. */
   readonly engineProblem?: string;
@@ -209,7 +215,7 @@ export interface CacheCounts {
 
 /** A host's data directory, and the disk that it is on. */
 export interface DiskUsage {
-  /** The name of the host; absent: the one that was asked. */
+  /** The name of the host. Absent for the host that answers the status request. */
   readonly host?: string;
   readonly dataBytes: number;
   /** The disk's free space, without the part that is reserved for root. */
@@ -225,18 +231,18 @@ export interface DiskUsage {
 /** The body of `GET /cluster` and of `status --json`. */
 export interface ClusterStatus {
   readonly market: string;
-  /** The path of its items in the API, such as `stocks`. */
+  /** The path of the market's items in the API, such as `stocks`. */
   readonly resource: string;
   readonly engine: string;
   readonly leader: string | null;
   readonly term: number;
   /** Present if all roles run in one process, by `up --standalone`. */
   readonly standalone?: true;
-  /** Links that were cut or slowed on purpose; absent: none. */
+  /** Links that were cut or slowed on purpose, if any. */
   readonly links?: LinkRules;
-  /** Other hosts of the market that do not answer; absent: none. */
+  /** Other hosts of the market that do not answer, if any. */
   readonly silentHosts?: readonly string[];
-  /** Other hosts whose clocks are far ahead of this host's, or behind if negative; absent: none. */
+  /** Other hosts whose clocks differ greatly from this host's, if any. A positive offset means that the other clock is ahead. */
   readonly clockOffsets?: readonly { readonly host: string; readonly seconds: number }[];
   /** The external engine's error message, if the supervisor's requests to the engine keep failing. */
   readonly engineProblem?: string;
@@ -251,24 +257,24 @@ export interface ClusterStatus {
     readonly pid: number | null;
     readonly address: string;
     readonly port: number;
-    /** The name of the host that runs it; absent: the one that was asked. */
+    /** The name of the host that runs the process. Absent for the host that answers the status request. */
     readonly host?: string;
     readonly up: boolean;
     /** For an order replica, its role in the group according to the leader's log; `none`: it is not a member. */
     readonly membership?: "voter" | "learner" | "none";
     /** `paused`: stopped by SIGSTOP; `failed`: not restarted, because its start cannot succeed or failed several times. */
     readonly life: "starting" | "ready" | "paused" | "down" | "failed";
-    /** Why it has failed, and what to do. */
+    /** Why the process has failed, and what to do. */
     readonly failure?: string;
     /** For an order replica that has failed: the log entry that it cannot apply. */
     readonly failedEntry?: number;
-    /** Set while it keeps crashing and is restarted: the reason for its last crash. */
+    /** The reason for the last crash. Set only while the process is in a crash loop. */
     readonly crashing?: string;
     /** The process runs but did not respond in time, so its status may be out of date. */
     readonly silent?: true;
     /** For a front-end: its host is draining. */
     readonly draining?: true;
-    /** For a front-end: why the files of its host's certificate cannot be used since they have changed. */
+    /** For a front-end, why its host's changed certificate files cannot be used. */
     readonly certificateProblem?: string;
     readonly restarts: number;
   } & Partial<ProcessStatus>)[];
@@ -319,14 +325,14 @@ export type FromProcess =
   | { readonly kind: "ready" }
   /** `monotonicMs`: the time by the monotonic clock, which all processes of a machine share. */
   | { readonly kind: "event"; readonly monotonicMs: number; readonly event: ProcessEvent }
-  /** Whole lines of the access log, and the number of those that the front-end had to drop after them. */
+  /** Complete access log lines, and the number of lines that the front-end had to drop after them. */
   | { readonly kind: "requests"; readonly lines: string; readonly dropped: number }
   | { readonly kind: "status"; readonly ticket: number; readonly status: ProcessStatus }
   /** The reply to `ping`, which shows that the event loop runs. `isFull`: the front-end would refuse another connection. */
   | { readonly kind: "pong"; readonly isFull?: true }
   /**
    * The reply to `connection`, sent before reading from the connection. Without it, the supervisor may pass the
-   * connection to another one.
+   * connection to another front-end.
    */
   | { readonly kind: "taken" }
   /** Sent by a front-end for `GET /cluster`. */
@@ -352,7 +358,7 @@ export type FromProcess =
   | { readonly kind: "failed"; readonly message: string; readonly entry?: number | undefined };
 
 export type ToProcess =
-  /** See `ProcessHost.repeatedCrash`. */
+  /** Tells a replica at which entry it has crashed repeatedly. See `ProcessHost.repeatedCrash`. */
   | { readonly kind: "repeated-crash"; readonly crash: Crash }
   /** Start work with this configuration. `hearsSignals`: the supervisor understands `told-to-end`. */
   | { readonly kind: "start"; readonly config: ProcessConfig; readonly hearsSignals?: true }
@@ -382,7 +388,7 @@ export type ToProcess =
   | { readonly kind: "lead-on"; readonly ticket: number; readonly forMs: number }
   /** Starts the role a second time, for a scratch market that warms the process up. Without `config`, stops it. */
   | { readonly kind: "scratch"; readonly ticket: number; readonly config?: ProcessConfig }
-  /** Whether someone watches. Frequent events are sent only then, and those of requests only with `requests`. */
+  /** Whether a watcher is connected. Frequent events are sent only then. Request events also require `requests`. */
   | { readonly kind: "watch"; readonly on: boolean; readonly requests?: boolean }
   | { readonly kind: "stop" };
 
@@ -415,9 +421,9 @@ export interface ProcessHost {
   reached?(position: number, isLogLost?: boolean): void;
   /** Aborted when the role is to be stopped. A start that still waits for other processes then resolves at once. */
   readonly stopSignal?: AbortSignal;
-  /** Absent: `fit`. */
+  /** Whether this replica should lead. The default is `fit`. */
   readonly fitness?: Fitness;
-  /** Show this message to the operator, and exit soon. The process is not restarted. Absent: use `fatal`. */
+  /** Show this message to the operator, and exit soon. The process is not restarted. If this method is absent, use `fatal`. */
   fail?(message: string, entry?: number): void;
   /** Earlier runs of this order replica have crashed repeatedly at this entry. It must stop before the entry, and `fail`. */
   readonly repeatedCrash?: Crash | undefined;
@@ -439,7 +445,7 @@ export interface RunningProcess {
   isFull?(): boolean;
   /** Called at each `ping`, with its `hasBacklog`. */
   notePortBacklog?(hasBacklog: boolean): void;
-  /** Order replicas: begin a change of members. Returns why it cannot begin; `undefined`: it has begun. */
+  /** Order replicas: begin a change of members. Returns the reason if it cannot begin. */
   changeMembers?(change: MemberChange): ChangeRefusal | undefined;
   /**
    * Order replicas: do not transfer leadership for `forMs`. Returns false if this replica does not lead. Absent:

@@ -1,6 +1,6 @@
 /**
- * What an operator is told when no peer can replace a database or a log. The commands are indented by four spaces, and can be typed
- * as they stand. They omit the engine's address, which may contain a password.
+ * Recovery instructions for when no peer can replace a database or a log. The commands are indented by four spaces, and
+ * can be typed as they stand. They omit the engine's address, which may contain a password.
  */
 import { shellWord } from "../lib/shell-word.ts";
 
@@ -11,7 +11,7 @@ export interface Deployment {
   readonly archive?: string | undefined;
   readonly isStandalone?: boolean | undefined;
   readonly isOnEngine?: boolean;
-  /** Whether it will still run when the operator reads the advice. */
+  /** Whether the market will still be running when the operator reads the advice. */
   readonly isRunning?: boolean;
 }
 
@@ -29,7 +29,10 @@ export function upCommand({ data, archive, isStandalone }: Deployment): string {
   return `bazaar up --data ${shellWord(data)}${isStandalone ? " --standalone" : ""}${archived}`;
 }
 
-/** A service may write only in its data directory, and in a container nothing else lasts. */
+/**
+ * The rescue backup goes into the data directory: a service may be unable to write elsewhere, and in a container
+ * nothing else persists.
+ */
 const rescueFile = ({ data }: Deployment): string => shellWord(`${data}/rescue.backup`);
 
 const backupCommand = (market: Deployment, name: string): string =>
@@ -40,7 +43,10 @@ function whileStopped({ data, isRunning }: Deployment, commands: readonly string
   return [...[...down, ...commands].map((command) => `    ${command}`), asBefore];
 }
 
-/** For a lost log: the lines that lead to a new market, from a replica's database or from a shell word for `restore`. */
+/**
+ * Returns the instructions for recovering from a lost log. They create a new market from a replica's database, or from
+ * a shell-quoted source for `restore`.
+ */
 export function rescueSteps(
   market: Deployment,
   from: { readonly replica: string } | { readonly source: string },
@@ -55,7 +61,7 @@ export function rescueSteps(
   ]);
 }
 
-/** For a lost database: the lines that lead to a running market with `restore --keep-log`. */
+/** Returns the instructions for recovering from a lost database with `restore --keep-log`. */
 export function rebuildSteps(market: Rebuild): readonly string[] {
   const { data, archive, wholeLog, readable, isOnEngine } = market;
   const log = isOnEngine ? ' --log "$LOG"' : "";
@@ -84,7 +90,7 @@ export function rebuildSteps(market: Rebuild): readonly string[] {
   ];
 }
 
-/** Why a backup fails because of the replicas. A full copy that fails with one of these is not the archive's fault. */
+/** The backup failures that replicas cause. A full copy that fails with one of these is not the archive's fault. */
 export const sourceFailures = {
   damaged: "A replica's database is damaged: its rows do not match the state's hash",
   unavailable: "No order replica could be copied",

@@ -1,7 +1,7 @@
 /**
  * The events of `watch --requests`. Processes report them only while somebody watches requests, and no log file has them.
  *
- * They contain no text of the client's, because that may name a customer or be a secret. A request is shown by the pattern
+ * They contain no client-supplied text, because that may name a customer or be a secret. A request is shown by the pattern
  * of its route, and an item by its name in the market.
  */
 import { type EventKind, type EventOf, good, notable, quiet } from "../lib/event.ts";
@@ -16,7 +16,7 @@ export function highestLevel(levels: readonly WatchLevel[]): WatchLevel {
 
 export const requestTopic = "requests";
 
-/** The first elements of a list, and the number of the others. */
+/** The first elements of a list, and the number of omitted elements. */
 export interface Excerpt<T> {
   readonly first: readonly T[];
   readonly more: number;
@@ -52,9 +52,9 @@ const withStock = (found: Found): string =>
 
 interface ItemsRead {
   readonly cache: "hit" | "miss" | "bypass";
-  /** Absent: the item does not exist. */
+  /** The result of the read. Absent if the item does not exist. */
   readonly found?: Found | undefined;
-  /** The process that was asked. Absent: the leader has pushed the item. */
+  /** The process that answered the read. Absent if the leader pushed the item. */
   readonly from?: string | undefined;
 }
 
@@ -69,7 +69,7 @@ function itemsReadText({ cache, found, from = "the leader" }: ItemsRead): string
 interface Appended {
   /** `buy` or `sell` for an order, and otherwise the kind of the command. */
   readonly action: string;
-  /** A line without a name is of an item that does not exist. */
+  /** The command's order lines. A line has no name if its item does not exist. */
   readonly lines: Excerpt<{ readonly name?: string | undefined; readonly quantity: number }>;
   readonly entry: number;
   /** The position of the entry's last command. */
@@ -141,7 +141,7 @@ const steps = {
     return `${isRepeated ? "resends" : "sends"} the request to the leader, ${to}${isRepeated ? ", with the same id" : ""}`;
   }),
   "entry-appended": quiet<Step<Appended>>(requestTopic, appendedText),
-  /** The leader reports it for itself and for each `follower`. */
+  /** The leader reports this event for itself and for each `follower`. */
   "entry-stored": quiet<Step<{ entry: number; follower?: string | undefined }>>(
     requestTopic,
     ({ entry, follower }) => {
@@ -189,7 +189,7 @@ type WithoutRequest<Event> = Event extends unknown ? Omit<Event, "request"> : ne
 
 /** A request that a front-end has chosen to trace. */
 export interface TracedRequest {
-  /** Counts the traced requests of one front-end. */
+  /** The request's sequence number among the traced requests of its front-end. */
   readonly number: number;
   step(step: WithoutRequest<EventOf<typeof steps>>): void;
 }

@@ -1,5 +1,5 @@
 /**
- * What a restored market remembers of the market that was backed up. That one continued after the backup, and its
+ * What a restored market remembers of the market that was backed up. The original market continued after the backup, and its
  * clients may still have positions, order numbers and keys from the lost time. The restored market reuses the lost
  * order numbers that no archive knows. Its positions start far above any that the earlier market can
  * have reached.
@@ -8,7 +8,10 @@ export interface Restoration {
   /** The last position in the backup, and one more than the number of its last order. */
   readonly backupPosition: number;
   readonly backupOrders: number;
-  /** After a restore from an archive: the number of the first new order. Those from `backupOrders` up to it are skipped. */
+  /**
+   * After a restore from an archive: the number of the first new order. The numbers from `backupOrders` up to this one
+   * are skipped.
+   */
   readonly nextOrder?: number;
   /** The position after which the restored market continues. */
   readonly resumedAfter: number;
@@ -17,7 +20,7 @@ export interface Restoration {
    * on request. The highest index among a market's restorations counts. Versions before 0.5 did not write this field.
    */
   readonly accepted?: Readonly<Record<string, number>>;
-  /** The histories whose changes of orders the restore has carried over, or undone on request. */
+  /** The branches of history whose order changes the restore has carried over, or undone on request. */
   readonly carriedThrough?: Branches;
 }
 

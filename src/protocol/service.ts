@@ -149,17 +149,20 @@ const leadership = record("a message", {
   leading: boolean,
   /** The rules that the market uses. Older programs omit this field, and know only version 1. */
   rules: added(rulesNotice),
-  /** The newest version of this protocol that the sender understands; absent: the first. Sent only with `rules`. */
+  /** The newest version of this protocol that the sender understands, by default 1. Sent only with `rules`. */
   protocol: added(varint()),
-  /** Set if a feature has work for front-ends without any request. Sent only with `protocol`. */
+  /** Set if a feature has background work for front-ends. Sent only with `protocol`. */
   hasWork: added(boolean),
   /** Set if the leader commits nothing at present, for example because disks are full. Sent only with `hasWork`. */
   stalled: added(boolean),
-  /** Who is served (`GateRules` in market/core/feature.ts). Sent only with `stalled`, and also to catalogs. */
+  /** The market's access settings (`GateRules` in market/core/feature.ts). Sent only with `stalled`, and also to catalogs. */
   gate: added(gateNotice),
-  /** Set if lines can have several parts, so that their number says little about their work. Sent only with `gate`. */
+  /**
+   * Set if order lines can have several parts, so that the line count is a poor estimate of an order's work. Sent only
+   * with `gate`.
+   */
   hasParts: added(boolean),
-  /** Set if `hasWork` is, and nothing has changed for some seconds. Sent only with `hasParts`. */
+  /** Set if `hasWork` is set and nothing has changed for some seconds. Sent only with `hasParts`. */
   isIdle: added(boolean),
 });
 export type LeadershipNotice = Described<typeof leadership>;
@@ -192,8 +195,8 @@ export const serviceFrames = {
   change,
   /** Front-end → replica, only if the replica has sent a version of the rules itself. */
   knownRules: { kind: 30, ...knownRules },
-  /** Front-end → replica: requests wait, and the leader is silent. */
+  /** Front-end → replica: wake up, because requests are waiting and the leader is silent. */
   wake: frame(90, record("a message", {})),
-  /** Front-end → leader: report the steps of this submission of the next frame. `request`: its number in that front-end. */
+  /** Front-end → leader: trace this submission, which follows in the next frame. `request` is its trace number in that front-end. */
   traced: frame(91, record("a message", { correlationId: varint(), request: varint() })),
 } as const;

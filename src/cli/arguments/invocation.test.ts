@@ -47,7 +47,7 @@ test("flags that npm did not pass on are detected", () => {
   assert.equal(refusal(["up"], { npm_lifecycle_event: "start", npm_config_cache: "/x" }), undefined, "npm's");
 });
 
-test("the warning about npm's lines appears only under npm run, unless it is silent", () => {
+test("the warning about npm's banner appears only under npm run without --silent", () => {
   const run = { npm_package_name: "bazaar", npm_lifecycle_event: "bazaar" };
   assert.match(bannerNote(run) ?? "", /use `npx --no-install bazaar`/);
   for (const other of [

@@ -7,7 +7,7 @@ import { programFolder } from "../../lib/module-url.ts";
 
 export type Environment = Readonly<NodeJS.ProcessEnv>;
 
-/** The beginning of a command with this subcommand. */
+/** Returns what the user types to run this subcommand, such as `npm run bazaar -- status`. */
 export function invocationOf(subcommand: string, { npm_lifecycle_event: script }: Environment): string {
   if (script === "start" && subcommand === "up") return "npm start --";
   if (script === subcommand && ["demo", "playground"].includes(script)) return `npm run ${script} --`;
@@ -17,7 +17,10 @@ export function invocationOf(subcommand: string, { npm_lifecycle_event: script }
     : `bazaar ${subcommand}`;
 }
 
-/** Some texts name npm scripts, which exist in a checkout but not in a package that another project has installed. Yarn 1 keeps the sources there. */
+/**
+ * Whether Bazaar runs as a dependency of another project. Some messages name npm scripts, which exist only in a
+ * checkout. The presence of sources does not prove a checkout, because Yarn 1 installs them too.
+ */
 export const runsInstalled =
   programFolder.href.includes("/node_modules/") || !existsSync(new URL("src/cli/main.ts", programFolder));
 
@@ -36,9 +39,9 @@ export function asInvoked(text: string, environment: Environment, isInstalled = 
 }
 
 /**
- * A warning for readers of redirected output: `npm run bazaar` has written the script's name and command before it. A
- * project can turn these lines off only together with npm's error messages. `undefined`: there are none; `npx` does not
- * write them, and the user's own npm scripts may call bazaar too.
+ * Returns a warning that `npm run bazaar` has printed its banner (the script's name and command) before the redirected
+ * output. A project cannot turn the banner off without also silencing npm's errors. Returns `undefined` under `npx`,
+ * which prints no banner, and under the user's own npm scripts.
  */
 export function bannerNote(environment: Environment): string | undefined {
   const { npm_lifecycle_event, npm_package_name, npm_config_loglevel, npm_config_json } = environment;

@@ -18,7 +18,7 @@ for (const [what, bytes] of [
   test(`a file in ${what} is read`, () => assert.deepEqual(decodeTextFile(bytes), { ok: true, text }));
 }
 
-test("an empty file is an empty text", () => {
+test("an empty file is decoded as an empty string", () => {
   assert.deepEqual(decodeTextFile(Buffer.of()), { ok: true, text: "" });
 });
 
@@ -40,7 +40,7 @@ for (const [what, bytes, problem] of [
   });
 }
 
-test("any bytes are decoded or refused with a message", () => {
+test("arbitrary bytes are either decoded or refused with a message", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 12 }), (bytes) => {
       const decoded = decodeTextFile(bytes);
@@ -88,7 +88,7 @@ test("valid JSON gives the same value as JSON.parse, without false duplicates", 
   );
 });
 
-test("every other text gives a message", () => {
+test("invalid JSON always produces an error message", () => {
   const pieces = fc.constantFrom(
     "{",
     "}",

@@ -75,7 +75,7 @@ function walk(text: string, visitor: JSONVisitor): void {
 const pathText = (path: JSONPath): string =>
   path.map((part, i) => (typeof part === "number" ? `[${part}]` : i === 0 ? part : `.${part}`)).join("");
 
-/** No more duplicate fields than this are listed. */
+/** The maximum number of duplicate fields that are reported. */
 const repeatedMax = 1_000;
 
 function repeatedFields(text: string): readonly string[] {
@@ -94,7 +94,7 @@ function repeatedFields(text: string): readonly string[] {
   return repeated;
 }
 
-/** `"price": 4,50` */
+/** Matches a number with a decimal comma, such as `"price": 4,50`. */
 const decimalComma = /"[ \t]*:[ \t]*(\d+),(\d+)\s*[,}]/;
 
 function placeOf(text: string, offset: number): string {

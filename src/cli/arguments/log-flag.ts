@@ -20,7 +20,8 @@ export function logFlag(help: string): Flag<ChosenLog> {
   const protocol = choice(["embedded", "course"], help);
   const parse = (name: string, text: string): ChosenLog => {
     if (isEngineUrl(text)) return parseUrl(name, text);
-    // Otherwise the hint would be a name of a protocol, not what is missing, and would show a password.
+    // Text with these characters is probably an incomplete address. The usual error would suggest a protocol name, and
+    // could show a password.
     if (/[:.=]/.test(text))
       throw usageFailure(
         `An address in --${name} begins with ${engineSchemes.map((one) => `${one}://`).join(" or ")}.`,
@@ -35,7 +36,7 @@ export function engineFlag(help: string): Flag<ChosenLog | undefined> {
   return { help, placeholder: "URL", default: undefined, parse: parseUrl };
 }
 
-/** An address, or `embedded` for none. */
+/** A flag that accepts the address of an external engine, or `embedded` for the built-in log. */
 export function optionalEngineFlag(help: string): Flag<ChosenLog | undefined> {
   return {
     ...engineFlag(help),
@@ -44,8 +45,8 @@ export function optionalEngineFlag(help: string): Flag<ChosenLog | undefined> {
 }
 
 /**
- * Every user of the machine sees a command's words, so the password may be in the environment instead: then the address has
- * only the user's name.
+ * Adds the password from the environment to an address that has only a user name. A password on the command line would
+ * be visible to every user of the machine.
  */
 function withPassword(text: string, password = process.env.BAZAAR_LOG_PASSWORD): string {
   if (password === undefined) return text;
@@ -58,7 +59,7 @@ function withPassword(text: string, password = process.env.BAZAAR_LOG_PASSWORD):
 function parseUrl(name: string, given: string): ChosenLog {
   const text = withPassword(given);
   const address = parseEngineUrl(text);
-  // The text may contain a password.
+  // The error does not quote the address, which may contain a password.
   if (typeof address === "string") throw usageFailure(`The address in --${name} ${address}.`);
   return { engine: address.scheme, url: text };
 }

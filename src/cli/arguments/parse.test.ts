@@ -81,18 +81,18 @@ test("a repeatable flag has all its values", async () => {
   assert.match(await refusal("up", "--allow-origin="), /--allow-origin must not be empty/);
 });
 
-test("a cache may be off, and sizes of the log may be fractions of a mebibyte", async () => {
+test("the cache size may be 0, and log sizes may be fractions of a mebibyte", async () => {
   const parsed = await parse(["up", "--cache", "off", "--log-keep", "0.5", "--log-segment=0.0625"]);
   const { cache, "log-keep": kept, "log-segment": segment } = parsed.flags;
   assert.deepEqual([cache, kept, segment], [0, 0.5, 0.0625]);
   assert.match(helpText("up"), /--cache N\|off .* \(default: as many as fit into 64 MiB\)/);
 });
 
-test("the default of --log-segment is the default of the log", () => {
+test("the default of --log-segment equals the write-ahead log's default segment size", () => {
   assert.equal(Number(subcommands.up?.flags["log-segment"]?.default) * 1024 * 1024, defaultSegmentBytes);
 });
 
-test("operands and switches may stand in any order", async () => {
+test("operands and switches may appear in any order", async () => {
   const parsed = await parse(["kill", "--stay-down", "order-3", "--data", "x"]);
   assert.deepEqual(parsed.operands, ["order-3"]);
   assert.deepEqual(parsed.flags, { "stay-down": true, data: "x" });
@@ -128,7 +128,7 @@ test("a misspelt subcommand, flag or choice is refused with a suggestion", async
   assert.doesNotMatch(await refusal("up", "--orders", "4"), /Did you mean/);
 });
 
-test("names that every object has are neither subcommands nor flags", async () => {
+test("properties of Object.prototype are not mistaken for subcommands or flags", async () => {
   assert.match(await refusal("constructor"), /no subcommand/);
   assert.match(await refusal("up", "--constructor"), /no flag/);
 });

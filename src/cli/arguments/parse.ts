@@ -62,7 +62,7 @@ function tokensOf(flags: SubcommandSpec["flags"], words: readonly string[]) {
   return parseArgs({ args, options, strict: false, allowPositionals: true, tokens: true }).tokens;
 }
 
-/** The text of one flag; `true` for a switch. */
+/** Returns the value of one flag as text, or `true` for a switch. */
 function readFlag(flag: Flag, { name, value, inlineValue }: Extract<Token, { kind: "option" }>): string {
   if (flag.placeholder === undefined) {
     if (value !== undefined) throw usageFailure(`--${name} takes no value.`);

@@ -9,7 +9,7 @@ import { type SubcommandSpec, subcommand } from "./subcommand-spec.ts";
 const groupNames =
   "NAME is the name of a process as in `status`, or leader, followers (the other order replicas), frontends, catalogs or all.";
 
-/** A subcommand that does the same to each process of a group. */
+/** Declares a subcommand that applies one action to each process of a group. */
 function forGroup(name: "start" | "pause" | "resume", summary: string): SubcommandSpec {
   const request = ([group = ""]: readonly string[]): ControlRequest => ({ verb: name, name: group });
   return { summary, operands: ["NAME"], flags: { data }, notes: [groupNames], request };

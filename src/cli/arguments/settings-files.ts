@@ -1,4 +1,4 @@
-/** The files that settings come from: that of `--config`, and those that hold one secret each. Loaded only if there is one. */
+/** Reads the `--config` file and the files that hold one secret each. This module is loaded only if such a file is given. */
 import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { type Node, type ParseError, parseTree } from "jsonc-parser";
@@ -23,7 +23,10 @@ async function readText(path: string, subject: string): Promise<string> {
   return saved.text;
 }
 
-/** The secret for the variable `name`. No message shows the path, which may be the secret itself by mistake. */
+/**
+ * Reads the secret for the variable `name` from a file. Errors omit the path, because a user may have given the secret
+ * as the path.
+ */
 export async function readSecret(name: string, path: string): Promise<string> {
   const subject = `The file that ${name}_FILE names`;
   const text = await readText(path, subject);
@@ -37,7 +40,7 @@ export async function readSecret(name: string, path: string): Promise<string> {
 }
 
 export interface FileEntry {
-  /** Numbers and truth values as text. */
+  /** The setting's value. Numbers and booleans are converted to text. */
   readonly value: string | readonly string[];
   readonly line: number;
 }
@@ -47,7 +50,7 @@ const example = 'Write one JSON object, such as { "port": 8000, "access": "shop"
 const linesBefore = (text: string, offset: number): readonly string[] =>
   text.slice(0, offset).split(/\r\n?|\n/);
 
-/** The properties of the file's object. Errors quote nothing, because the text may have a password. */
+/** Parses the top-level properties of a settings file. Errors do not quote the file, which may contain a password. */
 function propertiesOf(path: string, text: string): readonly Node[] {
   if (text.trim() === "") throw usageFailure(`${path} is empty.`, example);
   const errors: ParseError[] = [];
@@ -112,7 +115,7 @@ export async function readSettingsFile(
     if (!(list ?? [node]).every(isScalar))
       throw usageFailure(`${subject} must be a text, a number, true, false, or a list of texts.`);
     const value = list?.map(textOf) ?? textOf(node);
-    // In a Windows path, \t and \n are valid JSON.
+    // A Windows path with single backslashes is valid JSON if they form escapes such as \t or \n.
     if (/\p{Cc}/u.test(`${value}`))
       throw usageFailure(`${subject} has a control character.`, "Remove it. A backslash is written twice.");
     entries.set(key, { value, line });

@@ -39,7 +39,7 @@ async function refusal(environment: NodeJS.ProcessEnv): Promise<string> {
   return [error.message, ...error.advice].join("\n");
 }
 
-test("a flag overrides a variable, and a variable the file; lists are replaced", async () => {
+test("flags override variables, variables override the settings file, and lists are replaced rather than merged", async () => {
   const environment = {
     ...withFile({
       port: 1,
@@ -58,7 +58,7 @@ test("a flag overrides a variable, and a variable the file; lists are replaced",
   });
 });
 
-test("every flag of up is a variable and a key, and no variable has two meanings", async () => {
+test("every flag of up has a unique environment variable and a key in the settings file", async () => {
   const taken = [
     ...secretVariables.flatMap((name) => [name, `${name}_FILE`]),
     "BAZAAR_URL",
@@ -71,7 +71,7 @@ test("every flag of up is a variable and a key, and no variable has two meanings
       [{ [variableOf(name)]: "1" }, variableOf(name)],
       [withFile({ [name]: 1 }), "line 1"],
     ] as const) {
-      // A value that does not fit the flag shows just as well that it was read.
+      // An error about an invalid value also proves that the variable was read.
       const said = await resolved("up", environment).then(
         ({ settings }) => settings.find((setting) => setting.name === name)?.origin,
         ({ advice }: CommandFailure) => advice.find((line) => line.includes(" is set by ")),
@@ -81,7 +81,7 @@ test("every flag of up is a variable and a key, and no variable has two meanings
   }
 });
 
-test("the variables of Kubernetes and of shops are ignored silently, and a misspelt one with a warning", async () => {
+test("unrelated environment variables are ignored silently, but a misspelt setting causes a warning", async () => {
   const foreign = {
     ...{ BAZAAR_PORT: "tcp://10.0.0.1:8000", BAZAAR_PORT_8000_TCP: "tcp://10.0.0.1:8000" },
     ...{ BAZAAR_SERVICE_HOST: "10.0.0.1", BAZAAR_SERVICE_PORT: "8000", BAZAAR_CONSOLE_TOKEN: "t" },
@@ -93,7 +93,7 @@ test("the variables of Kubernetes and of shops are ignored silently, and a missp
   assert.match(misspeltVariables({ BAZAAR_TLS_KEY_FILE: "k" }).join(), /Did you mean BAZAAR_TLS_KEY\?/);
 });
 
-test("other subcommands take only the data directory, and read the file only for that", async () => {
+test("subcommands other than up take only the data directory from the settings", async () => {
   const environment = { ...withFile({ data: "/srv/a", lab: true }), BAZAAR_PORT: "1", BAZAAR_ORDERS: "5" };
   await assertFlags("console", environment, { data: "/srv/a", port: 0, lab: false });
   await assertFlags("rehearse", { ...environment, BAZAAR_DATA: "b" }, { data: "b", orders: "3" });
@@ -109,7 +109,7 @@ test("other subcommands take only the data directory, and read the file only for
   );
 });
 
-test("the stronger of --log and --join names the log, also for restore", async () => {
+test("if both --log and --join are set, the source with higher precedence wins, for restore too", async () => {
   const etcd = { engine: "etcd", url: "etcd://a" };
   const joins = { BAZAAR_JOIN: etcd.url, BAZAAR_ORDERS: "1", BAZAAR_HOST_NAME: "b" };
   await assertFlags("up --log embedded", joins, { join: undefined });
@@ -122,7 +122,7 @@ test("the stronger of --log and --join names the log, also for restore", async (
   await assertFlags("restore f --log embedded", joins, { log: undefined });
 });
 
-test("paths in the file start at its directory, and names stay names", async () => {
+test("relative paths in the settings file are resolved against its directory, and other values are unchanged", async () => {
   await assertFlags("up", withFile({ data: "d", market: "m.json", "tls-key": "/k", host: "h" }), {
     ...{ data: join(directory, "d"), market: join(directory, "m.json"), "tls-key": "/k", host: "h" },
   });
@@ -132,13 +132,13 @@ test("paths in the file start at its directory, and names stay names", async () 
   });
 });
 
-test("the file may be as editors save it", async () => {
+test("the settings file is accepted in the forms that editors save", async () => {
   const text = '\ufeff// mine\r\n{ "port": "9", /* off */ "cache": null,\r\n"host-name": " köln ", }\r\n';
   for (const bytes of [Buffer.from(text), Buffer.from(text, "utf16le")])
     await assertFlags(`up --config ${file(bytes)}`, {}, { port: 9, cache: undefined, "host-name": "köln" });
 });
 
-test("a refusal says where the mistake is", async () => {
+test("the error for an invalid setting names its source", async () => {
   assert.match(await refusal({ BAZAAR_PORT: "http" }), /whole number.*\n--port is set by BAZAAR_PORT\./);
   assert.match(await refusal({ BAZAAR_LAB: "maybe" }), /true or false.*\n.*BAZAAR_LAB/);
   assert.match(
@@ -183,7 +183,7 @@ test("a secret moves from its file into the environment, and is never shown", as
   assert.equal(settings.find(({ name }) => name === "log")?.value, "postgres://shop:(hidden)@db/shop");
 });
 
-test("a secret's file that is empty, missing or has more is refused, without the secret", async () => {
+test("a secret file that is empty, missing or has extra content is refused without showing the secret", async () => {
   assert.match(await refusal({ BAZAAR_TOKEN_FILE: file("\n") }), /BAZAAR_TOKEN_FILE names is empty/);
   assert.match(await refusal({ BAZAAR_TOKEN_FILE: file("a\nb") }), /not one line/);
   assert.match(await refusal({ BAZAAR_TOKEN_FILE: file("a"), BAZAAR_TOKEN: "b" }), /both set/);
@@ -192,7 +192,7 @@ test("a secret's file that is empty, missing or has more is refused, without the
   assert.doesNotMatch(mistaken, /sesame/);
 });
 
-test("the archive reads a key's file again, and keeps the last key while the file is empty", async () => {
+test("the archive rereads its credentials file, and keeps the previous key while the file is empty", async () => {
   const path = file("first\n");
   const environment = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY_FILE: path };
   await resolved("up", environment);

@@ -23,10 +23,10 @@ import { flagsOf, type Run, specOf } from "./parse.ts";
 const sources = ["flag", "variable", "file"] as const;
 
 interface Given {
-  /** One text, unless the flag is repeatable. For a switch, a word for yes or no. */
+  /** The unparsed values. Only a repeatable flag has several. The value of a switch is a word for yes or no. */
   readonly texts: readonly string[];
   readonly source: (typeof sources)[number];
-  /** The flag, the variable, or the file and its line. */
+  /** Where the setting comes from: a flag, a variable, or a line of the settings file. */
   readonly origin: string;
 }
 
@@ -37,7 +37,7 @@ export interface Resolved {
 }
 
 const upFlags = specOf("up").flags;
-/** Variables without a flag that `config` shows too. */
+/** Environment variables that `config` shows although they have no corresponding flag. */
 const plainVariables = [
   "AWS_REGION",
   "AWS_DEFAULT_REGION",
@@ -96,7 +96,7 @@ function fromVariable(name: string, environment: Environment): Given | undefined
   return { texts, source: "variable", origin };
 }
 
-/** Makes the text absolute if it is a path, which the flag's placeholder tells. */
+/** Resolves a value against `directory` if the flag's placeholder shows that the value is a path. */
 function withBase(directory: string, { placeholder = "" }: Flag, text: string): string {
   const isName =
     text === "" || text.includes("://") || (placeholder === "NAME|FILE" && builtinMarkets.has(text));
@@ -116,7 +116,10 @@ async function fromFile({ texts: [path = ""], origin }: Given): Promise<Readonly
   return found;
 }
 
-/** `--log` and `--join` both name the log, so the stronger source decides. A subcommand without `--join` takes it as `--log`. */
+/**
+ * `--log` and `--join` both name the log, so the source with higher precedence wins. A subcommand that has no `--join`
+ * flag treats that setting as `--log`.
+ */
 function settleLog(given: Map<string, Given>, flags: Flags): void {
   const [log, join] = [given.get("log"), given.get("join")];
   if (join === undefined) return;
@@ -140,7 +143,7 @@ async function gather(
   };
   fill([...names, "config"], (name) => fromVariable(name, environment));
   const file = given.get("config");
-  // `down --data DIR` must work while the file has a mistake.
+  // `down --data DIR` must work even if the settings file is invalid.
   if (file !== undefined && names.some((name) => !given.has(name))) {
     const entries = await fromFile(file);
     fill(names, (name) => entries.get(name));
@@ -170,7 +173,10 @@ function inForce(name: string, flag: Flag, parsed: unknown, given: Given | undef
     : { name, value, source: given.source, origin: given.origin };
 }
 
-/** Warnings about variables that resemble a setting's. Others are not Bazaar's business: shops and Kubernetes set some. */
+/**
+ * Returns warnings about variables that look like misspelt settings. Other unknown variables are ignored, because shops
+ * and Kubernetes set their own.
+ */
 export function misspeltVariables(environment: Environment): readonly string[] {
   const prefix = variableOf("");
   const secrets = secretVariables.filter((name) => name.startsWith(prefix));
@@ -192,7 +198,7 @@ export function misspeltVariables(environment: Environment): readonly string[] {
 
 type Origin = Pick<SettingInForce, "name" | "source" | "origin">;
 
-/** Messages speak of flags. This adds where those came from that the user has not typed. */
+/** Error messages name settings by their flags. Adds the origin of each such setting that came from a variable or a file. */
 export function withOrigins(failure: CommandFailure, settings: readonly Origin[]): CommandFailure {
   const { exitCode, message, advice } = failure;
   const named = new Set([message, ...advice].join(" ").match(/--[a-z][a-z-]*/g));
@@ -204,7 +210,7 @@ export function withOrigins(failure: CommandFailure, settings: readonly Origin[]
   return new CommandFailure(exitCode, message, [...advice, ...origins]);
 }
 
-/** Throws `CommandFailure`. Puts the secrets from files into `environment`. */
+/** Resolves a subcommand's flags from all sources, and loads secret files into `environment`. Throws `CommandFailure`. */
 export async function resolveFlags(run: Run, environment: NodeJS.ProcessEnv): Promise<Resolved> {
   const names = settingsTakenBy(run.subcommand);
   // Most subcommands only call a running market, and their user may not be allowed to read the other secrets.

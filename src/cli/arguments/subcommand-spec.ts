@@ -7,12 +7,12 @@ import type { ControlRequest } from "../../processes/supervisor/control/control.
 export interface SubcommandSpec<Given extends Flags = Flags> extends Subcommand<Given> {
   /** Run by other subcommands, not by people: left out of `--help`. */
   readonly internal?: true;
-  /** The request to the supervisor. Such a subcommand has the flag `data`, and no program. */
+  /** Builds the request that is sent to the supervisor. A subcommand with a request has a `data` flag, and no program of its own. */
   request?(operands: readonly string[], flags: FlagValues<Given>): ControlRequest;
 }
 
 export interface SubcommandProgram {
-  /** `flags` have the type that follows from the subcommand's description. */
+  /** Runs the subcommand. The actual type of `flags` is inferred from the subcommand's declaration. */
   run(flags: never, operands: readonly string[], settings: readonly SettingInForce[]): Promise<ExitCode>;
 }
 

@@ -1,8 +1,8 @@
-/** Days and times in flags. */
+/** Parses dates and times that are given in flags. */
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { dayMs, parseIsoTime } from "../../lib/iso-time.ts";
 
-/** A day without a time is meant in the local time zone. As the end of a period it is included. */
+/** A date without a time is interpreted in the local time zone. At the end of a period, it includes the entire day. */
 export function timeOf(flag: "from" | "to" | "until", text: string): string {
   const exact = parseIsoTime(text);
   if (exact !== undefined) return new Date(exact).toISOString();
@@ -11,7 +11,7 @@ export function timeOf(flag: "from" | "to" | "until", text: string): string {
     isDay || /^\d{4}-\d\d-\d\d[Tt ]\d\d:\d\d/.test(text)
       ? new Date(isDay ? `${text}T00:00` : text.replace(/[t ]/, "T"))
       : undefined;
-  // `Date` takes 31 November for 1 December.
+  // `Date` silently turns an invalid date such as 31 November into 1 December.
   if (start?.getDate() !== Number(text.slice(8, 10)))
     throw usageFailure(
       `--${flag} must be a day such as 2027-03-01, or a time such as 2027-03-01T09:00, not ${text}.`,

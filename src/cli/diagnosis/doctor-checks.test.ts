@@ -15,7 +15,7 @@ const archive = { location: "/archive", lagMs: 900, isRestorable: true, fullCopy
 
 const acknowledged = { gaps: [{ fromMs: 0, toMs: 1 }], damaged: ["a"] };
 
-/** Builds a cluster status with a sound archive, unless `changes` say otherwise. */
+/** Builds a cluster status with a healthy archive, unless `changes` say otherwise. */
 const clusterOf: typeof plainCluster = (changes = {}, others = {}) => {
   const replicas = [1, 2, 3].map((id) => [`order-${id}`, { archive, ...changes[`order-${id}`] }]);
   return plainCluster({ ...changes, ...Object.fromEntries(replicas) }, others);
@@ -58,7 +58,7 @@ const healthy: Facts = {
   webhooks: [{ id: 4, status: "active" }],
 };
 
-test("a healthy market passes the topics that apply to it", () => {
+test("a healthy market passes all applicable checks", () => {
   const passed = ["processes", "access", "tls", "disks", "limits", "archive", "sales", "webhooks"];
   assert.deepEqual(diagnose(healthy), { findings: [], unchecked: [], passed });
 });
@@ -70,7 +70,7 @@ test("a warning about a sale is a notice, which leaves the exit code unchanged",
   ]);
 });
 
-test("missing facts for suggestions leave nothing unchecked, which would change the exit code", () => {
+test("facts that only lead to suggestions may be missing without changing the exit code", () => {
   assert.deepEqual(
     diagnose({ ...healthy, access: "no answer", retiredItems: "no answer" }),
     diagnose(healthy),
@@ -176,7 +176,7 @@ test("each fault is found once, under its topic", () => {
   }
 });
 
-test("the advice names the command, and a group without a spare replica is a finding", () => {
+test("doctor reports a group without a spare replica, and names the command to run", () => {
   const { findings } = diagnose({
     ...healthy,
     cluster: clusterOf({ "order-1": { life: "down", up: false } }),
@@ -188,7 +188,7 @@ test("the advice names the command, and a group without a spare replica is a fin
   assert.equal(findings[0]?.advice, "Start it. Run `bazaar start order-1`.");
 });
 
-test("a topic without its facts does not pass", () => {
+test("a check does not pass if its facts could not be gathered", () => {
   const { findings, unchecked, passed } = diagnose({ ...healthy, metrics: [], keys: "No.", webhooks: "No." });
   assert.deepEqual(
     unchecked.map(({ topic }) => topic),
@@ -197,7 +197,7 @@ test("a topic without its facts does not pass", () => {
   assert.deepEqual([findings, passed], [[], ["processes", "disks", "archive", "sales"]]);
 });
 
-test("the disks do not pass while that of one host is not measured", () => {
+test("the disk check does not pass while one host's disk is unmeasured", () => {
   for (const facts of [frontendWith({ host: "c" }), frontendWith({}, { silentHosts: ["c"] })])
     assert.deepEqual(diagnose({ ...healthy, ...facts }).unchecked, [
       { topic: "disks", reason: "The free space of the host c is unknown." },

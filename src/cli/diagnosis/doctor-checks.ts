@@ -1,6 +1,6 @@
 /**
- * The checks of `doctor`, as pure functions over gathered facts. They add to the problems that the status shows what would
- * hurt only during a sale. Where docs/alerts.yml has an alert for the same, the threshold is the alert's.
+ * The checks of `doctor`, as pure functions over gathered facts. Besides the problems in the cluster status, they report risks
+ * that would matter only during a sale. A check with a matching alert in docs/alerts.yml uses that alert's threshold.
  */
 import { type DurationCounts, durationBounds } from "../../lib/duration-histogram.ts";
 import { isDiskShort } from "../../processes/supervisor/data-directory/disk-usage.ts";
@@ -27,12 +27,12 @@ export interface Facts {
   readonly fileSystemProblem: string | undefined;
   /** Whether the archive is where `init` put it: beside the data directory, on the same disk. */
   readonly isArchiveBesideData?: boolean;
-  /** The keys as the API lists them, or the reason why it did not. */
+  /** The API keys, or an error message if they could not be listed. */
   readonly keys: readonly { readonly status: string; readonly scopes: readonly string[] }[] | string;
-  /** These two only lead to suggestions, so nothing counts as unchecked without them. */
+  /** This field and the next only lead to suggestions, so no topic is reported as unchecked if they are missing. */
   readonly access: { readonly kind: string; readonly hideSalesFigures?: boolean } | string;
   readonly retiredItems: readonly { readonly name: string; readonly hidden?: boolean }[] | string;
-  /** A market whose upgrade to rules 10 is not complete has none. */
+  /** Warnings about the settings of sales. A market reports none until it has adopted rules version 10. */
   readonly saleWarnings: readonly Readonly<Record<"title" | "meaning" | "advice", string>>[] | string;
   readonly webhooks:
     | readonly { readonly id: number; readonly status: string; readonly error?: string }[]
@@ -41,7 +41,7 @@ export interface Facts {
 
 /** What `doctor --json` prints. */
 export interface Report {
-  /** The most important first. */
+  /** The findings, sorted with the most important first. */
   readonly findings: readonly (Required<Omit<Problem, "remedy">> & { readonly advice?: string })[];
   /** The topics whose facts are incomplete. */
   readonly unchecked: readonly { readonly topic: Topic; readonly reason: string }[];
@@ -54,9 +54,9 @@ const daySeconds = 24 * 3_600;
 
 const thresholds = {
   certificateSeconds: 7 * daySeconds,
-  /** Half of what a front-end can serve. */
+  /** This is half of the connections that a front-end can serve. */
   connections: 10_000,
-  /** One write in a hundred may take longer. Fewer writes than `writes` say nothing. */
+  /** The limit for the 99th percentile of write latency. It is checked only after at least `writes` writes. */
   writeSeconds: 0.1,
   writes: 1_000,
   webhookLagSeconds: 600,
@@ -78,7 +78,7 @@ const gaugesOf = (facts: Facts, name: string) =>
     typeof value === "number" ? [{ ...sample, value }] : [],
   );
 
-/** A market that does not work at all is among the status's problems. */
+/** Checks whether the market can survive a failure. A total outage is already reported by the cluster status. */
 const redundancy: Check = ({ cluster }) => {
   if (strengthOf(cluster).spare !== 0) return [];
   if (cluster.standalone) {
@@ -108,7 +108,7 @@ const rules: Check = ({ cluster }) => {
 
 const openAccess: Check = ({ cluster }) => {
   const { kinds, warnings } = accessStatus(cluster);
-  // The front-ends warn by themselves if they see that strangers can come.
+  // Avoid a duplicate: front-ends already warn when they detect that an open market is publicly reachable.
   if (!kinds.includes("open") || warnings.some((warning) => warning.startsWith("The market is open")))
     return [];
   return [
@@ -378,14 +378,14 @@ function applies(topic: Topic, cluster: ClusterStatus): boolean {
   return topic !== "engine" || !keepsLog(cluster);
 }
 
-/** What several processes report in the same words is listed once. */
+/** Runs all checks. Identical findings from several processes are listed once. */
 export function diagnose(facts: Facts): Report {
   const found = checks.flatMap((check) => check(facts));
   const distinct = new Map(found.map((one) => [`${one.title} ${one.meaning}`, one]));
   const findings = [...distinct.values()].sort(bySeverity).map(asFinding);
   const unchecked = uncheckedOf(facts);
   const named = new Set([...findings, ...unchecked].map(({ topic }) => topic));
-  // An archive that gets no full copy has not passed, even if the cause is elsewhere.
+  // The archive check does not pass while the archive gets no full copy, even if the cause lies elsewhere.
   if (facts.cluster.processes.some(({ archive }) => archive?.problem !== undefined)) named.add("archive");
   return {
     findings,

@@ -23,7 +23,7 @@ test("a host is drained when no request is in progress, and another host leads i
     assert.deepEqual(pendingDrain(cluster), pending);
 });
 
-test("other hosts get some seconds to say that they can lead", () => {
+test("a drain waits a few seconds for other hosts to announce that they can lead", () => {
   const rows = { "order-1": { host: "b" }, "frontend-1": { requests: 0 } };
   const pendingAfter = (forMs: number) =>
     pendingDrain(clusterOf(rows, { drain: { forMs, hasSuccessor: false } }));

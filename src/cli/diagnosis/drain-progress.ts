@@ -1,10 +1,10 @@
-/** What a draining host still waits for, judged by the status that it reports. Pure. */
+/** Determines from a draining host's status what the host still waits for. This module is pure. */
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { count } from "../../protocol/process-events.ts";
 
 type Row = ClusterStatus["processes"][number];
 
-/** A host that has just started takes a few exchanges to announce that it can lead. */
+/** A host that has just started takes a few status messages to announce that it can lead. */
 const successorKnownMs = 5_000;
 
 function pendingAt({ name, silent, requests }: Row): readonly string[] {
@@ -26,7 +26,10 @@ function pendingLeadership({ leader, processes, drain }: ClusterStatus): readonl
     : [];
 }
 
-/** One clause for each thing; empty: the host is drained. Front-ends that do not run are not waited for. */
+/**
+ * Describes each thing that the drain still waits for. An empty list means that the host is drained. Stopped front-ends
+ * are ignored.
+ */
 export function pendingDrain(cluster: ClusterStatus): readonly string[] {
   const own = cluster.processes.filter(
     ({ role, host, up }) => role === "frontend" && host === undefined && up,

@@ -16,7 +16,7 @@ const deploymentOf = (data: string, cluster: ClusterStatus): Deployment => ({
   isRunning: true,
 });
 
-/** Returns lines if too few replicas still have the log. */
+/** Returns recovery instructions if too few replicas still have the log. */
 export function lostLogAdvice(data: string, cluster: ClusterStatus): readonly string[] {
   if (!hasLostLog(cluster)) return [];
   const [best] = cluster.processes
@@ -30,7 +30,7 @@ export function lostLogAdvice(data: string, cluster: ClusterStatus): readonly st
   ];
 }
 
-/** Returns lines for the replicas whose databases are `wrong`. It names `repair` only where another replica is intact. */
+/** Returns repair instructions for the replicas in `wrong`. They suggest `repair` only if another replica is intact. */
 export async function repairAdvice(
   directory: string,
   cluster: ClusterStatus,

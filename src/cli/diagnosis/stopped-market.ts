@@ -1,4 +1,4 @@
-/** What the files of a market that does not run say about its databases and its last start. */
+/** Inspects the files of a stopped market to report on its databases and its last start. */
 import { resolve } from "node:path";
 import { allReplicaFiles } from "../../processes/inspection/replica-files.ts";
 import { holdsCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
@@ -9,7 +9,7 @@ import { damageFoundEarlier } from "../../storage/sqlite/file/damage.ts";
 import { lostDatabaseAdvice } from "../startup/database-guard.ts";
 import { wasStandalone } from "../startup/standalone-mark.ts";
 
-/** Any known damage, and how to start the market again; `undefined` if the directory has no market. */
+/** Describes any known damage, and how to start the market again; `undefined` if the directory has no market. */
 export async function adviceForStopped(directory: string): Promise<string | undefined> {
   const data = resolve(directory);
   if (!holdsCluster(data)) return undefined;

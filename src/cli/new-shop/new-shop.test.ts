@@ -61,7 +61,7 @@ test("items that are added to the market file get its defaults, unless they opt 
   assert.equal(parseDefinition({ ...file, itemDefaults: { saleUnitsPerBuyer: 0 } }).ok, false);
 });
 
-test("init overwrites nothing, and leaves no half of a shop", (t) => {
+test("init overwrites no file, and leaves no partial shop after a failure", (t) => {
   const directory = directoryFor(t);
   mkdirSync(join(directory, "data"));
   assert.throws(() => requireNoShop(directory), /data exists already/);

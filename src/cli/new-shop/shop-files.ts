@@ -1,4 +1,4 @@
-/** The files with which `init` prepares a shop. They make every safe choice that is not the default of `up`. */
+/** Writes the files with which `init` prepares a shop. Their settings choose the safe option wherever `up` defaults to another. */
 
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -67,7 +67,7 @@ export function writeShop(directory: string, choices: ShopChoices): { readonly k
       writeFileSync(join(directory, name), text, { flag: "wx", flush: true });
     }
   } catch (error) {
-    // In that case the last file is somebody else's.
+    // If the last file already existed, this command did not create it and must not delete it.
     if (systemCode(error) === "EEXIST") begun.pop();
     for (const path of begun.map((name) => join(directory, name)).filter(existsSync)) rmSync(path);
     throw usageFailure(

@@ -56,7 +56,7 @@ export async function chooseShop(
     byDefault: defaultName,
     problem: (text) => textProblem(text) ?? newTextProblem(text),
   });
-  // It has no default, because a market cannot change its currency.
+  // The currency has no default, because it cannot be changed later.
   const currency = await answer({
     flag: "currency",
     prompt: "In which currency does the shop sell, such as EUR or USD?",

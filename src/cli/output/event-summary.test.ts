@@ -15,19 +15,19 @@ const committed = (to: number, orders: number): Event => ({
   orders,
 });
 
-/** The lines for events that arrive as they happen, plus those that are due at `untilMs`. */
+/** Returns the lines printed for these events if they arrive without delay, including summaries that are due by `untilMs`. */
 function shown(events: readonly TimelineEvent[], untilMs = 0): readonly string[] {
   const summary = new EventSummary({ entry: 10, orders: 5 });
   const lines = events.flatMap((event) => summary.show([event], event.at));
   return [...lines, ...summary.show([], untilMs)].map((line) => eventLine(line, false).slice(14));
 }
 
-test("an idle market is silent, although it commits a tick every second", () => {
+test("an idle market prints no events, although it commits a tick every second", () => {
   const ticks = [1, 2, 3, 4].map((second) => at(second * 1_000, "order-1", committed(10 + second, 5)));
   assert.deepEqual(shown(ticks, 9_000), []);
 });
 
-test("a warning about the market is shown once, and one about a process for each", () => {
+test("a market-wide warning is shown once, and a process warning once per process", () => {
   const both = (event: Event) => shown([at(0, "frontend-1", event), at(1, "frontend-11", event)]);
   assert.equal(both({ kind: "warning", message: "The market is open.", isShared: true }).length, 1);
   assert.equal(both({ kind: "warning", message: "refuses connections" }).length, 2);

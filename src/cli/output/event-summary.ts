@@ -23,7 +23,7 @@ export class EventSorter {
     this.#held.push({ event, arrivedMs: nowMs });
   }
 
-  /** Events that were held back long enough, and all earlier ones, sorted by time. */
+  /** Removes and returns the events whose delay has passed, together with all earlier events, sorted by time. */
   take(nowMs: number): readonly TimelineEvent[] {
     let newest = Number.NEGATIVE_INFINITY;
     for (const { event, arrivedMs } of this.#held) {
@@ -35,13 +35,13 @@ export class EventSorter {
     return taken.map(({ event }) => event).sort((a, b) => a.at - b.at);
   }
 
-  /** All remaining events, when no more will arrive. */
+  /** Removes and returns all remaining events. Call it when no more will arrive. */
   takeAll(): readonly TimelineEvent[] {
     return this.take(Number.POSITIVE_INFINITY);
   }
 }
 
-/** Frequent events are combined to one line in this time. */
+/** Frequent events are combined into one line per interval of this length. */
 const everyMs = 1_000;
 
 type Event = TimelineEvent["event"];
@@ -55,7 +55,7 @@ export interface Progress {
   readonly orders: number;
 }
 
-/** How far the market is according to its status. Without one, it is at its beginning. */
+/** Reads the commit progress from a cluster status. Without a status, the progress is zero. */
 export function progressOf({ processes = [] }: Partial<ClusterStatus> = {}): Progress {
   return {
     entry: Math.max(0, ...processes.map(({ commitIndex = 0 }) => commitIndex)),
@@ -65,9 +65,9 @@ export function progressOf({ processes = [] }: Partial<ClusterStatus> = {}): Pro
 
 /** One event, or several of one kind combined. */
 export interface Summary extends TimelineEvent {
-  /** Orders among the entries that were committed. */
+  /** The number of orders in the committed entries. */
   readonly orders?: number;
-  /** All processes that reported a connection to the same peer, or its loss, the event's own process included. */
+  /** All processes that reported gaining or losing a connection to the same peer, including the process of this event. */
   readonly by?: readonly string[];
 }
 

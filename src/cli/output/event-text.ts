@@ -9,13 +9,13 @@ type Event = TimelineEvent["event"];
 
 const descriptionOf = (event: Event): EventKind<object> => present(describeEvent(event), event.kind);
 
-/** `undefined` for an event of a newer version, which this one cannot describe. */
+/** Returns an event's topic, or `undefined` for an unknown event from a newer version of Bazaar. */
 export const topicOf = (event: { readonly kind: string }): string | undefined => describeEvent(event)?.topic;
 
 /** An event as text, without its process and time. */
 const eventText = (event: Event): string => descriptionOf(event).text(event);
 
-/** The name that a line begins with, and its text. */
+/** Returns the process name and the text for a summary's line. */
 function lineOf({ process, event, orders, by = [] }: Summary): readonly [string, string] {
   if (event.kind === "entries-committed" && orders !== undefined)
     return [process, `committed ${count(orders, "order")} in ${entryRange(event)}`];
@@ -56,7 +56,7 @@ function nameColour(name: string): string {
 
 const nameWidth = 10;
 
-/** One line, without a newline at its end. */
+/** Formats a summary as one line, without a trailing newline. */
 export function eventLine(summary: Summary, coloured: boolean, time = timeOfDay(summary.at)): string {
   const { process: name, text, tone } = eventParts(summary);
   const padded = name.padEnd(nameWidth);

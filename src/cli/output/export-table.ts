@@ -38,7 +38,7 @@ export async function exportTable(flags: FlagsOf<"export">, name: string): Promi
   if (!response.ok || response.body === null)
     throw new CommandFailure(exitCodes.failure, await messageOf(response));
   const { stdout } = process;
-  // Files of items always have one.
+  // Item exports already begin with a byte order mark.
   if (bom && name !== "items") stdout.write("\ufeff");
   try {
     for await (const chunk of response.body) if (!stdout.write(chunk)) await once(stdout, "drain");

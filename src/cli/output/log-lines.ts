@@ -17,7 +17,7 @@ function line(entry: string, term: string, position: string, command: string, ou
 
 export const logHeader = `${line("ENTRY", "TERM", "POSITION", "COMMAND", "OUTCOME")}\n`;
 
-/** One line for each command. The entry's index and term are on the first line only. */
+/** Formats a log entry as one line per command. The entry's index and term are on the first line only. */
 export function entryLines({ index, term, committed, members, batch, replies }: ReplayedEntry): string {
   const unknown = committed ? "" : "not known to be committed";
   if (members !== undefined) {

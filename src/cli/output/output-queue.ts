@@ -1,24 +1,24 @@
 /**
  * Writes lines to a file descriptor in the background. `process.stdout` would block the supervisor while a terminal or a
- * file's disk is slow, and collect lines without limit while a pipe is. Here, lines that do not fit are dropped and counted.
+ * file's disk is slow, and would buffer without limit while a pipe is slow. Here, lines that do not fit are dropped and counted.
  */
 import { write } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { systemCode } from "../../lib/failure.ts";
 
-/** Bytes that may wait. Requests leave room for the rarer events. */
+/** The maximum number of queued bytes. Request lines have a lower limit, which leaves room for the rarer events. */
 const waitingBytesMax = { request: 4 * 1024 * 1024, event: 5 * 1024 * 1024 } as const;
-/** A full pipe does not say when it has room again. The pause doubles while it has none. */
+/** A full pipe gives no signal when it has room again, so writes are retried with exponential backoff. */
 const retryMs = { first: 1, max: 64 } as const;
 const newline = 0x0a;
 
 export interface OutputTarget {
   /** Resolves to the number of bytes that were written. */
   write(bytes: Buffer): Promise<number>;
-  /** The lines of a failed write are dropped. */
+  /** Called when a write fails. The lines of that write are dropped. */
   failed(error: unknown): void;
-  /** The line that reports so many dropped ones. It is written when the reader has taken the others. */
+  /** Formats the line that reports how many lines were dropped. It is written once the reader has caught up. */
   gapLine(dropped: number): string;
 }
 
@@ -52,7 +52,7 @@ export class OutputQueue {
     return this.#dropped;
   }
 
-  /** `lines` end with a newline. `droppedBefore`: lines that their sender had to drop. */
+  /** Queues `lines`, which must end with a newline. `droppedBefore` counts the lines that their sender had to drop. */
   add(kind: keyof typeof waitingBytesMax, lines: string, droppedBefore = 0): void {
     const bytes = Buffer.from(lines);
     this.#dropped += droppedBefore;

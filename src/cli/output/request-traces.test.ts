@@ -18,7 +18,7 @@ const received: Reported = [0, "frontend-1", { kind: "request-received", request
 const sent: Reported = [1, "frontend-1", { kind: "command-sent", request, to: "order-3", isRepeated: false }];
 const answer = { kind: "request-answered", request, route: "POST /orders", status: 200 } as const;
 
-test("a trace has its steps by time, the invalidations of its own entry, and the reason for a delay", () => {
+test("a trace shows its steps in time order, its entry's invalidations, and the reason for a delay", () => {
   const traces = tracesOf(
     [
       300,
@@ -70,7 +70,7 @@ test("a read is not shown before an earlier order that still waits for late ackn
   );
 });
 
-test("a trace ends with its front-end, and one without a beginning is not shown", () => {
+test("a trace ends when its front-end exits, and a trace without its first step is not shown", () => {
   const traces = tracesOf(
     received,
     sent,

@@ -2,15 +2,18 @@
 import { isRequestEvent } from "../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 
-/** After the answer to a change, a trace waits this long for the replicas that the majority did not need. */
+/** After a write is answered, its trace waits this long for steps from replicas that were not part of the majority. */
 const lateStepsMs = 100;
-/** A request whose answer was not seen by then is shown without it. The feed of changes may answer after a minute. */
+/**
+ * A request that is still unanswered after this time is shown without its answer. A long poll of the change feed may
+ * take a minute.
+ */
 const unansweredMs = 90_000;
 const recentEventsMax = 1_000;
 
 export interface RequestTrace {
   readonly request: string;
-  /** Sorted by time. The first is `request-received`. */
+  /** The request's steps, sorted by time. The first is `request-received`. */
   readonly steps: readonly TimelineEvent[];
   /** What else happened in the market meanwhile, such as an election. */
   readonly events: readonly TimelineEvent[];
@@ -32,10 +35,10 @@ export const isStep = ({ event }: TimelineEvent): boolean =>
 
 export class RequestTraces {
   readonly #open = new Map<string, { readonly steps: TimelineEvent[]; dueMs: number }>();
-  /** The newest events that name no request. */
+  /** The most recent events that do not belong to a request. */
   #recent: TimelineEvent[] = [];
 
-  /** Takes any event. Those of different processes may come in any order. */
+  /** Records an event of any kind. Events from different processes may arrive in any order. */
   add(given: TimelineEvent, nowMs: number): void {
     const { process, event } = given;
     if (isRequestEvent(event) && "request" in event) {
@@ -51,7 +54,7 @@ export class RequestTraces {
     for (const [request, open] of this.#open) if (request.startsWith(`${process}#`)) open.dueMs = nowMs;
   }
 
-  /** The traces that are complete, in the order of their answers. Those whose beginning was not seen are left out. */
+  /** Removes and returns the complete traces, in the order of their answers. Traces without their first step are omitted. */
   take(nowMs: number): readonly RequestTrace[] {
     const answeredAt = (steps: readonly TimelineEvent[]): number =>
       ofKind(steps, "request-answered")[0]?.at ?? 0;
@@ -60,7 +63,7 @@ export class RequestTraces {
     for (const [request, { steps, dueMs }] of ended.sort(
       ([, a], [, b]) => answeredAt(a.steps) - answeredAt(b.steps),
     )) {
-      // A read must not be shown before the order that it has seen.
+      // Keep the order of answers, so that a read is not shown before a purchase whose effect it saw.
       if (dueMs > nowMs) break;
       this.#open.delete(request);
       const [received] = ofKind(steps, "request-received");

@@ -1,10 +1,10 @@
-/** Every front-end reports a warning that concerns the market. A person is shown the first report. */
+/** Removes duplicate warnings. Every front-end reports a market-wide warning, but only the first report is printed. */
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 
 export class SharedWarnings {
   readonly #shown = new Set<string>();
 
-  /** Whether this event is such a warning, and an earlier call has seen it. */
+  /** Whether this event is a market-wide warning that an earlier call has already seen. */
   isRepeated({ event }: TimelineEvent): boolean {
     if (event.kind !== "warning" || event.isShared !== true) return false;
     if (this.#shown.has(event.message)) return true;

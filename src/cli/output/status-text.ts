@@ -130,7 +130,7 @@ function linkNotes({ cuts, slows }: LinkRules): readonly string[] {
   return [...cutLines, ...slowLines];
 }
 
-/** What concerns the hosts and the engine, which may be the cause of everything else. */
+/** Returns notes on problems of the hosts and the engine, which may be the cause of all other problems. */
 function hostNotes({ silentHosts = [], clockOffsets = [], ...cluster }: ClusterStatus): readonly string[] {
   return [
     ...engineProblems(cluster).map((words) => `requests to the engine that keeps the log fail: ${words}\n`),

@@ -15,11 +15,11 @@ const directoryPollMs = 1_000;
 export const killedCode = 130;
 
 export interface StopHandlers {
-  /** The first request. */
+  /** Called on the first request to stop. It should shut down cleanly. */
   stop(): void;
-  /** Called if the process is still stopping when a further signal begins to count as a second request. */
+  /** Called if the process is still stopping after `sameRequestMs`, when another signal would kill it. */
   onStillStopping?(): void;
-  /** The second request. */
+  /** Called on the second request to stop. It should exit at once. */
   kill(): void;
 }
 

@@ -17,13 +17,13 @@ export function stepLines(trace: RequestTrace, coloured: boolean): readonly stri
     const sinceMs = step.at - (received?.at ?? 0);
     return eventLine(step, coloured, `${sinceMs.toFixed(1)} ms`.padStart(timeWidth));
   });
-  // Without a step before its answer, a request may have waited on purpose, as one for the next change does.
+  // A request without intermediate steps may have waited on purpose, as a long poll of the change feed does.
   const isDelayed = steps.length > 1 && (answerOf(trace)?.tookMs ?? 0) >= slowMs;
   const reason = isDelayed ? disturbanceIn(trace.events.map(eventParts)) : undefined;
   return reason === undefined ? lines : [...lines, `${" ".repeat(timeWidth)}  ${reason}`];
 }
 
-/** A heading, the steps, and an empty line. */
+/** Formats a trace as a heading, one line per step, and an empty line. */
 export function traceLines(trace: RequestTrace, coloured: boolean): readonly string[] {
   const route = answerOf(trace)?.route ?? "a request whose answer was not seen";
   return [

@@ -1,4 +1,4 @@
-/** Which Bazaar this is. */
+/** Reports the version of Bazaar. */
 import { execFileSync, type StdioOptions } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { programFolder } from "../../lib/module-url.ts";
@@ -8,7 +8,7 @@ export function versionText(): string {
   return (manifest as { version: string }).version;
 }
 
-/** The version and, in a checkout, the commit: figures of a market belong to exactly one state of the code. */
+/** Returns the version and, in a checkout, the commit, so that measurements can be traced to the exact code. */
 export function exactVersion(): string {
   // Without this check, git would name the commit of a project in which the package is installed.
   if (!existsSync(new URL(".git", programFolder))) return versionText();

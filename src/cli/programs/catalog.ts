@@ -1,4 +1,4 @@
-/** The program of a catalog. */
+/** The entry point of a catalog process. */
 import { startCatalog } from "../../processes/catalog/main.ts";
 import { runRole } from "./run-role.ts";
 

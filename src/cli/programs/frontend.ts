@@ -1,4 +1,4 @@
-/** The program of a front-end. */
+/** The entry point of a front-end process. */
 import { startFrontend } from "../../processes/frontend/main.ts";
 import { runRole } from "./run-role.ts";
 

@@ -1,4 +1,7 @@
-/** The computed URL keeps the roles out of the command line's bundle, all of which every supervisor loads. */
+/**
+ * Loads the roles of a standalone market. The computed URL keeps them out of the command line's bundle, which every
+ * supervisor loads in full.
+ */
 import { programFolder } from "../../lib/module-url.ts";
 import { runsInstalled } from "../arguments/invocation.ts";
 import type * as standalone from "./standalone.ts";

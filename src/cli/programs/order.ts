@@ -1,4 +1,4 @@
-/** The program of an order replica. */
+/** The entry point of an order replica process. */
 import { startOrder } from "../../processes/replica/main.ts";
 import { runRole } from "./run-role.ts";
 

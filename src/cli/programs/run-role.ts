@@ -24,7 +24,7 @@ const collectorFlags = [
   "--heap-growing-percent=100",
 ];
 
-/** The published protocol for teaching has other programs. */
+/** Excludes the processes of the published teaching protocol, which have their own entry points. */
 type OwnConfig = Exclude<ProcessConfig, CourseConfig>;
 type ConfigOf<Role> = Extract<OwnConfig, { readonly role: Role }>;
 type Start<Role> = (config: ConfigOf<Role>, host: ProcessHost) => Promise<RunningProcess>;

@@ -1,4 +1,4 @@
-/** A market in this process that writes a real archive, and the markets that `restore` makes of it. */
+/** A test fixture: an in-process market that writes a real archive, and can be restored from it. */
 import { randomBytes } from "node:crypto";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -28,7 +28,7 @@ import { openSource } from "./restore-source.ts";
 
 export class ArchivedShop {
   readonly state: Replayed;
-  /** The output of the restore that made it. */
+  /** The output of the `restore` run that created this market. */
   said = "";
   /** The file of the newest segment. */
   lastSegment = "";
@@ -88,7 +88,7 @@ export class ArchivedShop {
     await output.finish(snapshot.index);
   }
 
-  /** The restored market writes into the same archive. */
+  /** Restores a new market from the archive. The new market writes to the same archive. */
   async restore(untilMs?: number, ...undo: string[]): Promise<ArchivedShop> {
     const cluster = randomBytes(16).toString("hex");
     const data = join(this.#root, `data-${cluster}`);

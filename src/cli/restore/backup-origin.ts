@@ -1,4 +1,4 @@
-/** The identity of a market, which every backup of it begins with. */
+/** Reads a market's identity, which is written at the start of every backup. */
 
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { rememberedToken } from "../../processes/supervisor/data-directory/access-token.ts";

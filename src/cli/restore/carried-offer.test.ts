@@ -4,7 +4,7 @@ import { type Command, latestRules } from "../../app/schema.ts";
 import { longTest } from "../../lib/depth.test-support.ts";
 import { ArchivedShop } from "./archived-shop.test-support.ts";
 
-longTest("after a rewind, an exchange keeps its return, and its offer can be confirmed again", async (t) => {
+longTest("after a point-in-time restore, an exchange keeps its return, and its offer can be confirmed again", async (t) => {
   let keys = 0;
   const command = (kind: Command["kind"], fields: object) =>
     ({ kind, id: underKey(keys++), ...fields }) as Command;

@@ -72,7 +72,7 @@ async function feed({ state }: ArchivedShop, after = 0) {
   return parseChanges(JSON.parse(renderChangePage(createRenderer("USD", 2), page)).data);
 }
 
-test("after a rewind, no order is shipped or refunded twice, and the feed asks for no second payout", async (t) => {
+test("after a point-in-time restore, no order is shipped or refunded twice, and the feed asks for no second payout", async (t) => {
   const [shop, moment] = await withOrders(t);
   const shared = shop.state.market.position;
   await shop.run(ship(0, { tracking: "DHL 1" }), cancel(1), refund(2, 400), buy(), ship(3));
@@ -98,7 +98,7 @@ test("after a rewind, no order is shipped or refunded twice, and the feed asks f
   assert.deepEqual(isNewSale, [false, false, false, false, true]);
 });
 
-longTest("the parcels of dropped orders leave the stock once, unless they came back", async (t) => {
+longTest("units shipped for orders that a restore drops are deducted from stock once, unless they were returned", async (t) => {
   const [shop, moment] = await withOrders(t);
   const free = async (restored: ArchivedShop) => (await summary(restored)).split("; ")[1];
   await shop.run(buy(), ship(3), giveBack(3), giveBack(3, { restock: false }));
@@ -113,7 +113,7 @@ longTest("the parcels of dropped orders leave the stock once, unless they came b
   assert.equal(await free(await shop.restore(moment, "3", first.origin.cluster)), "4 free");
 });
 
-longTest("a warning stands if the free stock lacks the units of a dropped parcel", async (t) => {
+longTest("a restore leaves a warning if free stock cannot cover the shipped units of a dropped order", async (t) => {
   const [shop, moment] = await withOrders(t);
   await shop.run(command("edit-item", { item: lamp, delta: 2 }), buy(), buy(), buy());
   await shop.run(ship(3, one), ship(4), ship(5));
@@ -123,7 +123,7 @@ longTest("a warning stands if the free stock lacks the units of a dropped parcel
   assert.match(restored.file(standingWarning), /such as order 5/);
 });
 
-test("a restore shows no gap before a full copy that the archived log has yet to reach", async (t) => {
+test("a restore reports no gap when a full copy is ahead of the archived log", async (t) => {
   const [shop] = await withOrders(t);
   await shop.run(tick);
   rmSync(shop.lastSegment);
@@ -131,7 +131,7 @@ test("a restore shows no gap before a full copy that the archived log has yet to
   assert.match((await shop.restore()).said, /^archive .*\n+full copy .* newer than the archived log/);
 });
 
-test("the retry of a carried request changes nothing, also after a second restore", async (t) => {
+test("retrying a request that a restore carried over changes nothing, even after a second restore", async (t) => {
   const [shop, moment] = await withOrders(t);
   const requests = [ship(0, one), giveBack(1), refund(2, 100)];
   await shop.run(...requests);
@@ -144,7 +144,7 @@ test("the retry of a carried request changes nothing, also after a second restor
 });
 
 longTest(
-  "a key that two markets have accepted counts twice, and a partial copy refuses its retry",
+  "an idempotency key accepted by two markets is carried over twice, and retrying a partly carried request is refused",
   async (t) => {
     const [shop, moment] = await withOrders(t);
     const other = await shop.restore(moment);
@@ -181,7 +181,7 @@ longTest("a restore warns of another folder that has a log but no full copy", as
   assert.match((await shop.restore(moment)).said, /no usable full copy.*shipments and refunds are unknown/);
 });
 
-longTest("a carried reversal finds its renumbered refund, and a refund keeps what it is for", async (t) => {
+longTest("a carried-over reversal applies to its renumbered refund, and a carried-over refund keeps its purpose", async (t) => {
   const [shop, moment] = await withOrders(t);
   const reverse = (order: number, refundId: number) => command("reverse-refund", { order, refundId });
   await shop.run(giveBack(0), refund(0, 400), refund(0, 40, { line: 0 }), reverse(0, 2));
@@ -196,7 +196,7 @@ longTest("a carried reversal finds its renumbered refund, and a refund keeps wha
 });
 
 longTest(
-  "undone changes stay undone in later restores, although another attempt has copies of them",
+  "changes dropped with --undo stay dropped in later restores, even if another restored market has copies of them",
   async (t) => {
     const [shop, moment] = await withOrders(t);
     await shop.run(cancel(0), refund(1, 100), refund(2, 400));
@@ -216,7 +216,7 @@ longTest(
 );
 
 longTest(
-  "each change of related markets is carried once, and an undoing finds its renumbered fulfillment",
+  "each change in related markets is carried over once, and an undo applies to its renumbered fulfillment",
   async (t) => {
     const [shop, moment] = await withOrders(t);
     await shop.run(refund(1, 100));
@@ -235,7 +235,7 @@ longTest(
   },
 );
 
-longTest("of conflicting changes as much is recorded as fits, and a warning stands", async (t) => {
+longTest("conflicting changes are carried over as far as they fit, with a persistent warning", async (t) => {
   const [shop, moment] = await withOrders(t);
   const other = await shop.restore();
   await shop.run(cancel(0), refund(1, 400), ship(2, one));
@@ -250,7 +250,7 @@ longTest("of conflicting changes as much is recorded as fits, and a warning stan
   assert.match(restored.file(standingWarning), /conflicting changes.*: 3/);
 });
 
-longTest("a relative's change never reaches another order of the same number", async (t) => {
+longTest("a change from a related market is never applied to a different order with the same number", async (t) => {
   const [shop] = await withOrders(t);
   const other = await shop.restore();
   await shop.run(buy());
@@ -259,7 +259,7 @@ longTest("a relative's change never reaches another order of the same number", a
 });
 
 longTest(
-  "a trial's changes are left out on request, and as far as the operator has gone on without them",
+  "changes made in a trial restore are omitted on request, or if the operator has already continued without them",
   async (t) => {
     const [shop] = await withOrders(t);
     const trial = await shop.restore();
@@ -287,7 +287,7 @@ longTest(
   },
 );
 
-longTest("returns keep their location, amount and exchange, also without their fulfillment", async (t) => {
+longTest("carried-over returns keep their location, amount and exchange, even without their fulfillment", async (t) => {
   const [shop, moment] = await withOrders(t);
   await shop.run(
     command("add-location", { name: "Repair", sells: false }),
@@ -308,7 +308,7 @@ longTest("returns keep their location, amount and exchange, also without their f
   assert.deepEqual(notCarried(restored), ["2 order-fulfilled undone"]);
 });
 
-longTest("no carried change brings back the texts of an erased customer", async (t) => {
+longTest("carrying over a change never restores an erased customer's data", async (t) => {
   const [shop] = await withOrders(t);
   const other = await shop.restore();
   await other.run(
@@ -321,7 +321,7 @@ longTest("no carried change brings back the texts of an erased customer", async 
   assert.equal(await texts(), undefined);
 });
 
-longTest("changes before damage are carried over, and a warning stands for those beyond it", async (t) => {
+longTest("changes before a damaged archive segment are carried over, and later ones cause a persistent warning", async (t) => {
   const [shop, moment] = await withOrders(t);
   await shop.run(ship(0));
   await shop.run(ship(1));
@@ -334,7 +334,7 @@ longTest("changes before damage are carried over, and a warning stands for those
 });
 
 longTest(
-  "a carried parcel keeps its location and its corrected tracking, unless its delivery is dropped",
+  "a carried-over shipment keeps its location and corrected tracking, unless the stock delivery it used is dropped",
   async (t) => {
     const [shop] = await withOrders(t);
     const deliver = () => command("edit-item", { item: lamp, location: "south", delta: 2 });

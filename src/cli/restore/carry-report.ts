@@ -5,7 +5,7 @@ import type { FilledFromArchive } from "../../storage/archive/restore/restore-ar
 import { notesIn, raiseWarning } from "../../storage/archive/shipping/local-notes.ts";
 import { RecordFile } from "./record-file.ts";
 
-/** The restored market has these changes, but the operator must check them. */
+/** Reasons for which a change is applied to the restored market, but must be checked by the operator. */
 const doubts: readonly UncarriedChange["reason"][] = [
   "written-off-elsewhere",
   "not-undone",
@@ -34,7 +34,7 @@ function dangerText(uncarried: readonly UncarriedChange[], reason: UncarriedChan
     : [`Orders that ${dangers[reason]}: ${orders.length}, such as order ${orders[0]}.`];
 }
 
-/** Returns lines to print. What the operator has not asked for also becomes a standing warning of the market. */
+/** Returns the lines to print. Losses that the operator did not request are also stored as a persistent warning of the market. */
 export async function reportCarried(
   directory: string,
   { carried: { counts, uncarried }, writtenOff, isComplete }: FilledFromArchive,

@@ -45,7 +45,10 @@ export class DroppedFiles implements DroppedSink {
     this.#files.commands.add(`${JSON.stringify(shown)}\n`);
   }
 
-  /** `newest`: the directory of a database with the newest state. `position`: that of the moment. Returns lines to print. */
+  /**
+   * Completes the files, and returns the lines to print. `newest` is the directory of a database with the newest state.
+   * `position` is the position that the market is restored to.
+   */
   finish(newest: string, position: number): string {
     const shipped = this.#addOrders(newest, position);
     const { orders, returns, changes, commands } = this.#files;

@@ -1,4 +1,4 @@
-/** The sources of `restore --keep-log`: each has an earlier state of this very market, which the log then continues. */
+/** Reads the source of `restore --keep-log`: an earlier state of the same market, onto which the log is then replayed. */
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { shellWord } from "../../lib/shell-word.ts";
 import { compareLog, type ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
@@ -22,13 +22,13 @@ export interface EarlierState {
 export interface KeptMarket {
   readonly data: string;
   readonly origin: Origin;
-  /** The newest log of its replicas. */
+  /** Reads the most recent log among the market's replicas. */
   readonly readLog: ReadStoredLog;
-  /** Later entries are in the logs, so the source need not have them. */
+  /** The last entry that the source must include. Later entries are still in the logs. */
   readonly neededThrough: number;
 }
 
-/** The failure for a source that the log does not continue. `loss` is what an ordinary restore would lack. */
+/** Builds the error for a source onto which the log cannot be replayed. `loss` describes what an ordinary restore would lose. */
 export function misfit(source: string, data: string, why: string, loss?: string): CommandFailure {
   return new CommandFailure(exitCodes.verification, `${source} ${why}. Nothing was changed.`, [
     `Name another backup or archive, or create a new market from this one with \`bazaar restore ${shellWord(source)} --data ${shellWord(`${data}/restored`)}\`.`,
@@ -42,7 +42,7 @@ const otherMarket = (source: string, { data, origin }: KeptMarket): CommandFailu
     "Name a backup or the archive of this market. A restored market has a new id.",
   );
 
-/** Fills an empty store from a backup file or an archive. Throws `CommandFailure` if that has no usable state of the market. */
+/** Fills an empty store from a backup file or an archive. Throws `CommandFailure` if the source has no usable state of the market. */
 export function fillEarlierState(
   source: string,
   market: KeptMarket,
@@ -63,7 +63,8 @@ async function fromFile(
     const { origin, contents } = backup;
     const { cluster, secret, restorations } = market.origin;
     const isOwn = origin.cluster === cluster;
-    // The file that a market was restored from gives its first state again. Only a restore from an archive accepts folders.
+    // The backup file that a market was restored from reproduces its initial state. Only a restore from an archive
+    // accepts folders.
     const restoration = restorations.at(-1);
     const isFirstState =
       origin.secret === secret &&

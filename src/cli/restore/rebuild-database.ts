@@ -26,7 +26,7 @@ import { fullDiskNotice, type RestoreOutput } from "./restore-source.ts";
 
 const emptyState: EarlierState = { index: 0, term: 0, time: 0 };
 
-/** It is in the replica's directory, which may be a volume of its own. */
+/** The scratch directory is inside the replica's directory, because that may be a separate volume. */
 const scratchOf = ({ directory }: ReplicaLog): string => join(directory, "rebuild.tmp");
 const removeScratch = (log: ReplicaLog): void => rmSync(scratchOf(log), { recursive: true, force: true });
 
@@ -91,7 +91,7 @@ async function requireOwnLog(url: string, cluster: string): Promise<void> {
     );
 }
 
-/** The database of such a log may be the only place that has the newest orders. */
+/** Whether the log has lost its last entries. The replica's database may then hold the only copy of the newest orders. */
 function hasLostEnd({ directory, last }: ReplicaLog): boolean {
   try {
     return last.index === 0 || last.index < storedIndex(directory);
@@ -108,13 +108,13 @@ async function whyNotContinued(state: EarlierState, log: ReplicaLog): Promise<st
   return (await sharesHistory(state, log)) ? undefined : "is from a copy of this market with another history";
 }
 
-/** A copy of a data directory uses the same indexes and terms again, but at other times. */
+/** Compares times as well as terms, because a diverged copy of a data directory reuses the same indexes and terms. */
 async function sharesHistory(
   { index, term, time }: EarlierState,
   { base, read }: ReplicaLog,
 ): Promise<boolean> {
   if (index === base.index) return term === base.term;
-  // The first rules keep no time.
+  // The earliest version of the rules does not record the time.
   let [hasTerm, hasTime] = [false, time === 0];
   // After the clock was set back, the market's time is that of an earlier entry.
   for (const from of [index, 0]) {
@@ -134,7 +134,7 @@ function lossOf({ index }: EarlierState, { directory, last }: ReplicaLog, data: 
   return `That market would lack all later orders. \`bazaar log show ${basename(directory)} --uncommitted --data ${shellWord(data)}\` lists the commands that the log still has.`;
 }
 
-/** Puts the database of the scratch directory in place, and returns a line that says so. */
+/** Moves the database from the scratch directory into place, and returns a message for the operator. */
 function install(log: ReplicaLog, { index }: EarlierState): string {
   const { directory, last } = log;
   const lock = lockDirectory(directory);

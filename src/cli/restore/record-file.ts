@@ -11,7 +11,7 @@ export class RecordFile {
   count = 0;
   #text = "";
 
-  /** Removes what an interrupted restore has left. */
+  /** Deletes any file that an interrupted restore has left behind. */
   constructor(directory: string, name: string) {
     this.name = name;
     this.#path = join(directory, name);

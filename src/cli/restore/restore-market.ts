@@ -8,11 +8,11 @@ import { fullDiskNotice, type RestoreOutput, type RestoreSource } from "./restor
 import { describeLosses, protectionWarning } from "./restore-text.ts";
 
 export interface RestoreTarget {
-  /** Locked, and without a market. */
+  /** The target data directory. It must be locked, and must not contain a market. */
   readonly directory: string;
   readonly log: { readonly engine: Engine; readonly url?: string | undefined };
   readonly host: HostIdentity | undefined;
-  /** Default: as many replicas as the market was created with. */
+  /** The number of order replicas. The default is the number that the original market was created with. */
   readonly orders: string | undefined;
 }
 

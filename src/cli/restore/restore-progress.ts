@@ -22,7 +22,7 @@ export class RestoreProgress {
     this.#activity = () => activity;
   }
 
-  /** The same file, whose reads count as progress. */
+  /** Wraps a backup file so that its reads are reported as progress. */
   ofFile(file: BackupFile, subcommand: string): BackupFile {
     let size = 1;
     return {
@@ -37,7 +37,7 @@ export class RestoreProgress {
     };
   }
 
-  /** The same market, whose reads count as progress. */
+  /** Wraps an archived market so that its reads are reported as progress. */
   ofArchive(archive: ArchivedMarket): ArchivedMarket {
     const get = (key: string): Promise<Uint8Array> => {
       this.#activity = () => `reading ${describeObject(archive, key)}`;

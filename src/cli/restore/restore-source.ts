@@ -1,4 +1,4 @@
-/** What `restore` makes a market from: a backup file or an archive. */
+/** The source of a restore: a backup file or an archive. */
 
 import { rmSync, statSync } from "node:fs";
 import { type FileHandle, mkdtemp, open } from "node:fs/promises";
@@ -37,7 +37,7 @@ import type { RestoreProgress } from "./restore-progress.ts";
 import { describeState, keptLine } from "./restore-text.ts";
 import { readUndo } from "./undo-flag.ts";
 
-/** Both `check` and `fill` print what the source has. All throw `CommandFailure` if it is damaged. */
+/** `check` and `fill` both print a summary of the source. All methods throw `CommandFailure` if the source is damaged. */
 export interface RestoreSource {
   readonly origin: Origin;
   check(): Promise<void>;
@@ -46,9 +46,9 @@ export interface RestoreSource {
 }
 
 export interface RestoreOutput {
-  /** The result, in whole lines. */
+  /** Prints a result. The text ends with a newline. */
   print(text: string): void;
-  /** One line of a warning or of advice, without its end. */
+  /** Prints a warning or advice. The line has no trailing newline. */
   say(line: string): void;
   readonly progress: RestoreProgress;
 }
@@ -77,7 +77,7 @@ export function isDirectory(path: string): boolean {
   try {
     return statSync(path).isDirectory();
   } catch {
-    // Opening it as a file reports the error.
+    // The error is reported later, when the path is opened as a file.
     return false;
   }
 }
@@ -144,13 +144,13 @@ async function archiveSource(
     scratch: join(directory, "newest.tmp"),
     onFull: fullDiskNotice(directory),
   };
-  // Only a check reads every object, and so knows the gaps that damage causes.
+  // Only `--check` reads every object, so only then are gaps from damaged objects known.
   const damaged = check ? await damageIn(archive) : undefined;
   const copies = archive.inventory.copies.filter(({ folder }) => !damaged?.has(folder));
   const segments = archive.inventory.segments.filter(({ key }) => !damaged?.has(key));
   const spans = spansOf({ ...archive.inventory, copies, segments });
   for (const line of spanLines(spans, archive.inventory.segments.at(-1)?.last ?? 0)) print(`${line}\n`);
-  /** A new full copy repairs the newest state, but no past moment. */
+  /** A new full copy makes the newest state restorable again, but not earlier points in time. */
   const adviseCopy = (error: unknown): never => {
     if (!(error instanceof CommandFailure) || untilMs !== newest) throw error;
     throw new CommandFailure(error.exitCode, error.message, [copyAdvice, ...error.advice]);
@@ -208,7 +208,7 @@ async function archiveSource(
   };
 }
 
-/** Nobody watches a check, so it does not wait. */
+/** Checks run unattended, so a full disk fails the check instead of making it wait. */
 const refuseFullDisk = (scratch: string) => (): never => {
   rmSync(scratch, { recursive: true, force: true });
   process.stderr.write(

@@ -16,7 +16,7 @@ function accessText(state: MarketState): string {
   return `${kind}; after a restore, ${counted} for \`key resume ID\``;
 }
 
-/** A token or a kind of access that the market got after the backup is lost with it. */
+/** Warns that a restore loses any token or access mode that was set after the backup. */
 export function protectionWarning({ tokenHash }: Origin, state: MarketState): string | undefined {
   const [{ kind } = defaultAccess] = rowsIn(state, accessTable);
   if (kind !== "open" || tokenHash !== undefined) return undefined;
@@ -29,7 +29,7 @@ function salesLine(state: MarketState): string {
   return `sales       ${names.join(", ")}; after a restore, paused until \`sale resume NAME\`\n`;
 }
 
-/** `time`: a line. */
+/** Summarises a restored state. `time` is a preformatted line about the time of that state. */
 export function describeState(
   origin: Origin,
   state: MarketState,
@@ -48,7 +48,7 @@ export function describeState(
   );
 }
 
-/** `kinds`: of the later commands that a restore to an earlier moment has kept. */
+/** Reports which later commands a point-in-time restore has preserved. `kinds` lists their command kinds. */
 export function keptLine(kinds: readonly string[]): string {
   const counted = Array.from(
     // `describeLosses` explains the skipped numbers.

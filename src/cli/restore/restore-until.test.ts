@@ -39,7 +39,7 @@ const settle = (word: number): Command => ({
   ...{ searched: position(0), recorded: position(0) },
 });
 
-/** For each command the number of its order, or the reason of its refusal. */
+/** Runs the commands, and returns each one's order number or refusal reason. */
 async function outcomes(shop: ArchivedShop, ...commands: Command[]): Promise<readonly (number | string)[]> {
   return (await shop.run(...commands)).map((reply) => {
     if (reply.kind === "placed") return reply.order.number;
@@ -53,7 +53,7 @@ const kindsIn = (lines: string): readonly string[] =>
     .split("\n")
     .map((line) => JSON.parse(line).kind);
 
-test("no dropped number is used again, and every dropped change is in a file", async (t) => {
+test("a point-in-time restore reuses no dropped order number, and lists every dropped change in a file", async (t) => {
   const shop = await ArchivedShop.create(t, 8);
   await shop.run(buy());
   const moment = Date.now();
@@ -82,7 +82,7 @@ test("no dropped number is used again, and every dropped change is in a file", a
   assert.deepEqual((await restored.state.store.digest()).problems, []);
 });
 
-test("a restore that drops no number leaves the rules as they were, so the earlier version can run it", async (t) => {
+test("a restore that drops no order number keeps the rules version, so the earlier release can run the market", async (t) => {
   const shop = await ArchivedShop.create(t, 8);
   const moment = Date.now();
   await shop.run(deliver("Rope"));
@@ -93,7 +93,7 @@ for (const [rules, afterRestore] of [
   [8, "notice"],
   [latestRules, "warning"],
 ] as const)
-  test(`under rules ${rules}, a sale is a ${afterRestore} if a restore paused it, and a notice if an operator did`, async (t) => {
+  test(`under rules ${rules}, a paused sale is reported as a ${afterRestore} if a restore paused it, and as a notice if an operator did`, async (t) => {
     const severities = ({ state }: ArchivedShop) =>
       sales.paused(state.market).map(({ severity = "warning" }) => severity);
     const change = (name: string, state: "running" | "paused"): Command => ({
@@ -117,7 +117,7 @@ for (const [rules, afterRestore] of [
     assert.deepEqual(severities(restored), ["notice", "notice"]);
   });
 
-test("a refund stays final, whatever its hold was at the moment", async (t) => {
+test("a refund survives a restore, whatever state its hold had at the restore point", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const [active, ended, waiting, later, ofLaterItem] = [1, 2, 3, 4, 5] as const;
   const all = [active, ended, waiting, later, ofLaterItem];
@@ -142,7 +142,7 @@ test("a refund stays final, whatever its hold was at the moment", async (t) => {
   assert.deepEqual(await outcomes(await restored.restore(), ...all.map(settle)), refunds);
 });
 
-test("a wrong or second payment stays refunded, and the right one can still buy a restored hold", async (t) => {
+test("a mismatched or duplicate payment stays refunded, and the correct payment can still confirm a restored hold", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const [active, ended, later] = [1, 2, 3] as const;
   const payAll = (values: object) => [active, ended, later].map((word) => ({ ...settle(word), ...values }));
@@ -164,7 +164,7 @@ test("a wrong or second payment stays refunded, and the right one can still buy 
   assert.deepEqual((await store.digest()).problems, []);
 });
 
-test("numbers and erasures beyond damage count too", async (t) => {
+test("order numbers and erasures after a damaged archive segment are still respected", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const moment = Date.now();
   await shop.run(hold(1), release(1), { ...buy("Lamp", 10), customer: "customer-1" }, settle(1));
@@ -188,7 +188,7 @@ test("numbers and erasures beyond damage count too", async (t) => {
   assert.doesNotMatch(JSON.stringify([files, marketState(restored.state.market)]), /customer-1|payment-1/);
 });
 
-test("further restores use no number and undo no refund of an earlier attempt", async (t) => {
+test("a repeated restore neither reuses order numbers nor undoes refunds of an earlier restored market", async (t) => {
   const original = await ArchivedShop.create(t, latestRules);
   await original.run(hold(1));
   const moment = Date.now();
@@ -202,7 +202,7 @@ test("further restores use no number and undo no refund of an earlier attempt", 
   assert.match(again.said, /descends from the same market/);
 });
 
-test("a restore warns of the items that it reveals", async (t) => {
+test("a restore warns about hidden items that it makes visible again", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const hide = (name: string): Command => ({
     kind: "edit-item",

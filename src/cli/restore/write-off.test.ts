@@ -50,7 +50,7 @@ async function accept(shop: ArchivedShop, ...commands: Command[]): Promise<void>
   assert.deepEqual(refusals, []);
 }
 
-/** It begins with ten lamps. */
+/** Creates a shop with ten lamps, and runs the commands. */
 async function shopAfter(t: TestContext, ...commands: Command[]): Promise<ArchivedShop> {
   const shop = await ArchivedShop.create(t, latestRules);
   await accept(shop, command("edit-item", { item, terms }), ...commands);
@@ -81,7 +81,7 @@ function stock({ state: { market } }: ArchivedShop, name = "Lamp"): string {
   ].join(", ");
 }
 
-test("a hold that became a shipped order ends, although the free stock would cover its parcel", async (t) => {
+test("a restore ends a hold that later became a shipped order, even if free stock would cover the shipment", async (t) => {
   const oneUnit = { lines: [{ line: 0, quantity: 1 }] };
   const restored = await rewound(t, [hold(1, 3), hold(2, 2)], [confirm(1), confirm(2), ship(0, oneUnit)]);
   assert.equal(stock(restored), "7 at default, hold 2");
@@ -89,7 +89,7 @@ test("a hold that became a shipped order ends, although the free stock would cov
   assert.throws(() => restored.file("archive-notes/warnings/not-carried.json"), /ENOENT/);
 });
 
-longTest("abandoned holds give way before others, also as bundles", async (t) => {
+longTest("a write-off ends abandoned holds before other holds, including holds on bundles", async (t) => {
   const pair = { name: "Pair", priceMinor: 1, quantity: 0, hasNoStock: true, uses: [{ item, units: 2 }] };
   const restored = await rewound(
     t,
@@ -100,7 +100,7 @@ longTest("abandoned holds give way before others, also as bundles", async (t) =>
 });
 
 longTest(
-  "no waiting customer is offered a shipped unit, and one who was served leaves the list",
+  "after a restore, shipped units are not offered to the waiting list, and a served customer leaves the list",
   async (t) => {
     const restored = await rewound(
       t,
@@ -111,13 +111,13 @@ longTest(
   },
 );
 
-longTest("a dropped delivery spares no hold, and a withdrawn offer keeps its place", async (t) => {
+longTest("a dropped stock delivery saves no hold from a write-off, and a customer whose offer is withdrawn keeps their place", async (t) => {
   const restored = await rewound(t, [hold(1, 10), wait(2, 1), deliver(1)], [deliver(50), buy(1), ship(0)]);
   assert.equal(stock(restored), "hold 1, c2 waits");
   assert.match(restored.file("to-check.jsonl"), /"order":0.*written-off-elsewhere/);
 });
 
-longTest("units are written off where a dropped transfer took them from", async (t) => {
+longTest("shipped units are written off at the source location of a dropped transfer", async (t) => {
   const restored = await rewound(
     t,
     [addLocation("cellar", false), move(6, "default", "cellar")],
@@ -134,19 +134,19 @@ longTest("a cancellation is not undone if its units were shipped to another buye
   assert.match(restored.file("not-carried.jsonl"), /^.*"order":1.*"undone"}\n$/);
 });
 
-longTest("an import that was staged at the moment prevents no write-off", async (t) => {
+longTest("an import that was staged at the restore point does not block a write-off", async (t) => {
   const [stage, ...others] = importVases();
   assert.equal(stock(await rewound(t, [stage], [...others, buy(3), ship(0)])), "7 at default");
 });
 
-longTest("an import that was accepted at the moment adds no shipped unit", async (t) => {
+longTest("an import that was accepted at the restore point does not put shipped units back in stock", async (t) => {
   const [stage, commit, apply] = importVases();
   const restored = await rewound(t, [stage, commit], [apply, buy(3, "Vase"), ship(0)]);
   assert.equal(stock(restored, "Vase"), "2 at default");
 });
 
 longTest(
-  "another market's parcel counts if the order is cancelled here, but not if it is recorded here",
+  "another market's shipment is written off if this market cancelled the order, but not if it recorded the shipment",
   async (t) => {
     const shop = await shopAfter(t, buy(3), buy(2));
     const other = await shop.restore();
@@ -161,7 +161,7 @@ longTest(
 const settle = (id: number, reference = "paid") =>
   command("settle-hold", { ...withId(id), reference, searched: Number.MAX_SAFE_INTEGER, recorded: 0 });
 
-/** The kind of each reply or the reason of its refusal, also if it is repeated for a key. */
+/** Returns each command's reply kind or refusal reason, including replies that are replayed for an idempotency key. */
 async function answers(shop: ArchivedShop, ...commands: Command[]): Promise<string> {
   const text = (reply: Reply): string => {
     if (reply.kind === "replayed" && reply.answer.outcome.kind === "reply")
@@ -173,7 +173,7 @@ async function answers(shop: ArchivedShop, ...commands: Command[]): Promise<stri
   return (await shop.run(...commands)).map(text).join(", ");
 }
 
-test("the payment of a dropped order that was shipped is neither refunded nor ordered again", async (t) => {
+test("the payment for a shipped order that a restore dropped leads to neither a refund nor a new order", async (t) => {
   const payments = () => [settle(1), settle(2), settle(3), settle(4)];
   const restored = await rewound(
     t,
@@ -189,7 +189,7 @@ test("the payment of a dropped order that was shipped is neither refunded nor or
   }
 });
 
-longTest("a repeated order is refused if it was shipped, unless that was cancelled or undone", async (t) => {
+longTest("retrying a dropped order is refused if it was shipped, unless the shipment was cancelled or undone", async (t) => {
   const vase = command("add-item", { item: { name: "Vase", priceMinor: 1, quantity: 1, terms } });
   const orders = [buy(1), buy(1, "Vase"), buy(1), buy(1), buy(1)];
   const recall = command("cancel-fulfillment", { order: 2, fulfillment: 1 });
@@ -197,7 +197,7 @@ longTest("a repeated order is refused if it was shipped, unless that was cancell
   assert.equal(await answers(restored, ...orders), "shipped 0, shipped 1, placed, placed, placed");
 });
 
-longTest("a repeated batch places only the orders that were not shipped", async (t) => {
+longTest("retrying a dropped batch places only the orders that were not shipped", async (t) => {
   const orders = [1, 2, 3].flatMap((word) =>
     [0, 1, 2].map((place) => {
       const key = [word, 7, 7, 7] as const;
@@ -217,7 +217,7 @@ longTest("a repeated batch places only the orders that were not shipped", async 
 });
 
 longTest(
-  "if another market has shipped an open order's units, the advised cancellation frees none",
+  "cancelling an open order as advised frees no units that another market has shipped",
   async (t) => {
     const shop = await shopAfter(t, hold(1, 10));
     const other = await shop.restore();

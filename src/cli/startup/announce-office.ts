@@ -16,7 +16,7 @@ async function addFirstKey(data: string): Promise<string | undefined> {
 export async function announceOffice(url: string, data: string, output: UpOutput): Promise<void> {
   const command = `\`${invocationOf("key", process.env)} add NAME --scope admin --data ${shellWord(data)}\``;
   output.announce("office", `office      ${url}/office`, { message: `back office: ${url}/office` });
-  // A secret must neither get into collected logs, nor be made without being shown.
+  // Create no key if its secret would end up in collected logs, or would not be shown at all.
   if (output.isJson || !output.shows("info")) return;
   try {
     const secret = await addFirstKey(data);

@@ -1,4 +1,4 @@
-/** `up --archive`. */
+/** Validates the archive flags of `up`, and builds the archive's configuration. */
 import { relative, resolve } from "node:path";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { ArchiveConfig } from "../../protocol/archive.ts";

@@ -30,12 +30,12 @@ import { RestoreProgress } from "../restore/restore-progress.ts";
 import { openSource } from "../restore/restore-source.ts";
 import type { Start } from "./start-guard.ts";
 
-/** A market that runs writes to its archive more often than this, even at rest. */
+/** A running market writes to its archive at least this often, even when it is idle. */
 const silenceMs = 75_000;
 const lookEveryMs = 1_000;
 const warningName = "auto-restore";
 
-/** Throws `CommandFailure` unless the data directory then has the restored market. */
+/** Restores the market into the data directory, or throws `CommandFailure`. */
 export async function autoRestore(
   start: Start,
   target: Omit<RestoreTarget, "directory">,
@@ -43,7 +43,7 @@ export async function autoRestore(
 ): Promise<void> {
   const { data } = start;
   const notes = notesIn(data);
-  // A restore that an operator began may have had another source or moment.
+  // Repeat only an automatic restore: one that an operator began may have used another source or point in time.
   const wasAutomatic = [...(await standingWarnings(notes)).keys()].some((key) => key.includes(warningName));
   if (!wasAutomatic) refuseInterruptedRestore(data);
   const progress = new RestoreProgress(say);
@@ -82,7 +82,7 @@ export async function autoRestore(
 interface ArchivedMarkets {
   /** The markets of this name that are not ignored. */
   readonly markets: readonly MarketSummary[];
-  /** The markets that are ignored up to their ends. Their shipments and refunds must not be carried over either. */
+  /** The ids of the markets that are ignored entirely. Their shipments and refunds must not be carried over either. */
   readonly ignoredIds: readonly string[];
 }
 
@@ -91,7 +91,8 @@ async function archivedMarkets({ location, name, ignored }: Start): Promise<Arch
   const ignoredIds: string[] = [];
   for (const folder of await marketFolders(openArchive(location, process.env, patiently), location)) {
     if (await isIgnored(folder, ignored)) {
-      // A market at the top of the location has no cluster id as its name, and no restore reads it as a relative.
+      // A market at the root of the archive has no folder named after its cluster id, and no restore reads it as a
+      // related market.
       if (folder.location !== location) ignoredIds.push(folder.id);
       continue;
     }

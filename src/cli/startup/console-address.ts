@@ -1,11 +1,11 @@
-/** Opens the address of the console for `up`. This is done once the market is ready, so that its start does not wait. */
+/** Opens the console's port for `up`. This happens after the market is ready, so that it does not delay startup. */
 import { randomBytes } from "node:crypto";
 import { fileURLToPath } from "node:url";
 import { programFolder } from "../../lib/module-url.ts";
 import { ConsolePort } from "../../processes/console/console-port.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 
-/** The console process reads its token here: the command line can be read by every user of the machine. */
+/** The console process gets its token in this variable, because every user of the machine can read a command line. */
 export const consoleTokenVariable = "BAZAAR_CONSOLE_TOKEN";
 
 /** The console's port is this far above the public port: a market on port 8000 has its console on 8100. */

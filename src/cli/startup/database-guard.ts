@@ -20,13 +20,16 @@ type Warn = (message: string) => void;
 const replicasIn = (data: string): readonly ReplicaFiles[] =>
   keepsOwnLog(data) ? allReplicaFiles(data) : [];
 
-/** The cause and the commands, if the market has no usable database. It may be running. */
+/** If the market has no usable database, returns the cause and the commands that recover it. The market may be running. */
 export async function lostDatabaseAdvice(market: Deployment): Promise<string | undefined> {
   const losses = await totalLoss(replicasIn(market.data), ({ directory }) => databaseLoss(directory));
   return losses && lossAdvice(losses, market);
 }
 
-/** Call this under the lock, before any replica runs. Throws `CommandFailure` if the market has no usable database. */
+/**
+ * Call this with the data directory locked, before any replica runs. Throws `CommandFailure` if the market has no
+ * usable database.
+ */
 export async function requireDatabase(market: Deployment, autoRestores: boolean, warn: Warn): Promise<void> {
   const losses = await totalLoss(
     replicasIn(market.data),
@@ -40,7 +43,7 @@ export async function requireDatabase(market: Deployment, autoRestores: boolean,
   await rebuild(archive, market, warn);
 }
 
-/** Finds the damage that the replica's start would find, so that the same start can repair it. */
+/** Detects database damage before the replica starts, so that this run of `up` can repair it. */
 async function lossAtOpening(
   { directory, identity }: ReplicaFiles,
   warn: Warn,

@@ -16,7 +16,10 @@ import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-o
 /** While any host runs, a leader writes the engine's record within this time, even across a failover. */
 const leaderWait = { withinMs: 3_000, everyMs: 150 };
 
-/** Does not call `use` if the engine lacks this market's log: the market cannot sell then, and its start says why. */
+/**
+ * Calls `use` with this host's data, unless the engine lacks the market's log. In that case the market cannot sell, and
+ * startup reports why.
+ */
 export async function withLocalData(
   { data, engineUrl }: { readonly data: string; readonly engineUrl?: string | undefined },
   { file, secret }: OpenedCluster,

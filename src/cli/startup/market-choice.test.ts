@@ -66,7 +66,7 @@ describe("--market", () => {
     assert.equal((await chooseMarket(file)).items[0]?.name, "Käse");
   });
 
-  test("refuses a file in another encoding than Unicode", async () => {
+  test("refuses a file in a non-Unicode encoding", async () => {
     const items = [{ name: "Käse", price: 4.5, quantity: 10 }];
     writeFileSync(file, JSON.stringify({ ...garden, items }), "latin1");
     assert.match((await refusal(file)).message, /my-market\.json is not UTF-8: the byte 0xE4 in line 1/);
@@ -103,7 +103,7 @@ describe("--market", () => {
     assert.match((await refusal(file)).message, /is not UTF-8/);
   });
 
-  longTest("tells the large file of an existing market from an edited one", async () => {
+  longTest("detects whether the large file of an existing market was edited", async () => {
     const item = { name: "Rose", priceMinor: 450, quantity: 1 };
     // A new market would refuse this currency.
     const market = { ...garden, currency: "EUE", sides: ["buy"], items: [item] } as const;
@@ -119,11 +119,11 @@ describe("--market", () => {
     assert.equal((await chooseMarket(file, directory)).currency, "EUR");
   });
 
-  longTest("refuses a device without an end", async () => {
+  longTest("refuses an endless device file", async () => {
     assert.match((await refusal("/dev/zero")).message, /^\/dev\/zero has more than 256 MiB/);
   });
 
-  test("reports up to fifty problems with their paths, and the number of the others", async () => {
+  test("reports up to fifty problems with their paths, and counts the rest", async () => {
     writeFileSync(
       file,
       JSON.stringify({ name: "x", resource: "Things", items: [{ name: "7", priceMinor: 1, quantity: 1 }] }),

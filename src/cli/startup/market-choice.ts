@@ -23,7 +23,7 @@ const problemsShown = 50;
 /** The largest market file: enough for a million items with long titles. */
 const fileBytesMax = 256 * 1024 * 1024;
 const chunkBytes = 1024 * 1024;
-/** A smaller file is compared in less time than a thread takes to start. */
+/** Files below this size are compared in the main thread, which is faster than starting a worker. */
 const threadBytesMin = 1024 * 1024;
 
 async function readBytes(path: string): Promise<Uint8Array> {

@@ -5,6 +5,6 @@ import type { ThreadData } from "../../lib/threads/start-thread.ts";
 import { isFileOf, type StoredMarket } from "./market-comparison.ts";
 
 const { stored, path } = (workerData as ThreadData<{ stored: StoredMarket; path: string }>).data;
-// The caller reads a file that does not match, and says why that fails.
+// An unreadable file counts as a mismatch. The caller then reads it again, and reports the error.
 const bytes = await readFile(path).catch(() => undefined);
 parentPort?.postMessage(bytes !== undefined && isFileOf(stored, bytes));

@@ -13,7 +13,7 @@ export function isFileOf({ market, definitionHash: whole }: StoredMarket, bytes:
   try {
     value = JSON.parse(saved.ok ? saved.text : new TextDecoder().decode(bytes));
   } catch {
-    // The caller parses a file that does not match, and says where the error is.
+    // An invalid file counts as a mismatch. The caller then parses it again, and reports where the error is.
     return false;
   }
   return isDefinitionOf(market, value, whole === undefined ? undefined : parseHash(whole));

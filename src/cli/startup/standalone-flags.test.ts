@@ -12,7 +12,7 @@ async function resolved(...words: readonly string[]) {
   return withStandalone(flags as FlagsOf<"up">, settings);
 }
 
-test("standalone implies one replica, one front-end and no catalog, which may also be given", async () => {
+test("standalone implies one replica, one front-end and no catalog, and accepts flags that say the same", async () => {
   for (const words of [[], ["--orders=1", "--frontends=1", "--catalogs=0"]]) {
     const { flags, settings } = await resolved(...words);
     assert.partialDeepStrictEqual(flags, { orders: "1", frontends: 1, catalogs: 0 });

@@ -11,6 +11,6 @@ export function markStandalone(data: string, isStandalone: boolean): void {
     if (isStandalone) writeFileSync(markIn(data), "", { mode: 0o600 });
     else rmSync(markIn(data), { force: true });
   } catch {
-    // Only advice depends on the file, so a full disk must not end the start here.
+    // The marker file only affects advice, so a full disk must not abort startup here.
   }
 }

@@ -23,7 +23,7 @@ async function begin(t: TestContext) {
   return { s3, data, up: () => guardStart(start, undefined, assert.fail) };
 }
 
-test("a second of 503 does not hide an earlier market", async (t) => {
+test("an earlier market in the archive is found even if S3 answers 503 for a second", async (t) => {
   const { s3, up } = await begin(t);
   let firstMs: number | undefined;
   s3.fault = () => {
@@ -33,7 +33,7 @@ test("a second of 503 does not hide an earlier market", async (t) => {
   await assert.rejects(up(), /none was created/);
 });
 
-test("a listed folder that answers 403 leaves a standing warning", async (t) => {
+test("an archive folder that is listed but answers 403 causes a persistent warning", async (t) => {
   const { s3, data, up } = await begin(t);
   s3.fault = ({ method }) =>
     method === "GET" ? { kind: "refused", status: 403, code: "AccessDenied" } : undefined;

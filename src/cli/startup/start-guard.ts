@@ -1,4 +1,7 @@
-/** The rule at every start: if the archive knows sales that this data lacks, the market starts only by the operator's choice. */
+/**
+ * Guards every start: if the archive contains sales that the local data lacks, the market starts only with the
+ * operator's consent.
+ */
 
 import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -42,7 +45,7 @@ export interface Start {
 
 type Warn = (message: string) => void;
 
-/** `cluster`: `undefined` if the market is about to be created. Throws `CommandFailure` if it must not start. */
+/** Throws `CommandFailure` if the market must not start. `cluster` is `undefined` if the market is about to be created. */
 export async function guardStart(
   start: Start,
   cluster: OpenedCluster | undefined,
@@ -62,7 +65,7 @@ async function guard(start: Start, data: LocalData | undefined, warn: Warn): Pro
   const [note, used] = [await readStartNote(notes), await usedDirectory(start.data)];
   const previous = note?.location ?? used ?? location;
   const findings = used !== location && (await willBeCreated(location)) ? [] : await compare(location);
-  // A new archive knows no sales, so the previous one is asked once more.
+  // A newly configured archive contains no sales yet, so the previous archive is checked one last time.
   const earlier = previous === location ? [] : await compare(previous).catch(withoutCredentials);
   const missing = [...findings, ...earlier].filter(({ verdict }) =>
     ["missing", "unrelated"].includes(verdict.kind),
@@ -79,14 +82,14 @@ async function guard(start: Start, data: LocalData | undefined, warn: Warn): Pro
     if (!isDeepStrictEqual(note, { location, ignored })) await writeStartNote(notes, { location, ignored });
   } catch (error) {
     if (!(error instanceof ArchiveFailure)) throw error;
-    // The replicas print the standing warnings, but cannot know these.
+    // Replicas print the stored warnings. These warnings could not be stored, so they are printed here.
     warn(`The comparison with the archive cannot be stored: ${error.message}.`);
     for (const { title, meaning } of findings.flatMap((finding) => warningOf(finding) ?? []))
       warn(`The archive ${title}. ${meaning}`);
   }
 }
 
-/** A market that has left S3 may no longer have its variables. */
+/** A market whose archive has moved away from S3 may no longer have S3 credentials in its environment. */
 function withoutCredentials(error: unknown): readonly Finding[] {
   if (error instanceof CommandFailure) return [];
   throw error;

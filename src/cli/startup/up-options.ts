@@ -61,7 +61,7 @@ const closedTexts: Readonly<Record<string, string>> = {
   private: "private: every call but /livez and /readyz takes a key or a buyer's token",
 };
 
-/** Who may buy, and who may change things, in one line. `kind`: the access in force, if a front-end has told it. */
+/** Describes in one line who may buy and who may make changes. `kind` is the current access mode, if a front-end has reported it. */
 export function accessText(
   kind: string | undefined,
   { token, tokenFile, earlierTokenHash }: Tokens,

@@ -26,7 +26,7 @@ const warning = (message: string): TimelineEvent => ({
   event: { kind: "warning", message },
 });
 
-test("JSON has this host's events from the chosen level on, and all requests", async () => {
+test("JSON output contains all requests, and this host's events at or above the log level", async () => {
   const { output, lines } = printing("warn");
   output.announce("ready", "ready", {});
   output.event({ at: 1, process: "order-1", event: { kind: "process-started", pid: 1 } }, true);
@@ -39,7 +39,7 @@ test("JSON has this host's events from the chosen level on, and all requests", a
   ]);
 });
 
-test("a reader that stalls costs requests before events, and the gap is counted and reported", async () => {
+test("when the reader stalls, request lines are dropped before events, and the number dropped is reported", async () => {
   const reads = Promise.withResolvers<void>();
   const { output, lines } = printing("info", (bytes) => reads.promise.then(() => bytes.length));
   for (let i = 0; i < 6; i++) output.requests(`${"x".repeat(1024 * 1024 - 1)}\n`, 0);
@@ -52,7 +52,7 @@ test("a reader that stalls costs requests before events, and the gap is counted 
   assert.deepEqual([all.length, ...records.map(({ event, count }) => count ?? event)], [6, 5, "stopping"]);
 });
 
-test("a full pipe loses nothing, and a failed write spoils no later line", async (t) => {
+test("a full pipe loses no lines, and a failed write does not corrupt later lines", async (t) => {
   const emit = t.mock.method(process.stdout, "emit", () => true);
   const results = [2, failure("EAGAIN"), 4, failure("ENOSPC")];
   const { output, lines } = printing("info", async (bytes) => {

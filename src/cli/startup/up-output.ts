@@ -8,16 +8,16 @@ import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { OutputQueue, type OutputTarget, writeStandardOutput } from "../output/output-queue.ts";
 import { SharedWarnings } from "../output/shared-warnings.ts";
 
-/** After this time `up` exits without the lines that its reader has not taken. */
+/** On exit, `up` waits this long for its output to be read, and then drops the remaining lines. */
 const closeWithinMs = 500;
 
-/** Processes report these only while somebody watches, and then many times a second. */
+/** Processes report these events only while a watcher is connected, and then many times a second. */
 const debugEvents: ReadonlySet<string> = new Set(["entries-committed", "items-invalidated"]);
 
 /** Another host may run a newer version, with events that this one cannot describe. */
 const textOf = (event: TimelineEvent["event"]): string => describeEvent(event)?.text(event) ?? event.kind;
 
-/** What a person is told of an event; `undefined`: nothing, but `watch` shows it. */
+/** Returns the notice that `up` prints for an event, or `undefined` if only `watch` shows the event. */
 function noticeOf({ process: name, event }: TimelineEvent): string | undefined {
   switch (event.kind) {
     case "process-exited":
@@ -55,7 +55,7 @@ export class UpOutput implements HostOutput {
     this.#hasAccessLog = flags["access-log"];
     this.#queue = new OutputQueue({
       write,
-      // `onOutputClosed` listens there.
+      // `onOutputClosed` listens for errors on `process.stdout`.
       failed: (error) => process.stdout.emit("error", error),
       gapLine: (count) =>
         ownLine("warn", "lines-dropped", { count, message: "standard output did not take all lines" }),
@@ -66,23 +66,23 @@ export class UpOutput implements HostOutput {
     return this.#queue.dropped;
   }
 
-  /** Facts about the start, on standard output: `text` for a person, or `fields` for a program. */
+  /** Prints startup information to standard output: `text` for a person, or `fields` for a program. */
   announce(event: string, text: string, fields: object): void {
     if (!this.shows("info")) return;
     if (this.isJson) this.#queue.add("event", ownLine("info", event, fields));
-    // Two writers could mix their lines.
+    // Use the access log's queue, because two writers could interleave their lines.
     else if (this.#hasAccessLog) this.#queue.add("event", `${text}\n`);
     else process.stdout.write(`${text}\n`);
   }
 
-  /** A message of `up` itself. As text it goes to standard error. */
+  /** Prints a message from `up` itself. In text mode it goes to standard error. */
   say(level: LogLevel, event: string, message: string): void {
     if (!this.shows(level)) return;
     if (this.isJson) this.#queue.add("event", ownLine(level, event, { message: message.trim() }));
     else process.stderr.write(`${message}\n`);
   }
 
-  /** An event of any host. In JSON each host prints only its own, so that a collector gets it once. */
+  /** Prints an event from any host. In JSON mode each host prints only its own events, so that a log collector gets no duplicates. */
   event(happened: TimelineEvent, isOwn: boolean): void {
     const { at, process: name, event } = happened;
     const { kind, ...fields } = event;
@@ -106,7 +106,7 @@ export class UpOutput implements HostOutput {
     this.#queue.add("request", lines, dropped);
   }
 
-  /** Resolves when standard output has taken all lines. */
+  /** Resolves when all queued lines have been written to standard output. */
   written(): Promise<void> {
     return this.#queue.written();
   }

@@ -31,10 +31,10 @@ export async function run({
 }: FlagsOf<"archive-upkeep">): Promise<ExitCode> {
   if (archive === undefined) throw usageFailure("`archive-upkeep` is internal: `up --archive` runs it.");
   try {
-    // With the lowest priority, a busy market would never get its copy.
+    // Do not use the lowest priority: on a busy machine the full copy would never finish.
     setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
   } catch {
-    // It is lower already.
+    // The process already has a lower priority.
   }
   const stopped = new AbortController();
   process.stdin.resume().once("end", () => {
@@ -46,7 +46,7 @@ export async function run({
   try {
     await compareWhileRunning(openArchive(archive, process.env), archive, notesIn(data), origin).catch(
       (error: unknown) => {
-        // A full archive or disk needs the maintenance below. The next run compares again.
+        // Continue, because the maintenance below may free space in a full archive or disk. The next run repeats the comparison.
         if (!(error instanceof ArchiveFailure)) throw error;
       },
     );

@@ -1,4 +1,4 @@
-/** `archive`: what an operator tells this host about its archive. */
+/** `archive`: requests a full copy, or acknowledges the archive's warnings on this host. */
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -22,7 +22,7 @@ import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { readOrigin } from "../restore/backup-origin.ts";
 
 const pollMs = 250;
-/** An earlier problem of the archive has this long to clear. */
+/** How long to wait for an existing archive problem to clear. */
 const patienceMs = 15_000;
 
 export async function run({ data }: FlagsOf<"archive">, [action = ""]: readonly string[]): Promise<ExitCode> {
@@ -51,7 +51,7 @@ async function copy(data: string): Promise<void> {
   process.stdout.write("The archive has a new full copy.\n");
 }
 
-/** What the replicas of this host report. */
+/** Returns the archive reports of this host's replicas. */
 async function ownReports(data: string): Promise<readonly ArchiveStatus[]> {
   const own = (await askStatus(data)).processes.filter(
     ({ host, life }) => host === undefined && life === "ready",

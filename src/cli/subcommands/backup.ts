@@ -28,12 +28,12 @@ import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { killedCode, onStopSignals } from "../output/stop-signals.ts";
 import { readOrigin } from "../restore/backup-origin.ts";
 
-/** Leave the processor to the market's processes first. */
+/** Lowers this process's priority, so that the backup does not slow down orders. */
 function yieldToOrders(): void {
   try {
     setPriority(constants.priority.PRIORITY_LOW);
   } catch {
-    // Some systems do not allow it.
+    // Some systems do not allow a process to change its priority.
   }
 }
 
@@ -47,7 +47,10 @@ async function stoppedReplica(data: string, name: string): Promise<ReplicaFiles 
   return running === undefined || running.silent || running.diskFull ? filesOf(data, name) : undefined;
 }
 
-/** The replica with the newest log, or the named one, if full disks leave no replica that can be copied as usual. */
+/**
+ * If full disks prevent a live backup, returns the replica whose files to read: the named one, or else the one with the
+ * newest log.
+ */
 async function replicaOnFullDisk(data: string, from: string | undefined): Promise<ReplicaLog | undefined> {
   if (!keepsOwnLog(data)) return undefined;
   const isMeant = ({ directory }: ReplicaFiles): boolean =>
@@ -58,7 +61,7 @@ async function replicaOnFullDisk(data: string, from: string | undefined): Promis
   return (await replicaLogs(data)).find(isMeant);
 }
 
-/** Throws `NotRunning` if the market does not run, with the other way to a backup. */
+/** Throws `NotRunning` if the market is stopped. The message explains how to back up a stopped replica. */
 async function requireRunning(data: string): Promise<void> {
   try {
     await askStatus(data);
@@ -74,7 +77,7 @@ export async function run(flags: FlagsOf<"backup">, operands: readonly string[])
   const [file = ""] = operands;
   const { data, from, force } = flags;
   const status = (): Promise<ClusterStatus> => askStatus(data);
-  // These throw before anything is created.
+  // These checks run first, so that a failure leaves no file behind.
   const onFullDisk = await replicaOnFullDisk(data, from);
   if (from === undefined && onFullDisk === undefined) await requireRunning(data);
   const files = from === undefined ? undefined : await stoppedReplica(data, from);

@@ -55,11 +55,11 @@ async function observe(data: string, known: readonly StateSighting[]): Promise<O
   }
 }
 
-/** What the digests show that the replicas recomputed from their databases. */
+/** The findings of `--deep`, for which each replica recomputes a digest of its database. */
 interface DigestFindings {
-  /** One text for each problem. */
+  /** A description of each problem. */
   readonly problems: readonly string[];
-  /** The replicas whose databases are inconsistent in themselves, without comparing them to others. */
+  /** The replicas whose databases are internally inconsistent. */
   readonly wrong: readonly string[];
   /** Replicas that returned no digest, each with the reason. */
   readonly missing: readonly string[];
@@ -121,7 +121,7 @@ function describe({ comparison, live, down }: Observed, deep: DigestFindings | u
   return `${lines.join("\n")}\n`;
 }
 
-/** Replicas whose databases are wrong: inconsistent in themselves, or different from those of a majority. */
+/** Replicas whose databases are wrong: internally inconsistent, or different from those of a majority. */
 function distrusted({ comparison }: Pick<Observed, "comparison">, deep: DigestFindings): readonly string[] {
   const others = comparison.kind === "different" ? outvoted(comparison.hashes) : [];
   return [...new Set([...deep.wrong, ...others])].sort();

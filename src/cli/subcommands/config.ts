@@ -20,17 +20,17 @@ import { shapeOf } from "./up.ts";
 type Flags = FlagsOf<"up"> & FlagsOf<"config">;
 
 interface Shown extends SettingInForce {
-  /** The value that was given, if the stored one is in force instead. */
+  /** The configured value, if a value stored in the data directory overrides it. */
   readonly overridden?: Pick<SettingInForce, "value" | "source" | "origin">;
 }
 
 interface Running {
   readonly settings: readonly SettingInForce[];
-  /** `undefined`: no front-end tells it. */
+  /** The market's access mode, or `undefined` if no front-end reports it. */
   readonly access: string | undefined;
 }
 
-/** `undefined`: no market runs in the directory. */
+/** Queries the market that runs in the directory. Returns `undefined` if none is running. */
 async function runningIn(directory: string): Promise<Running | undefined> {
   const status = await askStatus(directory).catch((error: Error) => {
     if (error.name !== "NotRunning") throw error;
@@ -47,7 +47,7 @@ async function runningIn(directory: string): Promise<Running | undefined> {
   );
 }
 
-/** Throws what `up` would throw for these flags, as far as that shows without a port or an engine. */
+/** Validates the flags as `up` would, except for the checks that need a port or an engine. */
 async function requireUsable(flags: Flags, directory: string): Promise<void> {
   shapeOf(flags);
   (await certificatesOf(flags))?.close();
@@ -59,7 +59,7 @@ async function requireUsable(flags: Flags, directory: string): Promise<void> {
   });
 }
 
-/** Replaces defaults by what the data directory stores, and also given values that have no effect or have none any more. */
+/** Substitutes the values stored in the data directory for defaults, and for configured values that have no effect. */
 function withStored(
   settings: readonly SettingInForce[],
   directory: string,
@@ -95,12 +95,12 @@ function sourceText({ name, value, source, origin, overridden }: Shown): string 
     return `stored with the data, instead of ${overridden.value} from ${overridden.origin}`;
   if (source === "stored") return "stored with the data";
   if (source !== "default") return `${source} ${origin}`;
-  // Defaults that depend on something else are only described.
+  // If a default depends on other settings, its description is shown instead of a value.
   const described = value === null && /\bdefault: (.*)\)$/.exec(specOf("up").flags[name]?.help ?? "")?.[1];
   return described ? `default: ${described}` : "default";
 }
 
-/** A longer value pushes only its own source to the right. */
+/** The maximum width of the value column. A longer value shifts only the rest of its own row. */
 const valueWidthMax = 40;
 
 function table(settings: readonly Shown[]): string {

@@ -32,10 +32,10 @@ import { loadLab } from "../programs/load-lab.ts";
 import { consoleTokenVariable } from "../startup/console-address.ts";
 
 const host = "127.0.0.1";
-/** A process that `up` has started exits when nobody has looked for this long. */
+/** A console process started by `up` exits after this long without a viewer. */
 const idleMs = 60_000;
 const idlePollMs = 5_000;
-/** A paused front-end accepts requests and does not answer them. */
+/** The timeout for `/metrics`. A paused front-end accepts requests but never answers them. */
 const metricsMs = 1_000;
 
 /** Describes events as `watch` does. */
@@ -69,7 +69,7 @@ function currentOperator(data: string): MarketRequest {
   };
 }
 
-/** Serve connections that the supervisor passes on, until it ends or nobody looks. */
+/** Serves the connections that the supervisor passes on, until the supervisor exits or the console is idle. */
 async function serveSupervisor(server: Server, live: LiveMarket): Promise<void> {
   const { promise, resolve: end } = Promise.withResolvers<void>();
   let usedAt = performance.now();
@@ -115,7 +115,7 @@ interface FoundMarket {
   readonly runs: boolean;
 }
 
-/** A market that does not run has a past, which the page can replay. Throws `NotRunning` if there is none at all. */
+/** Finds a running market, or a stopped one whose history the page can replay. Throws `NotRunning` if the directory has no market. */
 async function findMarket(directory: string): Promise<FoundMarket> {
   const cluster = readClusterFile(directory);
   const decimals = cluster?.kind === "valid" ? marketDecimals(cluster.file.market) : 2;

@@ -14,7 +14,7 @@ import { shopPaths } from "../new-shop/shop-files.ts";
 /** A paused front-end accepts the connection, and never answers. */
 const replyWithinMs = 10_000;
 
-/** The `data` of a reply of the API, or why there is none. */
+/** Returns the `data` of an API reply, or an error message. */
 async function read<Data>(data: string, path: string): Promise<Data | string> {
   try {
     const response = await requestAsOperator(data, path, { signal: AbortSignal.timeout(replyWithinMs) });
@@ -66,7 +66,7 @@ function reportText({ findings, unchecked, passed }: Report): string {
   const paragraphs = entries.map(([label = "", ...lines]) =>
     lines
       .filter((line) => line !== undefined)
-      // The words of an engine or a receiver must not control the terminal.
+      // Text from an engine or a webhook receiver must not send control characters to the terminal.
       .map((line, i) => `${(i === 0 ? label : "").padEnd(10)}${line.replaceAll(/\p{Cc}/gu, " ")}\n`)
       .join(""),
   );

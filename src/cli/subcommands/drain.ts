@@ -9,7 +9,7 @@ import type { ClusterStatus } from "../../protocol/process.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { pendingDrain } from "../diagnosis/drain-progress.ts";
 
-/** Shorter than for other subcommands: whoever stops the host waits only for so long. */
+/** This timeout is shorter than for other subcommands, because a service manager allows only a limited time for stopping. */
 const replyWithinMs = 5_000;
 const pollEveryMs = 200;
 

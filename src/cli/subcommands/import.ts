@@ -25,7 +25,7 @@ interface Outcome {
   readonly keptStocks: number;
   readonly problemCount: number;
   readonly problems: readonly Problem[];
-  /** The optional ones are absent if the running market is of an older version. */
+  /** The optional fields are absent if the running market has an older version. */
   readonly format?: string;
   readonly sheet?: string;
   readonly skipped?: number;
@@ -62,7 +62,7 @@ function problemLines(problems: readonly Problem[], count: number): readonly str
   return count > problems.length ? [...lines, `and ${count - problems.length} more`] : lines;
 }
 
-/** `null` removes a term. */
+/** Formats a field and its new value. `null` means that the field is removed. */
 function valueText([field, value]: readonly [string, unknown]): string {
   const isTime = typeof value === "number" && (field === "availableFrom" || field === "availableUntil");
   return `${field} ${isTime ? new Date(value).toISOString() : (value ?? "removed")}`;

@@ -29,7 +29,7 @@ function listed(keys: readonly Key[]): string {
   return keys.length === 0 ? "no keys" : lines.join("\n");
 }
 
-/** The reply's data, and its text without `--json`. */
+/** Performs the action. Returns the reply's data for `--json`, and the text to print otherwise. */
 async function perform(
   { data, scope }: Flags,
   [action, operand]: readonly string[],

@@ -98,7 +98,7 @@ async function allSales(request: MarketRequest, after = "0"): Promise<readonly S
   return next === undefined ? data : [...data, ...(await allSales(request, next))];
 }
 
-/** The reply's data, and its text without `--json`. */
+/** Performs the action. Returns the reply's data for `--json`, and the text to print otherwise. */
 async function perform(flags: Flags, [action, name]: readonly string[]): Promise<readonly [unknown, string]> {
   const {
     data,
@@ -127,7 +127,7 @@ async function perform(flags: Flags, [action, name]: readonly string[]): Promise
     const sales = await allSales(await operatorOf(data));
     return [sales, listed(sales)];
   }
-  // No sale has such a name, and a URL would take the dots for another path.
+  // No sale is named "", "." or "..", and in a URL these names would address another path.
   if (name === undefined || /^\.{0,2}$/.test(name)) throw usageFailure(usage);
   const path = `-/sales/${encodeURIComponent(name)}`;
   if (action === "show") {

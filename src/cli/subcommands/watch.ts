@@ -48,7 +48,7 @@ function linesFor({ all, json }: FlagsOf<"watch">, cluster: ClusterStatus): Line
   return (events, nowMs) => summary.show(events, nowMs).map((shown) => eventLine(shown, coloured));
 }
 
-/** Like `lines`, but holds the steps of each request back, and prints them together when it has ended. */
+/** Wraps the formatter so that the steps of each request are buffered, and printed together when the request ends. */
 function withTraces(lines: Lines): Lines {
   const traces = new RequestTraces();
   const coloured = useColours(process.stdout, process.env);

@@ -32,7 +32,7 @@ export type CatalogItems = ItemTable<CatalogItem>;
 export const catalogRow = (item: CatalogItem): ItemRow => item as ItemRow;
 
 function addRow(table: CatalogItems, row: ItemRow): void {
-  // Without a spread, so that V8 keeps all fields within the object.
+  // Avoid spread syntax, so that V8 stores all fields inline in the object.
   addToItemTable(table, {
     id: row.id,
     name: row.name,
@@ -53,7 +53,7 @@ function addRow(table: CatalogItems, row: ItemRow): void {
   });
 }
 
-/** Adds the next new items, faster than `upsertRows`. If it throws `DecodeError`, the table has some of them. */
+/** Appends new items, faster than `upsertRows`. If it throws `DecodeError`, some of the items may already have been added. */
 export function appendRows(table: CatalogItems, rows: readonly ItemRow[]): void {
   for (const row of rows) {
     const last = table.items.length;
@@ -94,7 +94,7 @@ export function upsertRows(table: CatalogItems, rows: readonly ItemRow[]): void 
   }
 }
 
-/** Items may be renamed, also to a name that another one has just lost. In the end each must have its own. */
+/** Checks that item names are unique after the update. An item may take a name that another item gives up in the same update. */
 function checkNames({ items, itemsByName }: CatalogItems, rows: readonly ItemRow[]): void {
   const named = new Map<string, ItemId>();
   const renamed = new Set<ItemId>();

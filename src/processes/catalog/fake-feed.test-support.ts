@@ -22,9 +22,9 @@ export class FakeFeed {
   readonly hellos: Hello[] = [];
   /** Accepts connections but sends nothing, like a paused process. */
   silent = false;
-  /** Whether it asks what catalogs wait for. Older programs do not. */
+  /** Whether this replica asks catalogs for the positions that their readers wait for. Older versions do not. */
   asksForAwaited = true;
-  /** What they have reported. */
+  /** The awaited positions that catalogs have reported. */
   readonly awaited: number[] = [];
 
   private constructor(history: History, cluster: string, id: number) {

@@ -52,7 +52,7 @@ export class FeedClient {
   #pause: NodeJS.Timeout | undefined;
   /** The highest position that a reader has waited for. */
   #awaited = position(0);
-  /** Whether the replica on the current connection has asked for it. */
+  /** Whether the replica on the current connection has requested reports of `#awaited`. */
   #reportsAwaited = false;
 
   constructor(options: FeedClientOptions) {
@@ -72,7 +72,7 @@ export class FeedClient {
     let checkedMs = performance.now();
     this.#clock = setInterval(() => {
       const now = performance.now();
-      // If this process itself was paused, it could not receive anything, so count only a short time.
+      // Cap the elapsed time: a pause of this process must not count as silence of the replica.
       const ms = Math.min(now - checkedMs, 2 * everyMs);
       checkedMs = now;
       this.#step({ kind: "elapsed", ms });

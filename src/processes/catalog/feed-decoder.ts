@@ -13,10 +13,10 @@ export type FeedFrame =
   | { readonly kind: "items"; readonly part: FeedItems }
   | { readonly kind: "change"; readonly change: AppliedChange };
 
-/** About five milliseconds of work. */
+/** Decoding this many rows takes about five milliseconds. */
 const rowsPerTurn = 2_000;
 
-/** Reads encoded rows, which follow their count. */
+/** Reads a count-prefixed sequence of encoded rows. */
 class RowReader {
   readonly #reader: ByteReader;
   #left: number;
@@ -90,7 +90,7 @@ export class FeedDecoder {
     }
   }
 
-  /** Items can be delivered in several parts; a change only as a whole. */
+  /** The initial items may be delivered in several parts, but a change must be delivered in one piece. */
   #deliver(frame: FeedFrame, rows: ItemRow[], isDone: boolean): void {
     if (frame.kind === "items") {
       const { part } = frame;

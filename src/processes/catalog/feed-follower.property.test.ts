@@ -37,7 +37,7 @@ type Action = typeof action extends fc.Arbitrary<infer T> ? T : never;
 const purchase = fc
   .record({ key: fc.nat(), item: fc.constantFrom("Lamp", "Rope") })
   .map(({ key, item }): Command => order(underKey(key), "buy", named(item, 1)));
-/** Entries of up to three commands. Some are the log's own and have none. */
+/** Entries with up to three commands. Internal entries of the log have no commands. */
 const entries = fc.array(
   fc.array(fc.oneof({ weight: 3, arbitrary: purchase }, { weight: 1, arbitrary: someCommand }), {
     maxLength: 3,

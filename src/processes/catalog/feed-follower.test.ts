@@ -170,7 +170,7 @@ test("a feed is abandoned after too long a silence since its last frame", () => 
   assert.equal(follows(pass(1), follower), 0);
 });
 
-test("if no replica has news, silent replicas are tolerated longer, except those that never sent anything", () => {
+test("the silence timeout grows while no replica has changes, except for replicas that never sent anything", () => {
   const of = history();
   const follower = feedFollower(3, 0, silenceMs);
   const patience = (): number => {

@@ -31,7 +31,7 @@ export interface FeedFollower {
   received: FeedState | undefined;
   /** The state that answers come from. The same object as `received` once that has caught up. */
   served: FeedState | undefined;
-  /** How long nothing has arrived. */
+  /** The time since the last frame arrived. */
   silentMs: number;
   /** Consecutive feeds that reached the served position and then had no further change. */
   feedsWithoutNews: number;
@@ -62,15 +62,12 @@ const none: FeedDecision = { kind: "none" };
 /** Pause after all replicas have failed. It doubles with each further round, up to the maximum. */
 const roundPauseMs = 50;
 const roundPauseMsMax = 1_000;
-/**
- * A feed that is up to date but silent is tolerated for up to 2^this times as long, because there may be nothing new
- * anywhere.
- */
+/** The silence timeout of an up-to-date feed doubles at most this many times. It grows because no replica may have new entries. */
 const silenceDoublingsMax = 4;
 
 /**
  * Creates a follower that starts with the replica `first`. It leaves a replica that is silent for longer than
- * `silenceMs`: a leader appends a tick every second, so a working replica always has news.
+ * `silenceMs`: a leader appends a tick every second, so a working replica is never silent for long.
  */
 export function feedFollower(replicas: number, first: number, silenceMs: number): FeedFollower {
   return {
@@ -115,10 +112,7 @@ export function changeReplicas(
   return followed === undefined ? followNext(follower) : none;
 }
 
-/**
- * Receives a part of all items. A replica that has copied another's state starts again with all items of its own
- * accord.
- */
+/** Receives one part of the full item list. A replica that has copied a peer's state resends the list without being asked. */
 function receiveItems(follower: FeedFollower, part: Decoded<FeedItems>): FeedDecision {
   let { received } = follower;
   if (received === undefined || received.complete) {
@@ -168,8 +162,7 @@ function checkSilence(follower: FeedFollower, ms: number): FeedDecision {
   const isCurrent = follower.received !== undefined && follower.received === follower.served;
   const doublings = isCurrent ? Math.min(follower.feedsWithoutNews, silenceDoublingsMax) : 0;
   if (follower.silentMs <= follower.silenceMs * 2 ** doublings) return none;
-  // Without a leader no replica has news. Then the catalog would go from one to the next and fetch all items each
-  // time.
+  // Without a leader, all feeds are silent. Back off, or the catalog would keep switching replicas and refetching all items.
   if (isCurrent) follower.feedsWithoutNews++;
   return followNext(follower);
 }

@@ -39,7 +39,7 @@ export class History {
     return entry;
   }
 
-  /** Adds one entry. Without commands it is one of the log's own, and changes nothing. */
+  /** Adds one entry. An entry without commands is internal to the log, and changes nothing. */
   add(...commands: Command[]): Entry {
     const changed: ItemRow[] = [];
     if (commands.length > 0) {

@@ -211,7 +211,7 @@ test("when its replica fails, a catalog keeps serving and follows the next repli
   assert.deepEqual(world.followed, ["order-3", "order-1"]);
 });
 
-test("a catalog leaves a silent replica, and another silent one does not delay it", async (t) => {
+test("a catalog switches away from a silent replica, and is not delayed by a second silent replica", async (t) => {
   const world = new World(t);
   await world.openFeeds(3);
   await world.start(1, soonMs);
@@ -247,7 +247,7 @@ test("if the port is in use, the start fails and leaves nothing running", async 
   while (world.feed(1).followers > 0) await new Promise(setImmediate);
 });
 
-test("a catalog reports what its readers wait for, but only to a replica that asks", async (t) => {
+test("a catalog reports the position that its readers wait for, but only to a replica that asks", async (t) => {
   const world = new World(t);
   await world.openFeeds(2);
   world.feed(1).asksForAwaited = false;

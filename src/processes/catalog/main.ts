@@ -16,7 +16,7 @@ import { readRequests } from "../../protocol/reads/read-request.ts";
 import { buildSearchIndex, type CatalogReadHost, createReadHost, runQuery } from "./catalog-reads.ts";
 import { FeedClient } from "./feed-client.ts";
 
-/** Two missed ticks of the leader: the followed replica is paused, or cannot reach the others. */
+/** A feed that misses two of the leader's ticks is abandoned: its replica is paused or partitioned. */
 const feedSilenceMs = 2_000;
 
 /**

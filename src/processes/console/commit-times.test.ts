@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CommitTimes } from "./commit-times.ts";
 
-test("a replica had a position when it first reported it or a later one", () => {
+test("a position's commit time is each replica's first report of that position or a later one", () => {
   const times = new CommitTimes();
   times.add("order-1", 10, 1);
   times.add("order-2", 12, 2);

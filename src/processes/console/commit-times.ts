@@ -1,6 +1,6 @@
 /**
  * Remembers when each replica reported a position as applied, for as long as the console watches. Replicas report
- * commits at most ten times a second, so a time is the latest at which the replica had the position.
+ * commits at most ten times a second, so each recorded time is an upper bound.
  */
 export interface Reached {
   readonly process: string;
@@ -12,7 +12,7 @@ interface Report extends Reached {
   readonly position: number;
 }
 
-/** An hour at three replicas and one report a second each; some minutes under load. */
+/** This holds about an hour of reports from three idle replicas, or a few minutes under load. */
 const reportsMax = 12_000;
 
 export class CommitTimes {
@@ -23,7 +23,7 @@ export class CommitTimes {
     if (this.#reports.length > 2 * reportsMax) this.#reports = this.#reports.slice(-reportsMax);
   }
 
-  /** The first report of each replica that includes this position; empty if the position is from an earlier time. */
+  /** Returns each replica's first report that includes this position. The list is empty if the position predates the reports. */
   of(position: number): readonly Reached[] {
     const first = new Map<string, Report>();
     const wasBelow = new Set<string>();

@@ -1,19 +1,19 @@
 /**
- * The address of the console while its process does not run. The supervisor listens, starts the process at the first
- * connection, and passes every connection on. So `up` starts as fast as without a console, and a market at which nobody
- * looks has no further process. The process exits by itself when it was not used for a while.
+ * Starts the console's process on demand. The supervisor listens, starts the process at the first connection, and
+ * passes every connection on. So `up` starts as fast as without a console, and an unwatched market needs no extra
+ * process. The process exits by itself when it was not used for a while.
  */
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { createServer, type Server, type Socket } from "node:net";
 import { listen, portOf } from "../../lib/net/server-socket.ts";
 
-/** Sent by the process when it can serve connections. */
+/** Sent by the console process when it can serve connections. */
 export const servesMessage = "serves";
-/** Sent to the process together with a socket. */
+/** Sent to the console process together with a socket. */
 export const connectionMessage = "connection";
 
-/** How to start the process. */
+/** How to start the console process. */
 export interface ConsoleProgram {
   readonly command: readonly string[];
   /** Variables to add to the environment of this process. */
@@ -47,7 +47,7 @@ export class ConsolePort {
     return new ConsolePort(server, program);
   }
 
-  /** Ends with a slash. */
+  /** The console's URL, with a trailing slash. */
   get url(): string {
     return `http://${host}:${portOf(this.#server)}/`;
   }
@@ -67,7 +67,7 @@ export class ConsolePort {
   #start(): void {
     const { command, environment } = this.#program;
     const [program = "", ...words] = command;
-    // Its own session: Ctrl-C reaches only the supervisor. The process exits when its channel closes.
+    // The child runs in its own session, so Ctrl-C reaches only the supervisor. It exits when its IPC channel closes.
     const child = spawn(program, words, {
       stdio: ["ignore", "ignore", "inherit", "ipc"],
       env: { ...process.env, ...environment },

@@ -54,7 +54,7 @@ async function serve(
 
 const authorization = `Bearer ${token}`;
 
-test("the API needs the token, the name of this machine and the page's own origin", async (t) => {
+test("the console's API requires the token, a local Host header and the page's own origin", async (t) => {
   const asked: string[] = [];
   const send = await serve(t, asked);
   assert.equal((await send("/api/market/stocks")).status, 401);
@@ -69,7 +69,7 @@ test("the API needs the token, the name of this machine and the page's own origi
   assert.deepEqual(asked, ["GET stocks?q=a"]);
 });
 
-test("without rights nothing can be changed or broken", async (t) => {
+test("a read-only console refuses changes and fault injection", async (t) => {
   const asked: string[] = [];
   const send = await serve(t, asked);
   for (const method of ["POST", "PATCH", "DELETE"])
@@ -88,7 +88,7 @@ test("the page can tell the console's refusal of a change from a proxy's error",
   assert.ok(isBazaarError(JSON.parse(text).error, status), text);
 });
 
-test("a request for the market stays in its API, whose reads change nothing", async (t) => {
+test("a proxied request cannot leave the market's /api path, where reads have no side effects", async (t) => {
   const asked: string[] = [];
   const send = await serve(t, asked);
   for (const path of ["../buy", "%2e%2e/buy", "..\\buy", "orders/../../buy?q=a"])
@@ -96,7 +96,7 @@ test("a request for the market stays in its API, whose reads change nothing", as
   assert.deepEqual(asked, []);
 });
 
-test("no right lends the market's token to keys, access, webhooks or erasure", async (t) => {
+test("the console never proxies requests for keys, access, webhooks or erasure, whatever its rights", async (t) => {
   const managing = [
     ...["GET -/keys", "POST -/keys", "DELETE keys/7", "POST keys/7/resume", "GET orders/../-/keys"],
     ...[
@@ -130,7 +130,7 @@ test("no right lends the market's token to keys, access, webhooks or erasure", a
   }
 });
 
-test("a body that is too large is refused, and not passed on empty", async (t) => {
+test("an oversized body is refused instead of being forwarded empty", async (t) => {
   const asked: string[] = [];
   const send = await serve(t, asked, true);
   const small = Buffer.alloc(5 * 1024 * 1024);
@@ -142,13 +142,13 @@ test("a body that is too large is refused, and not passed on empty", async (t) =
   assert.deepEqual(asked, ["POST stocks/import"]);
 });
 
-test("a saved table keeps its byte order mark", async (t) => {
+test("a downloaded export keeps its byte order mark", async (t) => {
   const send = await serve(t, [], false, () => new Response("\ufeffname\r\nBrötchen\r\n"));
   const { text } = await send("/api/market/stocks?format=csv", { authorization });
   assert.equal(text, "\ufeffname\r\nBrötchen\r\n");
 });
 
-test("no file is served by its path", async (t) => {
+test("the console does not serve files by their paths", async (t) => {
   const send = await serve(t, []);
   for (const path of ["/src/ui/console/main.tsx", "/dist/office.html", "/../package.json"]) {
     const { status, headers } = await send(path);

@@ -10,29 +10,29 @@ import type { LiveMarket } from "./live-market.ts";
 import { BodyTooLarge, isConsoleCall, passOn, readBody } from "./market-proxy.ts";
 import { consolePage, playgroundPage, recordingPage } from "./pages.ts";
 
-/** What `--lab` adds: each request is answered with JSON. Throws an `Error` whose message the page shows. */
+/** Handles a request that `--lab` enables, and returns its JSON reply. Throws an `Error` whose message the page shows. */
 export type LabRequest = (path: string, body: unknown) => Promise<unknown>;
 
 export interface ConsoleServerOptions {
   readonly token: string;
   readonly rights: Rights;
-  /** The market's word for its items. */
+  /** The resource name of the market's items in API paths. */
   readonly resource: string;
   readonly live: LiveMarket;
   readonly market: MarketRequest;
-  /** Tells where an order went. */
+  /** Traces an order's path through the system. */
   readonly trace: (order: number) => Promise<unknown>;
-  /** Absent without the right. */
+  /** Absent unless the console runs with `--lab`. */
   readonly lab?: LabRequest | undefined;
 }
 
-/** A tab that reads more slowly than this is disconnected, and connects anew. */
+/** A tab with more unsent bytes than this is disconnected. It then reconnects. */
 const unsentBytesMax = 8 * 1024 * 1024;
 const aliveEveryMs = 10_000;
 
 /** Each screen has a path of its own. */
 const screenPath = /^(\/sell)?\/[a-z-]*(\/\d+)?$/;
-/** The page adds a policy of its own, which allows only its script and its style. */
+/** The page adds its own content security policy, which allows only its script and its style. */
 const pagePolicy = "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 function answer(response: ServerResponse, status: number, body: unknown): void {
@@ -41,7 +41,7 @@ function answer(response: ServerResponse, status: number, body: unknown): void {
   response.end(JSON.stringify(body));
 }
 
-/** Without a `reason`, the page would take the error for that of a proxy, and the outcome for unknown. */
+/** Without a `reason`, the page would assume that a proxy sent the error, and that the outcome is unknown. */
 const refuse = (response: ServerResponse, status: number, message: string): void =>
   answer(response, status, { error: { code: status, reason: "console-error", message } });
 
@@ -120,7 +120,7 @@ async function serve(
   response.end(html);
 }
 
-/** The server does not listen yet. */
+/** Creates the console's HTTP server, which is not listening yet. */
 export function createConsoleServer(options: ConsoleServerOptions): Server {
   return createServer((request, response) => {
     serve(options, request, response).catch((error: unknown) => {

@@ -9,7 +9,7 @@ import { ControlServer } from "../supervisor/control/control-server.ts";
 import { writeSupervisorFile } from "../supervisor/data-directory/supervisor-file.ts";
 import { LiveMarket } from "./live-market.ts";
 
-/** Starts a supervisor of the data directory that only tells its status. */
+/** Starts a fake supervisor for the data directory, which only answers status requests. */
 async function startSupervisor(directory: string): Promise<ControlServer> {
   const socket = join(directory, "control.sock");
   const server = await ControlServer.open(socket, {

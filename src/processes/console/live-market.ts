@@ -1,6 +1,6 @@
 /**
- * Follows a running market and turns it into frames for the page. It works only while somebody looks: without a
- * subscriber it neither watches nor asks, and the market does nothing for it.
+ * Follows a running market, and turns its status and events into frames for the page. Without a subscriber it neither
+ * watches nor polls, so it puts no load on the market.
  */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -24,7 +24,7 @@ export interface LiveMarketOptions {
   /** The data directory, as an absolute path. */
   readonly directory: string;
   readonly first: Extract<Frame, { readonly kind: "market" }>;
-  /** `undefined`: describe past events. */
+  /** Creates an event reader. `cluster` is `undefined` when the reader is for past events. */
   readonly readEvents: (cluster: ClusterStatus | undefined) => EventReader;
   /** The page `/metrics` of the market. Rejects if the market does not answer. */
   readonly metrics: () => Promise<string>;
@@ -34,18 +34,18 @@ type Listener = (frame: Frame) => void;
 
 const eventsEveryMs = 200;
 const statusEveryMs = 1_000;
-/** Latencies change slowly, and each page of metrics asks every process. */
+/** Metrics are fetched less often than samples are taken: latencies change slowly, and `/metrics` queries every process. */
 const metricsEverySamples = 2;
 const unfollowAfterMs = 10_000;
-/** How often a market that has stopped is looked for. */
+/** The interval at which a stopped market is checked for a restart. */
 const againAfterMs = 1_000;
 const pastEvents = 300;
-/** Events of a recording, which is sent as a whole. */
+/** The maximum number of events in a recording, which is sent in one reply. */
 const recordedMax = 10_000;
-/** Points of its chart, at least a second apart. */
+/** The maximum number of points in a recording's chart. Points are at least a second apart. */
 const chartPointsMax = 600;
 const chartStepMsMin = 1_000;
-/** Frames that a new subscriber gets. */
+/** How many past frames are retained for new subscribers. */
 const keptSamples = 600;
 const keptEvents = 1_000;
 
@@ -60,7 +60,7 @@ export class LiveMarket {
   readonly #options: LiveMarketOptions;
   readonly #listeners = new Set<Listener>();
   readonly #observers = new Set<Listener>();
-  /** The last frame of each kind that replaces earlier ones. */
+  /** The latest frame of each kind, for the kinds where a new frame supersedes the previous one. */
   readonly #latest = new Map<Frame["kind"], Frame>();
   #kept: Frame[] = [];
   /** Set while the market is watched. */
@@ -71,7 +71,7 @@ export class LiveMarket {
     this.#options = options;
   }
 
-  /** Calls `listener` with all that is known, and with everything new. Returns a function that ends this. */
+  /** Calls `listener` with the retained frames, and then with every new frame. Returns a function that unsubscribes. */
   subscribe(listener: Listener): () => void {
     listener({ ...this.#options.first, at: Date.now() });
     for (const frame of [...this.#latest.values(), ...this.#kept]) listener(frame);
@@ -83,7 +83,7 @@ export class LiveMarket {
     };
   }
 
-  /** A reloaded page is back in a moment, and must not find a hole. */
+  /** Stops following only after a delay, so that a page reload leaves no gap in the data. */
   #unfollowLater(): void {
     clearTimeout(this.#unfollow);
     this.#unfollow = setTimeout(() => {
@@ -93,7 +93,7 @@ export class LiveMarket {
     }, unfollowAfterMs).unref();
   }
 
-  /** What the console knows about the client of an order. */
+  /** Returns the client-side timing of an order, if the console has recorded it. */
   orderTimed(number: number): TimedOrder | undefined {
     const orders = this.#kept.flatMap((frame) => (frame.kind === "orders" ? frame.orders : []));
     return orders.findLast((order) => order.number === number);
@@ -106,7 +106,7 @@ export class LiveMarket {
     return reader.take(Number.POSITIVE_INFINITY);
   }
 
-  /** The past, from the logs of all processes and a replica's database. */
+  /** Builds a recording of the market's history from the logs of all processes and a replica's database. */
   recording(): Recording {
     const { directory, first } = this.#options;
     const events = readLoggedEvents(join(directory, "logs")).slice(-recordedMax);
@@ -120,12 +120,12 @@ export class LiveMarket {
     return { market: first.market, resource: first.resource, events: shown, counts, orders };
   }
 
-  /** Calls `observer` with every new frame. Without a subscriber there are none. */
+  /** Calls `observer` with every new frame. An observer is passive: frames are produced only while there is a subscriber. */
   observe(observer: Listener): void {
     this.#observers.add(observer);
   }
 
-  /** Whether somebody looks, or did a moment ago. */
+  /** Whether a page is subscribed, or was a moment ago. */
   get isWatched(): boolean {
     return this.#stop !== undefined;
   }
@@ -151,7 +151,7 @@ export class LiveMarket {
     if (events.length > 0) this.publish({ kind: "events", at: events.at(-1)?.at ?? 0, events });
   }
 
-  /** The rate of orders while nobody looked, from a replica's database. Latencies are not stored. */
+  /** Fills in the order rate for the unwatched period from a replica's database. Past latencies are not stored. */
   #showPastRate(): void {
     const known = this.#kept.findLast(({ kind }) => kind === "sample")?.at ?? 0;
     const now = Date.now();
@@ -167,7 +167,7 @@ export class LiveMarket {
     }
   }
 
-  /** Follows the market while somebody looks, also when it stops and starts again. */
+  /** Follows the market while there is a subscriber, even across restarts of the market. */
   async #follow(): Promise<void> {
     const stop = new AbortController();
     this.#stop = stop;
@@ -187,7 +187,7 @@ export class LiveMarket {
       if (isFirst) this.#showPast();
       const cluster = await askStatus(directory);
       if (stop.aborted) return;
-      // The past of a stopped market does not change, so it is read again only now.
+      // The history of a stopped market does not change, so it is read again only now.
       if (isFirst) this.#showPastRate();
       else this.#showPast();
       const reader = this.#options.readEvents(cluster);

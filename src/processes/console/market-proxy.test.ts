@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isConsoleCall } from "./market-proxy.ts";
 
-test("the console passes on everything that the page of an order does, and nothing about access", () => {
+test("the console forwards every call of the order page, but no call that manages access", () => {
   for (const action of ["cancel", "return", "refunds", "exchange", "fulfillments", "fulfillments/cancel"])
     assert.ok(isConsoleCall("POST", `-/orders/7/${action}`, "stocks"), action);
   assert.ok(isConsoleCall("PATCH", "-/orders/7", "stocks"));

@@ -10,7 +10,7 @@ import type { MarketRequest } from "../supervisor/control/running-market.ts";
 
 /** The market accepts files of this size for imports. */
 const bodyBytesMax = 64 * 1024 * 1024;
-/** A paused front-end accepts requests and does not answer them. */
+/** The timeout for reads. A paused front-end accepts requests but never answers them. */
 const readMs = 5_000;
 const passedOn = ["content-type", "idempotency-key"] as const;
 const passedBack = ["content-type", "bazaar-position", "idempotency-key", "server-timing", "age"] as const;
@@ -19,13 +19,13 @@ export class BodyTooLarge extends Error {
   override readonly name = "BodyTooLarge";
 }
 
-/** Throws `BodyTooLarge`. */
+/** Reads the request body. Throws `BodyTooLarge` if it exceeds `bodyBytesMax`. */
 export async function readBody(request: IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     size += chunk.length;
-    // The rest is read too: a browser shows the refusal only once it has sent everything.
+    // Keep reading an oversized body, because a browser shows the refusal only after it has sent everything.
     if (size > bodyBytesMax) chunks.length = 0;
     else chunks.push(chunk);
   }
@@ -45,12 +45,12 @@ function timedOrder(text: string, sentAt: number, tookMs: number): TimedOrder | 
   }
 }
 
-/** Whoever knows the whole id of a hold can confirm it, so a console that only shows must not tell it. */
+/** Anyone who knows a hold's full id can confirm the hold, so a read-only console must not reveal the id. */
 const withoutHoldIds = (text: string): string => text.replaceAll(/"([0-9a-f]{8})[0-9a-f]{24}"/g, '"$1…"');
 
 /**
- * Whether the console makes this call. Its token could also manage keys, access and webhooks, and outside `/api`
- * published systems take orders by GET. Whole calls are listed, because the items may be called `keys`.
+ * Whether this call is on the console's allowlist. The console's token could also manage keys, access and webhooks, and outside
+ * `/api` some dialects place orders by GET. The list has complete routes, because a market's items may be called `keys`.
  */
 export function isConsoleCall(method: string | undefined, path: string, resource: string): boolean {
   const calls: Readonly<Record<string, string>> = {
@@ -79,7 +79,7 @@ export interface PassOnOptions {
   readonly placed: (order: TimedOrder) => void;
 }
 
-/** `path`: of the market's API, with the query. */
+/** Forwards a request to the market. `path` is the API path, including the query string. */
 export async function passOn(
   market: MarketRequest,
   path: string,
@@ -98,7 +98,7 @@ export async function passOn(
   const started = performance.now();
   const signal = method === "GET" ? readLimit(path, response) : undefined;
   if (method === "GET" && isTable(path) && !/^(-\/)?changes/.test(path)) {
-    // It may not fit into memory. Only movements have the ids of holds.
+    // Stream the export, which may not fit in memory. Only exports of stock movements contain hold ids.
     const reply = await market(path, { headers, ...(signal !== undefined && { signal }) });
     response.writeHead(reply.status, { "content-type": reply.headers.get("content-type") ?? "" });
     return await pipeline(reply.body ?? [], response);

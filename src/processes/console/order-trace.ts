@@ -1,4 +1,4 @@
-/** Finds out where an order went: from the market's API, a replica's log, and what the console has seen itself. */
+/** Traces an order's path through the system, using the market's API, a replica's log, and the console's own observations. */
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type LogEntry, leaseHolders, type OrderTrace } from "../../ui/model/trace.ts";
@@ -12,10 +12,10 @@ import type { LiveMarket } from "./live-market.ts";
 /** Searching a larger log would keep the console busy for seconds. */
 const searchedBytesMax = 48 * 1024 * 1024;
 
-/** A paused front-end accepts requests and does not answer them. */
+/** The timeout for API calls. A paused front-end accepts requests but never answers them. */
 const answerMs = 5_000;
 
-/** Events this long before and after an order belong to its story. */
+/** An order's trace includes the events within this time before and after it. */
 const aroundMs = 1_500;
 
 interface Found {
@@ -30,7 +30,7 @@ function logSize(directory: string): number {
   return readdirSync(log).reduce((sum, name) => sum + statSync(join(log, name)).size, 0);
 }
 
-/** Searches the log of the replica that has most of it. Returns why that is not possible as a text. */
+/** Searches the most complete replica log for an order. Returns an explanation as a string if the search is not possible. */
 async function searchLog(directory: string, number: number): Promise<Found | string> {
   const { engine, processes } = await askStatus(directory);
   if (engine === "course") return "The published protocol keeps no log that could be searched.";

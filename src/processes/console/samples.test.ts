@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { OrderFlow, OrderLatency } from "./samples.ts";
 
-test("the rate is what the replicas report, and unknown if none does", () => {
+test("the order rate comes from the replicas' reports, and is unknown without a report", () => {
   const flow = new OrderFlow();
   flow.reported(100, 1_000);
   assert.equal(flow.take(1_000, true).ordersPerSecond, null, "one report gives no rate");
@@ -33,7 +33,7 @@ const page = (counts: readonly number[]): string =>
     })
     .join("\n");
 
-test("latencies are those between two pages of metrics, also after a restart", () => {
+test("latencies are computed from the difference between two metrics scrapes, even across a restart", () => {
   const latency = new OrderLatency();
   const unknown = { p50Ms: null, p99Ms: null };
   assert.deepEqual(latency.take(page([5, 5, 5, 5])), unknown);

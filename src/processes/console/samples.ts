@@ -26,7 +26,7 @@ export class OrderFlow {
     this.#lastAt = at;
   }
 
-  /** Ends a period. `isKnown`: whether any replica reported in it. */
+  /** Ends a sampling period. `isKnown` is whether any replica reported during the period. */
   take(at: number, isKnown: boolean): Pick<Sample, "at" | "ordersPerSecond" | "gapMs"> {
     const [total, before, since] = [this.#total, this.#totalBefore, this.#sampledAt];
     const gapMs = this.#gapMs;
@@ -83,7 +83,7 @@ function percentile(counts: readonly (readonly [number, number])[], share: numbe
 export class OrderLatency {
   #before: ReadonlyMap<string, Buckets> | undefined;
 
-  /** `undefined`: the market did not answer, so this period has no latencies. */
+  /** Returns the latencies since the previous call. `metrics` is `undefined` if the market did not answer; then there are none. */
   take(metrics: string | undefined): Pick<Sample, "p50Ms" | "p99Ms"> {
     const before = this.#before;
     const now = metrics === undefined ? undefined : orderBuckets(metrics);

@@ -11,7 +11,7 @@ Object.assign(liveLimits, { checkMs: 20 });
 Object.assign(changeLimits, { drainingWaitMs: 20 });
 
 describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
-  test("is not ready, and closes each connection after its reply, until that is undone", async (t) => {
+  test("reports not ready and closes each connection after its reply, until draining is cancelled", async (t) => {
     const { url, setDraining } = await worldFor(t);
     const replies = async (): Promise<readonly string[]> => {
       const body = '{"name":"FishCo","quantity":1}';
@@ -26,7 +26,7 @@ describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
     assert.deepEqual(await replies(), ["200 keep-alive", "200 keep-alive"]);
   });
 
-  test("counts a request until its reply, which ends the connection, and no unused connection", async (t) => {
+  test("counts a request as in progress until its reply, and does not count unused connections", async (t) => {
     const { port, frontend, setDraining } = await worldFor(t);
     const unused = connect(port, "127.0.0.1");
     t.after(() => unused.destroy());
@@ -54,7 +54,7 @@ describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
     assert.deepEqual([await later.next(), await later.next()], [event, undefined]);
   });
 
-  test("answers a reader who waits for changes long before the end of its wait", async (t) => {
+  test("answers a long poll of the change feed early", async (t) => {
     const { url, setDraining } = await worldFor(t);
     const { next } = (await (await fetch(`${url}/changes`)).json()) as { next: string };
     setDraining(true);

@@ -62,7 +62,7 @@ describe("a failover", () => {
     replica(2).lead(3, 1, false);
   });
 
-  test("from a leader that refuses orders makes them wait", async () => {
+  test("from a leader that refuses orders delays those orders instead of failing them", async () => {
     const taken = replica(1).submissions;
     replica(1).refusal = "not-leader";
     const placing = post(`${world.url}/orders`, { name: "FishCo", quantity: 1 });
@@ -82,7 +82,7 @@ describe("a failover", () => {
     assert.equal((await call(`${world.url}/readyz`)).status, 503);
   });
 
-  test("leaves out replicas without a market: others are asked for the last known value", async () => {
+  test("skips replicas that have no market, and asks others for the last known value", async () => {
     for (const id of [1, 2]) replica(id).empty = true;
     for (const path of ["/stocks/FishCo", "/stocks", "/orders"])
       for (let i = 0; i < 3; i++)
@@ -96,7 +96,7 @@ describe("a failover", () => {
     for (const id of [1, 2, 3]) replica(id).empty = false;
   });
 
-  test("without a winner makes reads and new orders fail as unavailable, with Retry-After", async () => {
+  test("that elects no leader makes reads and new orders fail as unavailable, with Retry-After", async () => {
     const reading = call(`${world.url}/stocks/FishCo`);
     const refused = await (async () => {
       const limitMs = performance.now() + orderTimes.leaderlessMs + 2_000;
@@ -130,7 +130,7 @@ describe("a failover", () => {
       const told = world.events.map((event) => (event.kind === "orders-failed" ? event.unavailable : 0));
       return told.reduce((sum, orders) => sum + orders, 0) >= 2;
     });
-    // A client that sends a key may have sent it before, and the result of that is not known now.
+    // The client may have used this idempotency key before, and the outcome of that earlier request is unknown.
     const keyed = await post(`${world.url}/orders`, body, { "idempotency-key": "sent-before" });
     assert.equal(keyed.status, 503);
     assert.doesNotMatch(keyed.body.error?.message ?? "", /nothing happened/i);

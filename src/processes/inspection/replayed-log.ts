@@ -19,13 +19,13 @@ import type { ReplicaFiles } from "./replica-files.ts";
 export interface ReplayedEntry {
   readonly index: number;
   readonly term: number;
-  /** Whether the replica knows it to be committed. */
+  /** Whether the replica knows that this entry is committed. */
   readonly committed: boolean;
   /** The new members of the group, if the entry changes them. */
   readonly members: Membership | undefined;
-  /** `null`: an entry without commands, which a new leader appends or which changes the members. */
+  /** The entry's commands, or `null` for a new leader's no-op entry and for a membership change. */
   readonly batch: Batch<Command> | null;
-  /** `undefined`: the outcomes are not known. */
+  /** The reply to each command, or `undefined` if the outcomes are not known. */
   readonly replies: readonly Reply[] | undefined;
 }
 
@@ -36,7 +36,7 @@ class Replay {
   /** The last entry that can be applied: the rows that later entries read were not collected. */
   readonly through: number;
 
-  /** `needed`: by the entries up to `through`. */
+  /** `needed` lists the rows that the entries up to `through` read. */
   constructor(needed: NeededRows, through: number) {
     this.#known = new StoredRowCache(schema, needed);
     this.through = through;
@@ -50,7 +50,7 @@ class Replay {
   }
 }
 
-/** `null`: an entry without commands. */
+/** Decodes an entry's commands. Returns `null` for an entry without commands. */
 function batchOf({ kind, payload }: Entry): Batch<Command> | null {
   return payload.length === 0 || kind === "membership" ? null : decodeBatch(payload);
 }

@@ -89,8 +89,8 @@ export async function runningReplica(
 }
 
 /**
- * The replica's database once it includes position `through`; unset: all that the replica has applied. Waits for that
- * only if the replica runs.
+ * Opens the replica's database. If the replica is running, first waits until the database includes position `through`,
+ * which defaults to everything that the replica has applied.
  */
 export async function databaseThrough(data: string, name: string, through?: number): Promise<ReadOnlyView> {
   const { directory } = filesOf(data, name);

@@ -11,7 +11,7 @@ export interface ReplicaLog extends ReplicaFiles {
   readonly last: EntryId;
 }
 
-/** The most up-to-date log is first. Unless logs were damaged, it has every committed entry (Raft, section 5.4.1). */
+/** Lists the logs, the most up-to-date first. Unless logs were damaged, the first has every committed entry (Raft, section 5.4.1). */
 export async function replicaLogs(data: string, engineUrl?: string): Promise<readonly ReplicaLog[]> {
   const logs: ReplicaLog[] = [];
   for (const files of allReplicaFiles(data)) {

@@ -40,7 +40,7 @@ export function logOnEngine(url: string): ReadStoredLog {
           for (const payload of chunk.payloads.slice(next - chunk.first))
             if (!each({ index: logIndex(next++), term: chunk.term, payload })) return base;
         }
-        // `withEngine` tries again. This machine of the engine lags, or the leader has just removed the entry.
+        // This engine node lags, or the leader has just trimmed the entry. `withEngine` retries after the error.
         if (next === wanted) throw new Error(`the engine does not show entry ${next}`);
       }
       return base;

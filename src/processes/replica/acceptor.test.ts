@@ -31,8 +31,8 @@ function replicaWithCalls() {
 }
 
 /**
- * A connection after a hello in this role. Its frames have bodies of these numbers, and the resulting calls are
- * recorded.
+ * Opens a connection with a hello in this role. The test sends frame bodies as lists of numbers, and the resulting
+ * calls are recorded.
  */
 function acceptAfterHello(t: TestContext, role: Hello["role"]) {
   const { replica, calls } = replicaWithCalls();
@@ -83,7 +83,7 @@ test("a front-end can submit, read and manage its lease, and nothing else", (t) 
   assert.deepEqual(calls, ["join", "submit", "read", "request", "acknowledge", "end", "leave"]);
 });
 
-test("a catalog can send one follow request, then what it waits for, and nothing else", (t) => {
+test("a catalog may send only one follow request, followed by awaited positions", (t) => {
   const { calls, frame, acceptor } = acceptAfterHello(t, "catalog");
   assert.throws(() => frame(readRequests), DecodeError);
   assert.throws(() => frame(serviceFrames.awaited, 9), DecodeError);

@@ -90,11 +90,11 @@ function assertAnnounced(definition: typeof goods, command: fc.Arbitrary<Command
   );
 }
 
-test("every change of an entry is announced when it is appended, with the right position", () => {
+test("every item that an entry changes is invalidated when the entry is appended, with the right position", () => {
   assertAnnounced(goods, someCommand);
 });
 
-test("restocks are announced too, if any purchase makes an item low", () => {
+test("automatic restocks are invalidated too, when any purchase leaves an item low on stock", () => {
   const items = goods.items.map((item) => ({ ...item, quantity: 20 }));
   const purchase = fc
     .tuple(fc.integer({ min: 1, max: 1_000 }), fc.constantFrom(...items))
@@ -128,7 +128,7 @@ test("sessions, acknowledgements and orders of unknown items affect nothing", ()
   assert.deepEqual(invalidationScope(market, commands, nothingAhead, unknown), { kind: "items", items: [] });
 });
 
-test("an unknown item may be one that is being added, by an earlier entry or by the same one", () => {
+test("a command on an unknown item may affect an item that the same or an earlier entry adds", () => {
   const buysNew = order(inSession(1), "buy", named("New", 1));
   assert.deepEqual(invalidationScope(market, [buysNew], { ...nothingAhead, additions: 1 }, unknown), {
     kind: "all",
@@ -155,7 +155,7 @@ test("a restock affects only the items that are low, or that an unapplied comman
   assert.equal(restock().kind, "all");
 });
 
-test("after unknown entries a tick affects everything if the restock rule runs at it, counting unapplied ticks", () => {
+test("after entries with unknown effects, a tick that runs the restock rule affects all items, counting unapplied ticks", () => {
   const every = goods.restock?.everyTicks;
   assert.equal(every, 3);
   const touches = [0, 1, 2, 3].map(
@@ -183,7 +183,7 @@ test("a cancellation of an order that cannot exist yet affects nothing", () => {
   assert.equal(invalidationScope(market, [place, cancel], one, unknown).kind, "all");
 });
 
-test("a change affects its item, and every list if the item may move between topics", () => {
+test("an item update affects that item, and every list if its topic may change", () => {
   const item = { kind: "name", name: "rope" } as const;
   const reprice: Command = { kind: "change-item", id: inSession(1), item, priceMinor: 3 };
   assert.deepEqual(invalidationScope(market, [reprice], nothingAhead, unknown), {
@@ -225,7 +225,7 @@ test("the items of an order to be cancelled are known after the store was asked"
   assert.equal(items.load(tick), undefined);
 });
 
-test("the items are unknown if the store does not have the order, or is overloaded", async () => {
+test("an order's items are unknown if the store does not have the order, or is overloaded", async () => {
   const busy = {
     ordersNumbered: () => Promise.reject(new OperatingFailure("unavailable", "too many reads wait")),
   };
@@ -236,7 +236,7 @@ test("the items are unknown if the store does not have the order, or is overload
   }
 });
 
-test("claims cover an entry only if its items are certain, keep their names, and are used by no other", () => {
+test("claims cover an entry only if its items are known, are not renamed, and are not used by other items", () => {
   const shop = openShop().market;
   const toClaim = (
     ahead: Partial<typeof nothingAhead> = {},

@@ -72,7 +72,7 @@ export function writeSetOf<C extends AnyCommand>(
  */
 export function itemsToClaim(writeSet: WriteSet): readonly ClaimableItem[] | undefined {
   if (writeSet.all || writeSet.lists) return undefined;
-  // The market does not show yet what these items are called then, or what uses them.
+  // Pending entries may change the names of these items, or which other items use them.
   if (writeSet.isPending("renames") || writeSet.isPending("relinks") || writeSet.isPending("additions"))
     return undefined;
   const { items, users } = writeSet.market;

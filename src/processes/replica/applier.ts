@@ -36,12 +36,12 @@ export interface AppliedEntry {
   readonly term: Term;
   readonly commands: readonly Command[];
   /**
-   * The replies to its commands (none for an entry of the log itself), and who waits for them if this replica
+   * The replies to its commands (none for an entry of the log itself), and their submitters if this replica
    * proposed it.
    */
   readonly replies: readonly Reply[];
   readonly proposed: ProposedEntry | undefined;
-  /** The items that it changed, in their new state. */
+  /** The items that the entry changed, in their new state. */
   readonly items: readonly ItemRow[];
   readonly journal: readonly JournalRow[];
 }
@@ -52,7 +52,7 @@ export interface ApplierHost {
   readonly market: Market;
   readonly applied: AppliedProgress;
   readonly pace: ApplyPace;
-  /** See `ReplicaOptions`. */
+  /** Whether an unfinished state copy was found at startup. See `ReplicaOptions`. */
   readonly copying: boolean;
   copyState(atLeast: LogIndex, signal: AbortSignal): Promise<CopiedState>;
   /** Removes and returns the proposal with this token, if this replica made it and still waits for it. */
@@ -128,7 +128,7 @@ export class Applier {
         `copied the state at ${index}, which is older than ${atLeast} or the applied index ${applied.index}`,
     );
     replaceMarket(market, state);
-    // Any further entries applied here were the log's own. They change nothing, so the index need not go back.
+    // Any entries applied here beyond the copy were internal log entries. They change nothing, so the index need not go back.
     applied.advance(index > applied.index ? index : applied.index, market.position);
     onCopied();
     await log.restore(index, term);
@@ -166,7 +166,7 @@ export class Applier {
         batchWork += work;
         if (!applying.shouldYieldAfter(work)) continue;
         await setImmediate();
-        // Short entries may produce large rows.
+        // Wait for the store, because even short entries may produce large rows.
         await store.waitForCapacity();
       }
       const [first, last] = [decoded.at(0), decoded.at(-1)];
@@ -189,7 +189,7 @@ export class Applier {
     return { index, term, batch, proposed, work };
   }
 
-  /** Applies one entry and returns its work, including the parts that its commands moved without naming them. */
+  /** Applies one entry and returns its work, including the stock parts that its commands moved implicitly. */
   #apply({ index, term, batch, proposed, work }: Decoded, known: StoredRowCache): number {
     const { market, store, applied, onEntry } = this.#host;
     if (batch === undefined) {

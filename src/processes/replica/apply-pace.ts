@@ -1,7 +1,7 @@
 /**
  * Lets a follower apply entries in bulk. Under load an entry has some tens of orders and comes every few milliseconds.
  * Applying each at once costs a follower and its catalogs a quarter more processor time, and no client waits for it:
- * a follower acknowledges an entry when it is on disk. So a follower that has caught up rests for a moment, unless
+ * a follower acknowledges an entry when it is on disk. So a follower that has caught up pauses briefly, unless
  * somebody waits for its state. That saves about 7 % of a whole market's processor time.
  */
 import { workPerTurn } from "../../market/values/work.ts";

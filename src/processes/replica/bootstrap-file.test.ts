@@ -21,7 +21,7 @@ const definition: MarketDefinition = {
   items: Array.from({ length: 2_500 }, (_, i) => ({ name: `item ${i}.`, priceMinor: i, quantity: i })),
 };
 
-test("the commands are read one by one, starting anywhere", async () => {
+test("bootstrap commands are read one at a time, from any starting point", async () => {
   writeFileSync(path, encodeBootstrapFile(definition));
   const read = readBootstrapFile(path);
   for (const there of [undefined, 2_000, 1_000]) {

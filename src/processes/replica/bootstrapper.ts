@@ -47,7 +47,7 @@ export class Bootstrapper {
     this.#itemCount = definition.itemCount ?? 0;
   }
 
-  /** Appends what is possible now. To be called when the term begins, after each applied entry, and periodically. */
+  /** Appends as many commands as the limit allows. Call it when the term begins, after each applied entry, and periodically. */
   proceed(): void {
     if (this.#proceeding || isBootstrapped(this.#host.market)) return;
     this.#proceeding = true;

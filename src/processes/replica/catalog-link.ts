@@ -38,7 +38,7 @@ export interface ItemsSnapshot {
 }
 
 export class CatalogLink {
-  /** The newest version of the market's rules that the catalog supports, by its own account. */
+  /** The newest version of the market's rules that the catalog reports that it supports. */
   knownRules = 1;
   #awaited = Number.POSITIVE_INFINITY;
   /** The position of the last change that was sent or queued. */
@@ -83,7 +83,7 @@ export class CatalogLink {
     this.#sendParts();
   }
 
-  /** Sends the change that leads to `position`, or queues a copy of it. `mayWait`: it may be sent with later ones. */
+  /** Sends the change that leads to `position`, or queues a copy of it. With `mayWait`, it may be batched with later changes. */
   sendChange(body: Uint8Array, position: Position, mayWait: boolean): void {
     const isAwaited = this.#awaited > this.#position;
     this.#position = position;

@@ -221,7 +221,7 @@ longTest(
   },
 );
 
-test("a catalog that waits for the market to be bootstrapped counts for the supported rules", (t) => {
+test("a catalog that is waiting for the bootstrap still limits the supported rules version", (t) => {
   const market = emptyMarket();
   const leases = { held: false, broadcast: () => {} };
   const feed = new ChangeFeed({

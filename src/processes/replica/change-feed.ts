@@ -62,7 +62,10 @@ export class ChangeFeed {
     for (const link of this.#catalogs) this.#tell(link, notice);
   }
 
-  /** Tells a catalog which front-ends to serve. One that is too old to obey is disconnected, and this returns false. */
+  /**
+   * Tells a catalog which front-ends to serve. A catalog whose version cannot enforce this is disconnected, and this
+   * returns false.
+   */
   #tell(link: CatalogLink, notice: LeadershipNotice): boolean {
     if (notice.gate === undefined) return true;
     const obeys = link.knownRules >= notice.gate.rules;

@@ -8,9 +8,9 @@ import { excerpt } from "../../protocol/request-events.ts";
 import type { ReplicatedLog } from "../../replication/log/port.ts";
 import type { AppliedEntry } from "./applier.ts";
 
-/** A command is followed for at least this long, unless it was applied `lateCopyMs` ago. */
+/** A command is traced for at least this long, or until `lateCopyMs` after it was applied. */
 const followedMs = 10_000;
-/** Followers that the majority did not need acknowledge an entry after it was applied. */
+/** How long to wait for slower followers, which may acknowledge an entry after it was applied. */
 const lateCopyMs = 500;
 
 interface Traced {
@@ -28,7 +28,10 @@ export interface EntryTracerHost {
   now(): number;
 }
 
-/** A command's own description is not used, because it may have the id of a hold or a text of the client's. */
+/**
+ * Summarises a command for a trace. The command's own description is not used, because it may contain a hold id or
+ * client-supplied text.
+ */
 function summaryOf(command: Command, market: Market) {
   const items = schema.kindOf(command).claims?.(command) ?? [];
   const quantities: readonly { readonly quantity: number }[] = ("lines" in command && command.lines) || [];
@@ -52,7 +55,7 @@ const isRestock = (change: { kind: string }): change is { kind: string; item: It
 
 export class EntryTracer {
   readonly #host: EntryTracerHost;
-  /** The sampling of the front-ends bounds its size. */
+  /** This map stays small, because front-ends trace only a sample of their requests. */
   readonly #traced = new Map<Command, Traced>();
 
   constructor(host: EntryTracerHost) {
@@ -65,12 +68,12 @@ export class EntryTracer {
     this.#traced.set(command, { request, storedBy: new Set(), untilMs: this.#host.now() + followedMs });
   }
 
-  /** Another leader may put other commands into the same entries. */
+  /** Stops tracing at the end of the term, because the next leader may put other commands at the same indexes. */
   termEnded(): void {
     this.#traced.clear();
   }
 
-  /** `position`: of the entry's last command. */
+  /** Records that an entry was appended. `position` is that of its last command. */
   appended(entry: LogIndex, position: Position, commands: readonly Command[]): void {
     if (this.#traced.size === 0) return;
     const { process, market } = this.#host;

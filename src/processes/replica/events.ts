@@ -63,7 +63,7 @@ export function processEvent(event: Exclude<EmbeddedEvent, { readonly kind: "roo
   }
 }
 
-/** The event of a log on an external engine. */
+/** Converts an event of a log on an external engine. */
 export function engineEvent(event: EngineLogEvent): ProcessEvent {
   switch (event.kind) {
     case "role-changed": {

@@ -55,7 +55,7 @@ export class FakeConnection
     }
   }
 
-  /** Typed as the class that links require. */
+  /** Casts this fake to the `Connection` class that links require. */
   asConnection(): Connection {
     return this as unknown as Connection;
   }

@@ -14,7 +14,7 @@ export class FrontendLink {
   readonly name: string;
   /** Receives the replies to the front-end's read requests. */
   readonly requester: Requester;
-  /** The newest version of the market's rules that the front-end supports, by its own account. */
+  /** The newest version of the market's rules that the front-end reports that it supports. */
   knownRules = 1;
   /** The submissions of the next frame that are traced. */
   readonly traced: { readonly correlationId: number; readonly request: number }[] = [];
@@ -43,7 +43,7 @@ export class FrontendLink {
     sendOrDisconnect(this.#connection, frame, value);
   }
 
-  /** Like `send`, but the frame is held until the next one is sent. */
+  /** Queues a frame, which is sent together with the next call of `send`. */
   sendWithNext<T>(frame: Outgoing<T>, value: T): void {
     if (!this.#connection.sendWithNext(frame, value)) this.send(frame, value);
   }

@@ -16,7 +16,7 @@ function append(leaderTerm: LeaderTerm, index: number, commands: readonly Comman
   leaderTerm.appended(logIndex(index), commands.length, writeSet);
 }
 
-test("a change of an item that was not announced ends the replica", () => {
+test("the replica crashes if an entry changes an item that was not invalidated", () => {
   const leaderTerm = new LeaderTerm(term(1), position(0));
   append(leaderTerm, 1, [order(inSession(0), "buy", named("Lamp", 1))]);
   assert.throws(
@@ -67,13 +67,13 @@ test("the leader knows the positions of its commands before they are applied", (
   assert.equal(leaderTerm.position, 13);
 });
 
-test("an unexpected position ends the replica", () => {
+test("the replica crashes if an entry is applied at an unexpected position", () => {
   const leaderTerm = new LeaderTerm(term(1), position(0));
   append(leaderTerm, 1, [tick]);
   assert.throws(() => leaderTerm.applied(logIndex(1), position(2), []), /was to end at 1/);
 });
 
-test("a skipped entry ends the replica", () => {
+test("the replica crashes if an appended entry is skipped", () => {
   const leaderTerm = new LeaderTerm(term(1), position(0));
   append(leaderTerm, 1, [tick]);
   assert.throws(() => leaderTerm.applied(logIndex(2), position(1), []), /entry 1 was to end/);

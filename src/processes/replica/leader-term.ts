@@ -16,7 +16,7 @@ interface Pending {
   /** The position of its last command. */
   readonly position: Position;
   readonly writeSet: WriteSet;
-  /** The number of items when it was appended. */
+  /** The number of items in the market when the entry was appended. */
   readonly itemCount: number;
 }
 
@@ -28,7 +28,7 @@ export class LeaderTerm {
   /** The entries that are appended and not yet applied, ascending by index. The log limits how many can be uncommitted. */
   readonly #pending: Pending[] = [];
 
-  /** `applied`: the position after everything that was in the log when the term began. */
+  /** `applied` is the position after everything that was in the log when the term began. */
   constructor(term: Term, applied: Position) {
     this.term = term;
     this.#position = applied;
@@ -39,7 +39,7 @@ export class LeaderTerm {
     return this.#position;
   }
 
-  /** The forecast for the commands that are appended and not yet applied. */
+  /** The predicted effects of the commands that are appended but not yet applied. */
   get unapplied(): Unapplied {
     const forecast = sumForecasts(this.#pending.map(({ writeSet }) => writeSet.forecast));
     return Object.assign(forecast, { writeSets: this.writeSets });
@@ -47,7 +47,7 @@ export class LeaderTerm {
 
   readonly writeSets = (): readonly WriteSet[] => this.#pending.map(({ writeSet }) => writeSet);
 
-  /** Call this when this replica has appended an entry of so many commands in this term. */
+  /** Call this when this replica has appended an entry with this number of commands in this term. */
   appended(index: LogIndex, commands: number, writeSet: WriteSet): void {
     this.#position = position(this.#position + commands);
     this.#pending.push({
@@ -69,7 +69,7 @@ export class LeaderTerm {
     );
     this.#pending.shift();
     const { writeSet, itemCount } = first;
-    // Otherwise a cache could go on showing the item as it was.
+    // Every changed item must have been invalidated, or a cache could keep serving its old value.
     for (const { id } of writeSet.all ? [] : changed)
       assert(
         id > itemCount ? writeSet.lists : writeSet.items.has(id),

@@ -32,7 +32,7 @@ test("after a long time without delays the next penalty is short again", () => {
   assert.ok(penalties.allows("frontend-1", later + penaltyMs));
 });
 
-test("a limited number of names is remembered, and the oldest is dropped first", () => {
+test("penalties are kept for a limited number of front-ends, and the oldest is dropped first", () => {
   const penalties = new LeasePenalties();
   for (let i = 0; i <= namesMax; i++) penalties.penalize(`frontend-${i}`, i);
   assert.ok(penalties.allows("frontend-0", namesMax));

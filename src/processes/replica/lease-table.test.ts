@@ -140,7 +140,7 @@ test("a holder that delays writes gets no lease for a while", () => {
   assert.equal(one.ask(0)?.session, 2);
 });
 
-test("acknowledging only the first of two entries counts as a delay too", () => {
+test("a holder that acknowledges only the first of two entries counts as delaying writes", () => {
   const { state, table, frontend } = desk();
   const one = frontend("a");
   one.ask(0);
@@ -190,7 +190,7 @@ test("a holder whose lease has expired receives no more messages", () => {
   assert.deepEqual([table.held, events.at(-1)], [false, "lease-ended a 1"]);
 });
 
-test("only acknowledgements and ends of the current session reach the log", () => {
+test("acknowledgements and lease releases reach the log only if they belong to the current session", () => {
   const { leases, table, frontend } = desk();
   const one = frontend("a");
   one.ask(0);
@@ -250,7 +250,7 @@ function claiming() {
   return { ...made, one, append };
 }
 
-test("a covered entry is acknowledged at once for its holder, who is told with the next frame", () => {
+test("an entry covered by a claim is acknowledged on the holder's behalf, and the holder is notified with the next frame", () => {
   const { leases, table, frontend, one, append } = claiming();
   const other = frontend("b");
   other.ask(0);
@@ -269,7 +269,7 @@ test("a covered entry is acknowledged at once for its holder, who is told with t
   );
 });
 
-test("an entry is not covered by a part of its items, an ended claim, or a claim of another session", () => {
+test("an entry is not covered by a partial claim, an ended claim, or another session's claim", () => {
   const cases: readonly ((made: ReturnType<typeof claiming>) => void)[] = [
     ({ append }) => append(1, 5, 6),
     ({ table }) => table.invalidate(logIndex(1), position(41), scope),
@@ -298,7 +298,7 @@ test("an entry is not covered by a part of its items, an ended claim, or a claim
   }
 });
 
-test("a covered entry is acknowledged together with the entry before it, and never counts as slow", () => {
+test("an entry covered by a claim is acknowledged together with the entry before it, and never counts as slow", () => {
   const { leases, state, table, one, append } = claiming();
   append(1, 6);
   append(2, 5);
@@ -309,7 +309,7 @@ test("a covered entry is acknowledged together with the entry before it, and nev
   assert.equal(one.ask(1)?.session, 1);
 });
 
-test("a refused request is tried once more after a barrier, unless it is outdated by then", async () => {
+test("a refused lease request is tried once more after a barrier, unless it is outdated by then", async () => {
   const { leases, state, table, frontend } = desk();
   const [late, waiting, gone, repeated] = [frontend("a"), frontend("b"), frontend("c"), frontend("d")];
   leases.granting = false;

@@ -34,7 +34,7 @@ import { LeasePenalties, penaltyLimits } from "./lease-penalties.ts";
 
 export interface LeaseTableHost {
   readonly leases: Leases;
-  /** Has a majority confirm this leader. Rejects with `OperatingFailure`. */
+  /** Resolves when a majority has confirmed this leader. Rejects with `OperatingFailure` otherwise. */
   barrier(): Promise<unknown>;
   /** The term in which leases may be granted; `undefined` if none may be granted now. */
   leaderTerm(): LeaderTerm | undefined;
@@ -69,7 +69,7 @@ interface Session {
   lastAsked: Asked;
   /** The latest invalidation, covered or not. */
   lastSent: LogIndex;
-  /** The items of all open claims, and the number of the newest claim. `undefined`: none is open. */
+  /** The items of all open claims, and the number of the newest claim. Undefined if no claim is open. */
   claims: { readonly keys: Set<ClaimKey>; through: number } | undefined;
 }
 
@@ -158,7 +158,7 @@ export class LeaseTable {
     this.#deferred.set(link, request);
     const receivedMs = this.#host.now();
     this.#host.barrier().then(() => {
-      // The holder counts from its request. A lease that it receives too late would only delay writes.
+      // The holder measures its lease from when it sent the request. A late grant would be useless, and would only delay writes.
       const isRecent = this.#host.now() - receivedMs < leaseTimes.renewEveryMs;
       if (isRecent && this.#deferred.get(link) === request) this.request(link, request);
     }, ignoreOperatingFailure);
@@ -172,7 +172,7 @@ export class LeaseTable {
       this.#penalizeIfSlow(link, held);
       held.unacknowledged = index < held.lastAsked.index ? held.lastAsked : undefined;
     }
-    // All entries after the last one that was asked for are covered.
+    // All entries after the last one that required an acknowledgement are covered by claims.
     const includesCovered = held.unacknowledged === undefined && held.lastSent > index;
     this.#host.leases.acknowledge(session, includesCovered ? held.lastSent : index);
   }
@@ -228,7 +228,7 @@ export class LeaseTable {
 
   /**
    * Call this when an entry is appended: tells every holder to drop the items that it may change. The entry is
-   * covered for a session that has claimed all of `toClaim`; without `toClaim`, for none.
+   * covered for a session that has claimed all of `toClaim`; without `toClaim`, it is never covered.
    */
   invalidate(
     index: LogIndex,
@@ -256,7 +256,7 @@ export class LeaseTable {
         session.unacknowledged ??= asked;
       }
     }
-    // Last, because the log may commit during the call.
+    // Acknowledge last, because the log may commit during the call.
     for (const holder of acknowledging) this.#host.leases.acknowledge(holder, index);
   }
 
@@ -286,7 +286,7 @@ export class LeaseTable {
     session.expiresAtMs = this.#host.now() + remainingMs * leaseTimes.driftMargin;
     const { number, start } = session;
     const grant = { request, term, session: number, remainingMs, start };
-    // Otherwise the claim of a command that is refused, or waits for long, would keep the holder's readers waiting.
+    // End open claims before each grant. Otherwise a refused or delayed command would keep the holder's readers waiting.
     this.#endClaims(link, session);
     link.send(serviceFrames.leaseGrant, grant);
   }

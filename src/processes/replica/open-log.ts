@@ -21,9 +21,9 @@ export interface OpenedLog {
   /** Takes over a connection from another replica's log. */
   readonly acceptPeer: Accept;
   setReplicas(orders: readonly ServiceAddress[]): void;
-  /** Returns why the change cannot begin; `undefined`: it has begun. */
+  /** Begins a membership change. Returns the reason if it cannot begin, and otherwise `undefined`. */
   changeMembers(change: MemberChange): ChangeRefusal | undefined;
-  /** See `RunningProcess`. */
+  /** Postpones leadership transfers for `forMs`. See `RunningProcess`. */
   leadOn(forMs: number): boolean;
   /** Await this before a copied state is used; see `EngineLog.confirm`. */
   confirmCopied?(last: Pick<LoadedState, "index" | "term">): Promise<void>;
@@ -91,13 +91,13 @@ async function openOnEngine(
   url: string,
 ): Promise<OpenedLog> {
   const idsOf = (orders: readonly ServiceAddress[]) => orders.map(({ id }) => replicaId(id));
-  // A market with an embedded log needs no client of an engine. Neither does the simulator, which has no network for it.
+  // Import the engine's client on demand: neither a market with an embedded log nor the simulator needs it.
   const { openEngine } = await import("../../replication/external/open-engine.ts");
   const log = await EngineLog.open({
     engine: openEngine(url),
     cluster: config.cluster,
     id: replicaId(config.id),
-    // Never that of an earlier start, also if the clock was set back.
+    // A random incarnation differs from those of earlier starts, even if the clock was set back.
     incarnation: Math.floor(random() * 2 ** 48),
     members: idsOf(config.orders),
     applied: { index: stored.index, term: stored.term },

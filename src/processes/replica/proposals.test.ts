@@ -56,7 +56,7 @@ test("while two entries are in flight, commands collect for the next one, which 
   assert.equal(decodeBatch((appended[2] as { payload: Uint8Array }).payload).commands.length, 2);
 });
 
-test("a command that comes with a tick overtakes those that wait, and replaces that of an earlier tick", async () => {
+test("a leader's command for a tick overtakes queued commands, and replaces the one from an earlier tick", async () => {
   const { proposals, appended, add } = desk();
   const tick: Command = { kind: "tick" };
   const offers = (id: number): Command => ({ kind: "make-offers", items: [itemId(id)] });
@@ -69,7 +69,7 @@ test("a command that comes with a tick overtakes those that wait, and replaces t
   );
 });
 
-test("a committed entry returns its submitters once", async () => {
+test("the submitters of a committed entry can be taken only once", async () => {
   const { proposals, appended, add } = desk();
   add(7, 8);
   await settled();
@@ -137,7 +137,7 @@ test("large orders are split over several entries, each applied without a pause,
   assert.deepEqual(commands, orders);
 });
 
-test("the parts of the orders that commands name limit each entry, and the commands that may wait", async () => {
+test("the size of the orders that commands refer to counts towards the work limits of entries and of the queue", async () => {
   const { appended, failed, add } = desk({ parts: 1_000 });
   for (let correlationId = 0; correlationId < 2_000; correlationId++) add(correlationId);
   await settled();

@@ -15,8 +15,9 @@ import type { FrontendLink } from "./frontend-link.ts";
 
 const limits = {
   /**
-   * Entries that are appended and not yet returned as committed. A higher limit makes entries smaller and each order
-   * costlier. With 1 the disk idles while the next entry is formed. Under 64 connections, 1, 2 and 3 measure alike.
+   * The maximum number of entries that are appended and not yet returned as committed. A higher limit makes entries
+   * smaller and each order costlier. With 1 the disk idles while the next entry is formed. Under 64 connections, limits
+   * of 1, 2 and 3 perform the same.
    */
   entriesInFlight: 2,
   /** The limit on the work of one entry. Replicas apply an entry without a pause, so a large batch is split over several. */
@@ -103,7 +104,7 @@ export class Proposals {
     }
     const proposal = { command, bytes, submitter, work: submitter === undefined ? 0 : this.#workOf(command) };
     this.#waitingWork += proposal.work;
-    // Time does not wait: a hold that queues behind a tick would lose that second.
+    // Ticks go to the front of the queue, because a delayed tick would cost a queued hold a second of its lifetime.
     if (command.kind === "tick") this.#waiting.unshift(proposal);
     else if (submitter === undefined && schema.kindOf(command).propose) this.#addBehindTick(proposal);
     else this.#waiting.push(proposal);

@@ -148,7 +148,7 @@ test("orders in the store beyond the current state, as during a copy, are not sh
   }
 });
 
-test("a hold is shown as it is now: as expired even if no command has ended it yet", async () => {
+test("a hold past its deadline is shown as expired, even before a command has ended it", async () => {
   const host = largeMarket();
   const { market } = host;
   const run = (...commands: Command[]): unknown => apply(market, { at: 0, commands }, noStoredRows);

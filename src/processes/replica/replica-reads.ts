@@ -42,7 +42,7 @@ export interface ReplicaReadHost {
   readonly lists: ListQueue;
 }
 
-/** The order as it was at `position`, at which it existed. */
+/** Returns the order as it was at `position`. The order must have existed by then. */
 function asOf(position: Position, state: OrderState): OrderState {
   return { order: state.order, ...changesAsOf(state, position) };
 }
@@ -72,7 +72,7 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
     case "changes": {
       const { after, customer, key, order, limit, withinMs } = query;
       const item = query.item === undefined ? undefined : findNamed(market, query.item);
-      // Without `next`: there is no such item or order.
+      // A reply without `next` tells the front-end that the item or order does not exist.
       if (query.item !== undefined && item === undefined) return emptyPage;
       if (order !== undefined && !hasOrder(market, order)) return emptyPage;
       const filter = {

@@ -123,7 +123,7 @@ test("a leader bootstraps the market and then accepts commands", async (t) => {
 });
 
 test("a market stays idle while a claim on a webhook is only renewed, and announces its next change", async (t) => {
-  // A restock would be a change.
+  // Remove the restock rule, because a restock would keep the market from being idle.
   const { restock: _restock, ...definition } = goods;
   const { logs, start } = groupOf(t, definition);
   let isUrgent = false;
@@ -179,7 +179,7 @@ test("lease holders drop an entry's items before its command is answered, and th
   assert.equal(change.index, index);
 });
 
-test("a new leader accepts commands only after applying its predecessor's entries, and knows the positions", async (t) => {
+test("a new leader accepts commands only after applying its predecessor's entries, and continues from their position", async (t) => {
   const { logs, start, pass } = groupOf(t);
   const [one, two] = [start(replicaId(1)), start(replicaId(2))];
   logs.elect(one.id);
@@ -344,7 +344,7 @@ test("a replica that is behind installs a copied state, wakes those who wait for
   const [answer] = await frontend.connection.first(serviceFrames.readReplies);
   assert.ok(answer?.kind === "rows" && answer.position >= 4);
   assert.deepEqual(asked, [2]);
-  // There was no market to follow before.
+  // The catalog receives items only now, because the replica had no market before.
   const items = await catalog.first(serviceFrames.feedItems);
   assert.deepEqual([items.index, items.last], [copied.index, true]);
   const others = frontendOf(leader);
@@ -411,7 +411,7 @@ test("the log is compacted up to what the store holds durably", async (t) => {
   assert.ok((compacted[0] ?? 0) >= 64 && (compacted[1] ?? 0) >= (compacted[0] ?? 0) + 64);
 });
 
-test("a second passes between a new leader's first tick and whatever its predecessor appended", async (t) => {
+test("a new leader waits a second after its predecessor's entries before it appends its first tick", async (t) => {
   const { logs, start, clock } = groupOf(t);
   clock.restore();
   const member = start(replicaId(1));
@@ -425,7 +425,7 @@ test("a second passes between a new leader's first tick and whatever its predece
   assert.ok(passed > 950, `the first tick came after ${passed} ms`);
 });
 
-test("an order in a session that another leader opened is counted in the positions", async (t) => {
+test("a leader predicts the position of an order whose session was opened under another leader", async (t) => {
   const { logs, start } = groupOf(t);
   const [one, two] = [start(replicaId(1)), start(replicaId(2))];
   logs.elect(one.id);
@@ -440,7 +440,10 @@ test("an order in a session that another leader opened is counted in the positio
   assert.equal(reply.position, 3);
 });
 
-/** A follower whose rests end only if somebody ends them. `order` resolves when the follower could have applied it. */
+/**
+ * Creates a follower whose pauses between entries never time out. `order` resolves once the follower could have applied
+ * the order.
+ */
 async function restingFollower(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const { logs, start } = groupOf(t);
@@ -479,7 +482,7 @@ test("a follower applies entries in bulk, and at once if a read waits for them",
   assert.equal(await settle(), 0);
 });
 
-test("a follower does not rest while a catalog waits, or cannot say whether it does", async (t) => {
+test("a follower does not delay applying entries while a catalog is waiting, or cannot report whether it is", async (t) => {
   const { leader, follower, order } = await restingFollower(t);
   const catalog = new CatalogLink(new FakeConnection());
   follower.replica.feed.follow(catalog);
@@ -490,7 +493,7 @@ test("a follower does not rest while a catalog waits, or cannot say whether it d
   assert.deepEqual([await order(), await order(), await order()], [0, 0, 1]);
 });
 
-test("a follower does not rest between the small batches of a backlog", async (t) => {
+test("a follower does not pause between the small batches of a backlog", async (t) => {
   const { follower, order, settle } = await restingFollower(t);
   follower.log.entriesPerBatch = 1;
   await order();

@@ -145,7 +145,7 @@ export class Replica {
   #bootstrapper: Bootstrapper | undefined;
   /** The term for which this replica is still applying the entries of earlier leaders. */
   #startingTerm: Term | undefined;
-  /** What front-ends were last told. */
+  /** The last leadership announcement that was sent to front-ends. */
   #announced: Announcement;
   /** Ticks that this replica has proposed since it last applied an entry. */
   #unappliedTicks = 0;
@@ -233,12 +233,12 @@ export class Replica {
     return this.#applied.index;
   }
 
-  /** Figures about its work as leader. */
+  /** Statistics of this replica's proposals as leader. */
   get proposals(): Pick<Proposals, "waiting" | "durations"> {
     return this.#proposals;
   }
 
-  /** Figures about queued lists of items. */
+  /** Statistics of the queue of list queries. */
   get lists(): Pick<ListQueue, "samples"> {
     return this.#readHost.lists;
   }
@@ -248,13 +248,13 @@ export class Replica {
     return Math.min(this.feed.knownRules, ...Array.from(this.#links, (link) => link.knownRules));
   }
 
-  /** Adds a front-end after its hello. It is told who leads, now and at every change. */
+  /** Adds a front-end after its hello. It is sent the leadership state now, and at every change. */
   join(link: FrontendLink): void {
     this.#links.add(link);
     link.send(serviceFrames.leadership, this.#notice());
   }
 
-  /** Whether this front-end may be served. One that is too old would let everybody into a market that requires keys. */
+  /** Whether this front-end may be served. A front-end of an old version would let everybody into a market that requires keys. */
   serves(link: FrontendLink): boolean {
     return link.knownRules >= this.#announced.gate.rules;
   }
@@ -456,7 +456,7 @@ export class Replica {
     });
   }
 
-  /** Under these rules no replica is left that is too old to quiesce. */
+  /** Idling requires a rules version that guarantees that every replica supports quiescing. */
   get #isIdle(): boolean {
     return (
       this.#idleTicks >= idleAfterTicks &&
@@ -477,7 +477,7 @@ export class Replica {
       highestPosition?.raise(this.#market.position);
     // Another host may have reported a higher position since the term began. Without a barrier, the next tick tries again.
     if ((highestPosition?.get() ?? 0) > this.#market.position) this.#checkLog().catch(ignoreOperatingFailure);
-    // A predecessor may have appended the last tick only now. A hold must not end early.
+    // The previous leader may have appended a tick a moment ago. Another tick so soon would make holds expire early.
     if (performance.now() - (this.#leaderTerm?.startedMs ?? 0) < tickMs) return;
     this.#propose({ kind: "tick" });
     this.#unappliedTicks++;
@@ -527,7 +527,7 @@ export class Replica {
         if (submitter !== undefined && reply !== undefined)
           submitter.link.reply(submitter.correlationId, encodeReply(reply));
       }
-      // Such a command does a limited amount of work, and the next one continues it.
+      // Some of the leader's commands do only a limited amount of work, and need a follow-up command.
       const first = proposed.commands[0] && schema.kindOf(proposed.commands[0]);
       if (first?.from === "leader") this.#proposeDue(first);
     }

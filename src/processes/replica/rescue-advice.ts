@@ -1,4 +1,4 @@
-/** What an operator is told when a replica cannot go on: the commands that lead to a running market. */
+/** Recovery instructions for the operator when a replica cannot continue. */
 
 import { dirname, join } from "node:path";
 import { shellWord } from "../../lib/shell-word.ts";

@@ -60,7 +60,7 @@ test("other replicas are not asked while a process connected to this one does no
   assert.deepEqual(proposed, [newest]);
 });
 
-test("a process that connects while others are asked counts too", async () => {
+test("a process that connects during the version check is taken into account", async () => {
   const { host, rulesUpgrade, questions, proposed } = steered();
   const checked = rulesUpgrade.proposeIfSupported();
   host.here = 1;
@@ -69,7 +69,7 @@ test("a process that connects while others are asked counts too", async () => {
   assert.deepEqual(proposed, []);
 });
 
-test("only one request runs at a time, and none once the market has the newest rules", async () => {
+test("only one version check runs at a time, and none once the market has the newest rules", async () => {
   const { host, rulesUpgrade, questions, proposed } = steered();
   const checked = rulesUpgrade.proposeIfSupported();
   await rulesUpgrade.proposeIfSupported();
@@ -82,7 +82,7 @@ test("only one request runs at a time, and none once the market has the newest r
   assert.equal(proposed.length, 1);
 });
 
-test("a replica answers for itself and its connected processes; one of an older version disconnects, and counts as 1", async (t) => {
+test("a replica reports the rules version for itself and its connected processes, and an older replica counts as version 1", async (t) => {
   const [two, three] = await Promise.all(
     [2, 3].map((id) => openSource(t, id, storeOf(1), { knownRules: () => id })),
   );
@@ -139,7 +139,7 @@ function earlierMarket(t: TestContext) {
   return { logs, start };
 }
 
-test("a leader that was replaced while asking proposes nothing; the next leader asks again and upgrades", async (t) => {
+test("a leader that is deposed during the version check proposes nothing, and the next leader completes the upgrade", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval"] });
   const { logs, start } = earlierMarket(t);
   const [one, two] = [start(replicaId(1)), start(replicaId(2))];

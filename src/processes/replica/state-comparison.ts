@@ -8,7 +8,7 @@ import type { ClusterStatus } from "../../protocol/process.ts";
 export interface StateSighting {
   readonly name: string;
   readonly position: number;
-  /** 32 hexadecimal digits. */
+  /** The state hash, as 32 hexadecimal digits. */
   readonly hash: string;
 }
 

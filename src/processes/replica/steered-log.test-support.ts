@@ -6,7 +6,7 @@ import type { CommittedEntry, Leadership, Leases, ReplicatedLog } from "../../re
 export class SteeredLog implements ReplicatedLog {
   readonly leases: Leases;
   behind: LogIndex | undefined;
-  /** An external engine delivers few entries at a time, however many are committed. */
+  /** Limits the batch size, to imitate an external engine that delivers only a few committed entries at a time. */
   entriesPerBatch = Number.MAX_SAFE_INTEGER;
   readonly restored: [LogIndex, Term][] = [];
   readonly compacted: LogIndex[] = [];
@@ -14,7 +14,7 @@ export class SteeredLog implements ReplicatedLog {
   #handingOver = false;
   #listener: (leadership: Leadership) => void = () => {};
 
-  /** `behind`: the entries up to this index are in no log any more, until a state is restored. */
+  /** If `behind` is given, the entries up to that index appear compacted until a state is restored. */
   constructor(log: MemoryLog, behind?: LogIndex) {
     this.#log = log;
     this.leases = log.leases;

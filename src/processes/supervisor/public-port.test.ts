@@ -155,7 +155,7 @@ async function echoed(socket: Socket, text: string, sent = text): Promise<void> 
   await promise;
 }
 
-test("connections go to the front-ends round robin, with all data that was sent before", async (t) => {
+test("connections go to the front-ends round robin, without losing data sent before the handover", async (t) => {
   const { port } = await start(t, "a", "b");
   const seen = await greetings(port, 4);
   assert.deepEqual(seen.toSorted(), ["a", "a", "b", "b"]);

@@ -24,9 +24,8 @@ import { publicPortRefusal } from "./children/port-refusal.ts";
 
 const pingEveryMs = 50;
 /**
- * How long to wait for a front-end whose turn it is while it still accepts its last connection. Without this wait,
- * the quickest front-end would get most connections of a burst, and keep them for long. After it, the next front-end
- * gets the connection.
+ * How long to wait for the next front-end in the round robin while it is still accepting its previous connection. After
+ * this time it is skipped. Without the wait, the quickest front-end would get most long-lived connections of a burst.
  */
 const turnWaitMs = 10;
 
@@ -37,7 +36,7 @@ const turnWaitMs = 10;
 const reservedFiles = 256;
 
 interface PublicPortLimits {
-  /** Connections that wait for a front-end. Beyond this number new ones are closed at once. */
+  /** The maximum number of connections that wait for a front-end. Further ones are closed at once. */
   readonly waiting: number;
   /** A connection that has waited this long is closed. */
   readonly waitMs: number;
@@ -68,7 +67,7 @@ export class PublicPort {
   #targets: readonly Target[] = [];
   /** The index of the next target. */
   #turn = 0;
-  /** Oldest first. */
+  /** The connections that wait for a front-end, oldest first. */
   #waiting: Waiting[] = [];
   #pings: NodeJS.Timeout | undefined;
   #turnTimer: NodeJS.Timeout | undefined;
@@ -85,7 +84,7 @@ export class PublicPort {
       // `pauseOnConnect`: only the front-end reads from a connection. `noDelay` stays in effect there.
       const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => port.#accept(socket));
       port.#servers.push(server);
-      // The kernel queues as many again. A client that finds this queue full retries only after a second.
+      // The kernel's accept queue has the same capacity. A client that finds this queue full retries only after a second.
       await listen(server, { ...address, backlog: limits.waiting }).catch((error: Error) => {
         port.close();
         throw publicPortRefusal(address.host, address.port, systemCode(error) ?? error.message);
@@ -149,7 +148,7 @@ export class PublicPort {
   /** The target for the next connection; `undefined`: none responds, or the next one in turn is still busy for a moment. */
   #nextInTurn(): Target | undefined {
     const now = performance.now();
-    // If all are full, send the connection to any of them: it answers the client with 503.
+    // If all front-ends are full, send the connection to any of them: it answers the client with 503.
     const hasRoom = this.#targets.some((target) => target.isResponsive(now) && !target.isFull);
     for (let i = 0; i < this.#targets.length; i++) {
       const at = (this.#turn + i) % this.#targets.length;

@@ -1,5 +1,5 @@
 /**
- * `up --warm-up`: lets Node compile the path of an order before the first buyer comes. Every process runs its role a second
+ * `up --warm-up`: lets V8 optimise the code path of an order before the first buyer comes. Every process runs its role a second
  * time, for a scratch market with its own directory, ports and identity. Warming only the rules and codecs gains little,
  * because most of that path is sockets, the log and their callbacks.
  */
@@ -88,7 +88,7 @@ async function sell(supervisor: Supervisor, given: WarmUpOptions): Promise<numbe
   });
 }
 
-/** Returns the configurations of its processes, in the order in which they start. */
+/** Creates the scratch market. Returns the configurations of its processes, in the order in which they start. */
 async function createScratch(
   given: WarmUpOptions,
   orders: number,
@@ -107,7 +107,7 @@ async function createScratch(
     output,
   };
   const secret = randomBytes(32).toString("hex");
-  // The replicas get so small a market with their configuration.
+  // The scratch market needs no bootstrap file: it is small enough to be sent in the replicas' configuration.
   const formats = { ...given, writeBootstrapFile: () => {} };
   mkdirSync(directory, { mode: 0o700 });
   const cluster = await createCluster(directory, market, { orders, secret }, "embedded", formats);

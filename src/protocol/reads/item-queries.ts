@@ -70,7 +70,7 @@ function listTask<I extends NamedItem>(
   };
 }
 
-/** A task that ranks items. Unlike a list by id, its page may show items as they were at different moments. */
+/** Creates a task that ranks items. Unlike a list by id, its page may show items as they were at different moments. */
 function rankingTask<I extends RankedItem>(
   current: () => ItemTable<I>,
   write: WriteRow<I>,

@@ -57,7 +57,7 @@ class FakeRequester implements Requester {
 let at = 7;
 const now = (): Position => position(at);
 
-test("lists run in time slices with pauses in between, and a long one lets the others go first", (t) => {
+test("list queries run in time slices with pauses in between, and a long query yields to the others", (t) => {
   const { lists, pieces, takes, pass } = queueAt(t);
   const requester = new FakeRequester();
   const works = [takes("short", 1), takes("long", 6), takes("last", 1)];

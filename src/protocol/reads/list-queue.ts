@@ -10,7 +10,7 @@ import { orderTimes } from "../request-deadlines.ts";
 import type { Requester } from "./frame-batcher.ts";
 import type { Page } from "./pages.ts";
 
-/** Works until it is done or `isTimeUp()`. Returns the page, as of now, or `undefined` if work remains. */
+/** Runs until it is done or `isTimeUp()` returns true. Returns the page at the current state, or `undefined` if work remains. */
 export type ListTask = (isTimeUp: () => boolean) => Page | undefined;
 
 export interface QueuedList {

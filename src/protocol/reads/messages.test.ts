@@ -189,7 +189,7 @@ function accepts({ kind, read }: Pick<Frame<unknown>, "kind" | "read">, body: Ui
   }
 }
 
-test("every message has the bytes of released versions, and they are read back", () => {
+test("every message is encoded exactly as in released versions, and can be decoded again", () => {
   for (const { frame, value, kind, hex } of samples) {
     const body = bodyOf(frame, value);
     assert.deepEqual([frame.kind, Buffer.from(body).toString("hex")], [kind, hex]);
@@ -204,7 +204,7 @@ test("every message has the bytes of released versions, and they are read back",
   );
 });
 
-test("a hello has the bytes of released versions, and another cluster or version is refused", () => {
+test("a hello is encoded as in released versions, and another cluster or version is refused", () => {
   const hello = { cluster: "c", role: "copier", name: "order-1", id: 1, incarnation: 300 } as const;
   const body = bodyOf(helloFrame, hello);
   assert.equal(Buffer.from(body).toString("hex"), "03016306636f70696572076f726465722d3101ac02");
@@ -213,7 +213,7 @@ test("a hello has the bytes of released versions, and another cluster or version
   assert.throws(() => readHello(new ByteReader(Uint8Array.of(4, ...body.subarray(1))), "c"), DecodeError);
 });
 
-test("a message of one side of a protocol is recognised by its frame", () => {
+test("a received message is identified by its frame kind", () => {
   assert.deepEqual(readMessage(copyRequests, 50, new ByteReader(Uint8Array.of(9))), {
     kind: "orders",
     cursor: 9,

@@ -14,7 +14,7 @@ const pageBytes = 1024 * 1024;
 const rowWriter = new ByteWriter(4_096);
 const pageWriter = new ByteWriter(4_096);
 
-/** Encodes rows with `write` until the page is full, at least one if there is any. */
+/** Encodes rows with `write` until the page is full. The first row is always included, whatever its size. */
 export function encodeRows<Row>(
   rows: readonly Row[],
   write: WriteRow<Row>,

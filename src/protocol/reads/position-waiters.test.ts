@@ -69,7 +69,7 @@ test("beyond the limit further waiters are rejected, and closing rejects all tha
   assert.equal(became.at(-1), "unavailable 3");
 });
 
-test("a decreasing position is a broken invariant", () => {
+test("moving the position backwards fails an assertion", () => {
   const waiters = new PositionWaiters(position(2));
   assert.throws(() => waiters.advance(position(1)), AssertionError);
 });

@@ -1,4 +1,4 @@
-/** What front-ends ask order replicas and catalogs, and how new the answer must be. */
+/** The read requests that front-ends send to order replicas and catalogs, and their freshness requirements. */
 
 import type { FeatureQuery } from "../../app/schema.ts";
 import { schema } from "../../app/schema.ts";
@@ -44,12 +44,12 @@ const [text, count] = [marked(string), marked(varint())];
 const itemByName = member("kind", "item", 0, { item: string });
 const itemById = member("kind", "item", 1, { item: varint() });
 
-/** `product` since version 7 of the rules. `isPublic`, which leaves hidden items out, since version 9. */
+/** `product` needs version 7 of the rules. `isPublic`, which leaves out hidden items, needs version 9. */
 const laterFilters = { product: optional(1, string), isPublic: optional(2, constant(true)) };
 
 /** The queries about items, which both replicas and catalogs answer. */
 const itemQueries = [
-  /** No rows, only the position of the state. */
+  /** This query returns no rows, only the position of the state. */
   member("kind", "position", 5, {}),
   {
     ...itemByName,
@@ -72,7 +72,7 @@ const itemQueries = [
       q: text,
       maxQuantity: count,
       retired: boolean,
-      /** The place of the last item of the page before: its value, as text, and its id. */
+      /** The pagination cursor: the sort value, as text, and the id of the previous page's last item. */
       afterValue: text,
       afterId: count,
       limit: varint(),
@@ -94,7 +94,10 @@ const orderFilter = {
   before: count,
   limit: varint(),
 };
-/** How long the front-end waits. Since version 2 of the protocol; it also says that the front-end understands `next`. */
+/**
+ * How long the front-end waits for the reply. The field needs protocol version 2, and also signals that the front-end
+ * understands `next`.
+ */
 const withinMs = varint();
 /** The filter by time, in Unix milliseconds. Since version 4 of the rules. */
 const time = record("conditions", {
@@ -138,7 +141,7 @@ const storeQueries = [
   later(
     member("kind", "changes", 9, { item: text, customer: text, after: varint(), limit: varint(), withinMs }),
     120,
-    // `key` since version 8 of the rules, `order` since version 4 of the protocol.
+    // `key` needs version 8 of the rules, and `order` needs version 4 of the protocol.
     { key: optional(1, hash), order: optional(2, varint<OrderNumber>()) },
   ),
   /**
@@ -176,7 +179,7 @@ const readRequest = record("a read request", {
     ...schema.queries,
   ] as Member<Query>[]),
 });
-/** Front-end → replica (for `latest`: the leader), or → catalog, which has only items and cannot answer `latest`. */
+/** A read request from a front-end to a replica or a catalog. Only the leader can answer `latest`, and catalogs have only items. */
 export type ReadRequest = Described<typeof readRequest>;
 
 export const readRequests = frame(17, untilEnd(readRequest));
@@ -188,7 +191,7 @@ export function isUnderstood({ query }: ReadRequest, protocol: number): boolean 
   return !isReport || protocol >= protocolSince.reports;
 }
 
-/** The same request for a replica that understands only version 1 of the protocol. */
+/** Converts a request for a replica that understands only version 1 of the protocol. */
 export function inFirstProtocol(request: ReadRequest): ReadRequest {
   if (request.query.kind !== "orders") return request;
   const { withinMs: _, ...query } = request.query;

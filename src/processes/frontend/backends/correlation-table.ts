@@ -16,7 +16,7 @@ export class CorrelationTable<T> {
   /** The correlation id that each slot holds. */
   #correlationIds: number[] = new Array<number>(slotsMin).fill(-1);
   readonly #overflow = new Map<number, T>();
-  /** All correlation ids below it are free. */
+  /** All correlation ids below this value are free. */
   #head = 1;
   #next = 1;
   #size = 0;
@@ -74,7 +74,7 @@ export class CorrelationTable<T> {
     else while (this.get(this.#head) === undefined) this.#head++;
   }
 
-  /** Oldest first. During the iteration values may be deleted, but not added. */
+  /** Yields the values, oldest first. During the iteration values may be deleted, but not added. */
   *values(): IterableIterator<T> {
     for (const [, value] of this.entries()) yield value;
   }

@@ -9,19 +9,19 @@ import { Dialer } from "../../../lib/net/dialer.ts";
 import type { Outgoing } from "../../../lib/net/frame.ts";
 import { type Hello, helloFrame } from "../../../protocol/hello.ts";
 
-/** A service and the number of its current link. 0: there is none. */
+/** A service and the number of its current link. The number is 0 while the service is disconnected. */
 export interface Peer {
   readonly address: ServiceAddress;
   readonly link: number;
 }
 
 export interface LinksHost<P extends Peer> {
-  /** A number that no link has had. */
+  /** Returns a link number that has never been used. */
   nextLink(): number;
-  /** The link is established, and the hello message was sent. */
+  /** Called when a link is established and the hello message has been sent. */
   opened(peer: P): void;
   frame(peer: P, kind: number, body: ByteReader): void;
-  /** The peer's link was `link`, and is closed now. */
+  /** Called when the peer's link, whose number was `link`, has closed. */
   closed(peer: P, link: number): void;
 }
 

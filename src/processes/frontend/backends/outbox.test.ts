@@ -27,7 +27,7 @@ class World {
     });
   }
 
-  /** This link leads in the term of the same number, and gets all that waits. */
+  /** Makes this link the leader, in a term equal to its number, and flushes all queued submissions to it. */
   lead(leader: number, nowMs = 0, takes = true): void {
     this.outbox.leaderChanged(nowMs, { link: leader, term: leader });
     this.flush(nowMs, takes);
@@ -49,7 +49,7 @@ const fates = (settlements: readonly Settlement<string>[]): readonly string[] =>
   });
 
 describe("the outbox", () => {
-  test("keeps orders while there is no leader, sends all of one turn in one frame, and again to a new leader", () => {
+  test("queues orders without a leader, sends each turn's orders in one frame, and resends them to a new leader", () => {
     const world = new World();
     const correlationId = world.submit("a");
     world.submit("b");
@@ -161,7 +161,7 @@ describe("the outbox", () => {
   });
 });
 
-/** What may happen to an outbox; times go forward by `ms`. */
+/** Random events for an outbox. Each advances the clock by `ms`. */
 const happening = fc.oneof(
   often(4, step("submit")),
   often(3, step("flush", { takes: fc.boolean() })),
@@ -178,7 +178,7 @@ const happening = fc.oneof(
   often(3, step("wait", { ms: fc.integer({ min: 1, max: 4_000 }) })),
 );
 
-test("in any course of events, every order settles once, by its deadline, under its one id, and never wrongly as definite", () => {
+test("for any event sequence, every order keeps its id, settles once by its deadline, and never wrongly fails as definite", () => {
   fc.assert(
     fc.property(fc.array(happening, { maxLength: 80 }), (course) => {
       let nowMs = 1;
@@ -188,7 +188,7 @@ test("in any course of events, every order settles once, by its deadline, under 
       let term = 0;
       /** Attempts that were sent and not answered. */
       let attempts: { readonly correlationId: number; readonly link: number }[] = [];
-      /** How many attempts have no known result, and never will if their link was closed. */
+      /** The number of attempts without a known result. An attempt on a closed link never gets one. */
       const unresolved = new Map<number, number>();
       const orders = new Map<number, { readonly command: Uint8Array; readonly deadlineMs: number }>();
       const settled = new Set<number>();

@@ -24,7 +24,7 @@ export interface PendingSubmission<T> {
   readonly command: Uint8Array;
   readonly request: T;
   readonly deadlineMs: number;
-  /** Whether it was sent on any link. */
+  /** Whether the submission has been sent at least once. */
   sent: boolean;
   /** The link whose answer is awaited. */
   link: number | undefined;
@@ -85,10 +85,7 @@ export class Outbox<T> {
     return "open";
   }
 
-  /**
-   * The caller has checked `admission`. The next `flush` sends it if there is a leader; otherwise it waits
-   * for one.
-   */
+  /** Queues a command, which the next `flush` sends once there is a leader. The caller must have checked `admission`. */
   submit(nowMs: number, command: Uint8Array, request: T): PendingSubmission<T> {
     const pending: PendingSubmission<T> = {
       correlationId: this.#pending.next,
@@ -108,10 +105,7 @@ export class Outbox<T> {
     return pending;
   }
 
-  /**
-   * Another link leads, or the same one in another term: everything in flight is sent to it. `undefined`: no
-   * leader is known.
-   */
+  /** Handles a new leader or term by resending all submissions in flight. `leader` is `undefined` if no leader is known. */
   leaderChanged(nowMs: number, leader: { readonly link: number; readonly term: number } | undefined): void {
     const before = this.#leader;
     if (leader?.link === before?.link && leader?.term === before?.term) return;
@@ -188,7 +182,7 @@ export class Outbox<T> {
     const refused = result.code === "unavailable";
     const waitedMs = nowMs - (pending.deadlineMs - orderTimes.deadlineMs);
     if (refused && !pending.maybeExecuted && waitedMs >= orderTimes.leaderlessMs) {
-      // A leader that has refused for this long (its disk is full) will not accept it in a moment.
+      // Fail at once: a leader that has been refusing for this long (its disk is full) is unlikely to accept a retry.
       this.#remove(pending);
       return { pending, outcome: { kind: "failed", code: "unavailable" } };
     }

@@ -66,7 +66,7 @@ class World {
     );
   }
 
-  /** Answers at once what is answered at all. */
+  /** Sends the queued reads, and immediately delivers the answers of the processes that respond. */
   flush(): void {
     const answers: (() => void)[] = [];
     this.#reads.flush(this.nowMs, (link, questions) => {
@@ -107,8 +107,8 @@ class World {
   }
 }
 
-describe("a list", () => {
-  test("of orders is sent to followers in turn, one of items to catalogs", () => {
+describe("a list query", () => {
+  test("goes round robin to followers if it lists orders, and to catalogs if it lists items", () => {
     const world = new World();
     for (const query of [orders, orders, items, items]) world.ask(query);
     world.flush();
@@ -128,7 +128,7 @@ describe("a list", () => {
     }
   });
 
-  test("is sent to a follower even if that was too busy for a look-up", () => {
+  test("is sent to a follower even if that follower was too busy for a look-up", () => {
     const world = new World();
     world.behave("slow", 1, 2);
     world.lookUpInVain();
@@ -139,7 +139,7 @@ describe("a list", () => {
     assert.deepEqual(world.asked.slice(3), [1]);
   });
 
-  test("is refused at once if all processes of its kind are overloaded, and is sent neither to a leader nor from catalogs to replicas", () => {
+  test("is refused at once if its preferred processes are all overloaded, instead of falling back to the leader or to replicas", () => {
     for (const [query, able] of [
       [orders, [1, 2]],
       [items, [11, 12]],
@@ -215,7 +215,7 @@ describe("a list", () => {
   });
 });
 
-test("in any course of events, every list ends once, by its deadline", () => {
+test("for any event sequence, every list query completes exactly once by its deadline", () => {
   const links = [1, 2, 3, 11, 12];
   const happening = fc.oneof(
     step("ask", { query: fc.constantFrom(orders, items) }),

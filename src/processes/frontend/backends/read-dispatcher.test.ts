@@ -47,7 +47,7 @@ class World {
     return links;
   }
 
-  /** Asks at once, if `nowMs` is given. */
+  /** Queues a read, and sends it at once if `nowMs` is given. */
   ask(query: Query, freshness: Freshness, recipient: Recipient = "replica", nowMs?: number): void {
     this.dispatcher.ask(query, freshness, recipient, deadlineMs, ({ kind }, fromCatalog) => {
       this.found.push(kind);
@@ -68,7 +68,7 @@ class World {
     this.flush(nowMs);
   }
 
-  /** Ticks, as often as a front-end's. */
+  /** Advances the clock, ticking at the same interval as a front-end. */
   pass(fromMs: number, toMs: number): void {
     for (let nowMs = fromMs; nowMs <= toMs; nowMs += 10) {
       this.dispatcher.tick(nowMs);
@@ -97,7 +97,7 @@ describe("a read", () => {
     }
   });
 
-  test("that waits for a position in vain is sent to the leader, and slow replicas are used only if there is no other", () => {
+  test("goes to the leader if a replica does not reach its position, and slow replicas become a last resort", () => {
     for (const query of [order, orders]) {
       const world = new World([1, 2, 3], 2);
       for (let i = 0; i < 3; i++) world.ask(query, atLeast, "replica", 0);
@@ -141,7 +141,7 @@ describe("a read", () => {
     assert.deepEqual(world.found, ["rows"]);
   });
 
-  test("is not sent to a replica that did not answer another in time, until it answers", () => {
+  test("avoids a replica that timed out on another read, until that replica answers", () => {
     const world = new World([1, 2]);
     world.ask(order, stale, "replica", 0);
     world.pass(10, slowAfterMs);
@@ -155,7 +155,7 @@ describe("a read", () => {
     assert.deepEqual(nextLinks(), new Set([1, 2]));
   });
 
-  test("for the leader waits while there is none, and is sent again after a refusal, but not at once", () => {
+  test("that needs the leader waits until there is one, and is retried with a delay after a refusal", () => {
     const world = new World([1, 2]);
     world.ask(item, latest, "leader", 0);
     for (let nowMs = 0; nowMs < 10 * retryMs; nowMs += 10) {
@@ -187,7 +187,7 @@ describe("a read that catalogs may answer", () => {
   /** Replicas 1 and 2, catalogs 11 and 12. */
   const both = (): World => new World([1, 2], 1, [11, 12]);
 
-  test("is sent to each of them in turn, or to a replica if there is none, and reports who answered", () => {
+  test("goes to the catalogs round robin, or to a replica if there is no catalog, and reports who answered", () => {
     const world = both();
     for (let i = 0; i < 4; i++) world.ask(items, atLeast, "catalog", 0);
     assert.deepEqual([...world.links()].sort(), [11, 11, 12, 12]);
@@ -199,7 +199,7 @@ describe("a read that catalogs may answer", () => {
     assert.deepEqual([...world.fromCatalog, ...without.fromCatalog], [true, false]);
   });
 
-  test("is sent to the next one at once if one cannot answer, which is then avoided", () => {
+  test("goes to the next catalog at once after a refusal, and the refusing catalog is then avoided", () => {
     const world = both();
     world.ask(item, atLeast, "catalog", 0);
     world.refuse(11);
@@ -219,7 +219,7 @@ describe("a read that catalogs may answer", () => {
     assert.ok(world.links().length <= queryLimits.catalogSwitches + 1);
   });
 
-  test("moves on from silent ones, lists too, and reaches a replica", () => {
+  test("falls back from silent catalogs to a replica, even if it is a list query", () => {
     for (const query of [item, items]) {
       const world = both();
       world.ask(query, atLeast, "catalog", 0);
@@ -271,7 +271,7 @@ test("reads are sent in frames of about a mebibyte at most, however many there a
   assert.equal(questionsSent, queryLimits.pending);
 });
 
-/** What may happen to reads; times go forward. */
+/** Random events for a read dispatcher. The clock only moves forward. */
 const happening = fc.oneof(
   step("ask", {
     query: fc.constantFrom(item, order, items, orders),
@@ -286,7 +286,7 @@ const happening = fc.oneof(
   step("wait", { ms: fc.integer({ min: 1, max: 1_500 }) }),
 );
 
-test("in any course of events, every read is answered once, by its deadline, and the leader's only by a leader", () => {
+test("for any event sequence, every read is answered once by its deadline, and only a leader answers leader reads", () => {
   fc.assert(
     fc.property(fc.array(happening, { maxLength: 80 }), (course) => {
       const dispatcher = new ReadDispatcher();

@@ -3,11 +3,11 @@
  * order of preference. A read changes nothing, so it moves on along its route when a process refuses it, stays silent
  * or disconnects. It fails at its deadline. Like the outbox, this class has no socket, timer or clock.
  *
- * A list is too much work to be done twice, so it stays with a process that is only busy. A *probe* tells busy from
- * stopped: a request for the process's position, which costs nothing to answer. One is sent just before the list, and
- * another whenever the list has waited for `slowAfterMs`. The list moves on when a probe fails.
+ * A list query is too expensive to run twice, so it stays with a process that is only busy. A *probe* distinguishes a busy
+ * process from a stopped one: it is a request for the process's position, which costs nothing to answer. One is sent just before
+ * the list, and another whenever the list has waited for `slowAfterMs`. The list moves on when a probe fails.
  *
- * A tick costs only what is due, however many reads wait for their deadline, for a retry, or for a leader.
+ * A tick visits only the reads that are due, however many reads wait for their deadline, for a retry, or for a leader.
  */
 
 import { queryLimits } from "../../../api/http/request/limits.ts";
@@ -17,7 +17,7 @@ import type { ReadReply } from "../../../protocol/service.ts";
 import { CorrelationTable } from "./correlation-table.ts";
 import { noTimer, type TimerEntry, TimerWheel } from "./timer-wheel.ts";
 
-/** Processes that are asked in turn. */
+/** Processes that receive reads in round-robin order. */
 interface Group {
   links: readonly number[];
   turn: number;
@@ -29,9 +29,9 @@ interface PendingRead extends ReadRequest, TimerEntry<PendingRead> {
   readonly onAnswer: OnAnswer;
   /** The link whose answer is awaited. Undefined: the read is queued, or waits for a link or a retry. */
   link: number | undefined;
-  /** The links that it has moved on from. When no other is left, it begins again after `retryMs`. */
+  /** The links that this read has already tried. When it has tried all of them, it starts over after `retryMs`. */
   tried: readonly number[];
-  /** How many more times it may move on without that delay. */
+  /** How many more times the read may switch links without waiting for `retryMs`. */
   switchesLeft: number;
   /** The group of a process that refused this list although it answered the probe. No other group is asked then. */
   overloaded: Group | undefined;
@@ -63,7 +63,7 @@ export class ReadDispatcher {
   readonly #followers: Group = { links: noLinks, turn: 0 };
   readonly #leader: Group = { links: noLinks, turn: 0 };
   readonly #catalogs: Group = { links: noLinks, turn: 0 };
-  /** Links that get reads only if there are no others, until this time or until they answer something. */
+  /** Links that are used only as a last resort, each until the given time or until it answers a read. */
   readonly #avoidedUntil = new Map<number, number>();
 
   get size(): number {
@@ -75,8 +75,8 @@ export class ReadDispatcher {
   }
 
   /**
-   * `onAnswer` is called exactly once: with rows, or with a failure by the deadline. It is called after this
-   * returns, except if too many reads are in flight.
+   * `onAnswer` is called exactly once: with rows, or with a failure by the deadline. It is called asynchronously,
+   * unless too many reads are in flight.
    */
   ask(
     query: Query,
@@ -130,7 +130,7 @@ export class ReadDispatcher {
   }
 
   /**
-   * Which links to replicas are open, and which of them leads. Reads whose link is closed, or whose leader
+   * Updates the open links to replicas, and the leader's link. Reads whose link is closed, or whose leader
    * was deposed, are sent again.
    */
   linksChanged(links: readonly number[], leader: number | undefined): void {
@@ -140,7 +140,7 @@ export class ReadDispatcher {
     this.#redirect();
   }
 
-  /** Which links to catalogs are open. Reads whose link is closed are sent again. */
+  /** Updates the open links to catalogs. Reads whose link is closed are sent again. */
   catalogsChanged(catalogs: readonly number[]): void {
     this.#catalogs.links = catalogs;
     this.#redirect();
@@ -179,7 +179,8 @@ export class ReadDispatcher {
       if (read.switchesLeft > 0) this.#schedule(read, nowMs + queryLimits.slowAfterMs);
       const frame = frames.get(link) ?? [];
       if (frame.length === 0) frames.set(link, frame);
-      // The probe is answered first. So a list that is refused before its probe has failed met an overloaded process.
+      // The probe is sent first, and so answered first. If the list is refused while its probe has not failed, the
+      // process is overloaded.
       if (read.recipient === "list") frame.push(Object.assign(this.#addProbe(nowMs, read, link), { link }));
       if (frame.push(read) >= queryLimits.requestsPerFrame) {
         frames.delete(link);
@@ -211,7 +212,10 @@ export class ReadDispatcher {
     return isOfItems ? [this.#catalogs, this.#followers, this.#leader] : [this.#followers, this.#leader];
   }
 
-  /** The first link of the route that the read has not tried. If all are avoided, the one that is due back first. */
+  /**
+   * Returns the first link on the route that the read has not tried. If all are avoided, picks the link whose avoidance
+   * ends first.
+   */
   #chooseLink(nowMs: number, read: PendingRead): number | undefined {
     const { recipient, tried, overloaded } = read;
     if (typeof recipient === "number") return recipient;
@@ -238,7 +242,7 @@ export class ReadDispatcher {
     this.#avoidedUntil.delete(link);
     const read = this.#pending.get(answer.correlationId);
     if (read === undefined) return;
-    // Rows are an answer, whoever sends them. A failure counts only for the attempt that it is about.
+    // Rows are accepted from any link. A failure counts only if it belongs to the read's current attempt.
     if (answer.kind === "rows") this.#complete(read, answer, this.#catalogs.links.includes(link));
     else if (read.link === link) this.#refused(nowMs, read, link);
   }

@@ -93,9 +93,9 @@ export interface ReplicasHost {
   readonly tracer?: { readonly isActive: boolean };
   /** Called just before queued messages are sent: the last chance to add more. */
   beforeFlush(): void;
-  /** Called on every tick of the one timer, after deadlines were checked. */
+  /** Called on every tick of the shared timer, after deadlines were checked. */
   afterTick(nowMs: number): void;
-  /** How long the host needs no tick, unless something is sent meanwhile. */
+  /** How long the next tick may be delayed, unless something is sent in the meantime. */
   restMs(nowMs: number): number;
 }
 
@@ -113,7 +113,10 @@ export class Replicas implements ReplicaClient {
   /** When a leader was last known. */
   #lastLeaderMs: number;
   #flushScheduled = false;
-  /** The last report of `#reportAwaited`. It expires, because a client may have made the position up. */
+  /**
+   * The position that `#reportAwaited` last reported. The report expires, because a client may have sent a position
+   * that does not exist.
+   */
   #awaited = { position: 0, reportedMs: 0 };
   /** When a request last had something to send. */
   #usedMs: number;
@@ -126,7 +129,7 @@ export class Replicas implements ReplicaClient {
   #hasWork = false;
   #hasParts = false;
   #gate = openGate;
-  /** Callers that wait for the rules. */
+  /** Callbacks that wait until the version of the market's rules is known. */
   #awaitingRules: (() => void)[] = [];
 
   constructor(
@@ -159,7 +162,7 @@ export class Replicas implements ReplicaClient {
       closed: ({ address }) => this.#catalogsChanged("peer-lost", address),
     });
     this.#silence = new SilenceWatch(this.#lastLeaderMs, {
-      // Any answer will do, even that the replica cannot answer now.
+      // Any answer shows that the link is alive, even a refusal.
       ask: (link) =>
         this.#reads.ask(
           { kind: "position" },
@@ -264,8 +267,8 @@ export class Replicas implements ReplicaClient {
   }
 
   /**
-   * The caller has checked `admission`. `settled` is called exactly once, by the deadline at the latest. `toClaim`: the
-   * items that the command changes, if it names them all. They are claimed with its first attempt only.
+   * Submits a command. The caller must have checked `admission`. `settled` is called exactly once, by the deadline at the latest.
+   * `toClaim`: the items that the command changes, if it names them all. They are claimed with its first attempt only.
    */
   submit(
     nowMs: number,
@@ -307,10 +310,7 @@ export class Replicas implements ReplicaClient {
     return this.#links.send(link, frame, value);
   }
 
-  /**
-   * These are the order replicas from now on. What was sent to a replica that was removed is sent again to
-   * others.
-   */
+  /** Replaces the set of order replicas. Requests in flight to a removed replica are resent to others. */
   replicasChanged(orders: readonly ServiceAddress[]): void {
     this.#links.update(orders, replicaAt);
   }
@@ -440,14 +440,17 @@ export class Replicas implements ReplicaClient {
     return this.#leader === undefined || this.#outbox.size + this.#reads.size > 0;
   }
 
-  /** Links to other machines are watched all the time (silence.ts). */
+  /** A front-end with links to other machines is never idle, because those links are monitored continuously (silence.ts). */
   get #isIdle(): boolean {
     const isUnused = this.#host.now() - this.#usedMs > 2 * clockTimes.idleMs;
     const isWorking = this.#hasWork && !this.isWorkIdle;
     return isUnused && !isWorking && this.#links.peers.every(({ address }) => address.key === undefined);
   }
 
-  /** The followers of a leader that hung while the market was idle would otherwise wait a second longer. */
+  /**
+   * Wakes idle replicas. Otherwise the followers would take a second longer to replace a leader that hung while the
+   * market was idle.
+   */
   #wakeReplicas(nowMs: number): void {
     this.#awakeMs = nowMs;
     for (const { link, notice } of this.#links.peers)
@@ -499,7 +502,10 @@ export class Replicas implements ReplicaClient {
     this.#traced.claimed(isClaimed);
   }
 
-  /** Followers, and through them catalogs, would otherwise learn of the newest commit only with the next heartbeat. */
+  /**
+   * Tells the leader which position readers wait for. Followers, and through them catalogs, would otherwise learn of
+   * the newest commit only with the next heartbeat.
+   */
   #reportAwaited(leader: number, requests: readonly ReadRequest[]): void {
     if ((this.#links.peer(leader)?.notice?.protocol ?? 1) < protocolSince.awaited) return;
     const nowMs = this.#host.now();
@@ -531,7 +537,8 @@ export class Replicas implements ReplicaClient {
     const replica = this.#links.peer(link);
     if (replica === undefined) return this.#catalogs.send(link, readRequests, requests);
     const protocol = replica.notice?.protocol ?? 1;
-    // An older replica may have connected since a read began. It would close the connection, so the read must time out.
+    // An older replica may have connected since the read began. An unknown query would make it disconnect, so the read
+    // is left to time out.
     const known =
       protocol < latestProtocol ? requests.filter((request) => isUnderstood(request, protocol)) : requests;
     const understood = protocol < protocolSince.readDeadlines ? known.map(inFirstProtocol) : known;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SilenceWatch } from "./silence.ts";
 
-/** A link to another machine, one on this machine, and none; and what the watch does in so many milliseconds. */
+/** Sets up a remote, a local and a disconnected peer, and records the watch's actions as time advances. */
 function watched() {
   const address = { id: 1, name: "order-1", host: "10.0.0.2", port: 20_000 };
   const peers = [
@@ -26,21 +26,21 @@ function watched() {
   return { watch, pass };
 }
 
-test("a silent process on another machine is asked once, and then given up", () => {
+test("a silent process on another machine is probed once, and then disconnected", () => {
   const { pass } = watched();
   assert.deepEqual(pass(990), []);
   assert.deepEqual(pass(1_000), ["ask 5"]);
   assert.deepEqual(pass(1_010), ["give up 5"]);
 });
 
-test("an answer ends the silence", () => {
+test("an answer resets a link's silence timer", () => {
   const { watch, pass } = watched();
   assert.deepEqual(pass(2_900), ["ask 5"]);
   watch.heard(5);
   assert.deepEqual(pass(2_900), ["ask 5"]);
 });
 
-test("the time in which this process was paused does not count", () => {
+test("a pause of this process does not count as silence of a peer", () => {
   const { pass } = watched();
   assert.deepEqual(pass(60_000, 30_000), []);
 });

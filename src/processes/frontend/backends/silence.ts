@@ -1,20 +1,20 @@
 /**
- * Finds links to other machines that transport nothing. If a machine or a network fails, its connections stay open,
+ * Detects dead links to other machines. If a machine or a network fails, its connections stay open,
  * and this front-end would wait for a leader that it cannot reach. So a silent process is asked for its position, and
- * the link is closed if it stays silent. Processes on the same machine need no question: the operating system closes
+ * the link is closed if it stays silent. Processes on the same machine need no probe: the operating system closes
  * their connections.
  */
 import type { Peer } from "./links.ts";
 
 export interface SilenceHost {
-  /** Asks the process on this link anything that it answers at once. */
+  /** Sends a cheap probe that the process on this link answers at once. */
   ask(link: number): void;
   /** Closes the link. */
   giveUp(link: number): void;
 }
 
 export const silenceTimes = { askAfterMs: 1_000, giveUpAfterMs: 3_000 } as const;
-/** If this process itself was paused, it could not receive anything. */
+/** At most this much time counts per tick, so that a pause of this process is not mistaken for a peer's silence. */
 const countedMsMax = 100;
 
 interface Silence {
@@ -32,7 +32,7 @@ export class SilenceWatch {
     this.#host = host;
   }
 
-  /** Something has arrived on this link, or it was closed. */
+  /** Resets the link's silence timer. Call it when data arrives or the link closes. */
   heard(link: number): void {
     this.#silences.delete(link);
   }

@@ -1,6 +1,6 @@
 /**
  * A timer wheel: entries are sorted by time into slots, each a linked list. Setting, moving and clearing an
- * entry cost the same however many there are, a look at the wheel costs only what is due, and a cleared entry
+ * entry take constant time, a poll visits only the slots that are due, and a cleared entry
  * is not referenced any more. (Varghese and Lauck, Hashed and Hierarchical Timing Wheels, 1987.)
  */
 
@@ -14,7 +14,7 @@ const slots = 512;
 /** Fields that each entry carries and only the wheel writes. A new entry has `noTimer`. */
 export interface TimerEntry<T> {
   dueMs: number;
-  /** -1: not in the wheel. */
+  /** The slot that holds the entry, or -1 if the entry is not in the wheel. */
   dueSlot: number;
   previousInSlot: T | undefined;
   nextInSlot: T | undefined;

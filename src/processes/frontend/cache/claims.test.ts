@@ -31,7 +31,7 @@ function warm(...cached: readonly CacheableRead[]) {
       reads.covered(world.nowMs, link, { index: logIndex(1), position: position(7), scope });
     },
     end: (through: number) => reads.claimsEnded(world.nowMs, link, { session: 1, through }),
-    /** The list gets the position that the read may use, or "unleased". */
+    /** Records the position that an uncached read may use, or "unleased". */
     readPastCache: () => {
       const told: (number | string)[] = [];
       reads.whenCurrent(
@@ -44,7 +44,7 @@ function warm(...cached: readonly CacheableRead[]) {
   };
 }
 
-test("a claim by id or by name holds back the item and its page, and no other item", () => {
+test("a claim by id or name delays reads of that item and its page, but not of other items", () => {
   for (const reference of [item(2), { kind: "name", name: "ITEM2" } as const]) {
     const { world, claim, end } = warm(item(1), item(2), page);
     claim(item(9));
@@ -61,7 +61,7 @@ test("a claim by id or by name holds back the item and its page, and no other it
   }
 });
 
-test("a miss is requested at once, and waits only if its row turns out to be claimed", () => {
+test("a cache miss is fetched at once, and waits only if the item turns out to be claimed", () => {
   const { world, claim, end } = warm();
   claim({ kind: "name", name: "Item2" });
   const [other, claimed] = [world.read(item(1)), world.read(item(2))];
@@ -73,7 +73,7 @@ test("a miss is requested at once, and waits only if its row turns out to be cla
   assert.deepEqual([claimed?.answered, refilled?.answered], ["shown", "shown"]);
 });
 
-test("a miss does not accept a value that a covered entry has outdated meanwhile", () => {
+test("a cache miss rejects a fetched value that an entry covered by a claim has since invalidated", () => {
   const { world, claim, cover, end } = warm();
   claim(item(2));
   const read = world.read(item(2));
@@ -83,7 +83,7 @@ test("a miss does not accept a value that a covered entry has outdated meanwhile
   assert.equal(read?.answered, "no");
 });
 
-test("a read waits for the claims of its start and no later ones, and then includes what they covered", () => {
+test("a read waits only for the claims that were open when it began, and then sees the entries that they covered", () => {
   const { world, claim, cover, end, readPastCache } = warm(item(1));
   claim(item(1));
   const [cached, uncached] = [world.read(item(1)), readPastCache()];
@@ -94,7 +94,7 @@ test("a read waits for the claims of its start and no later ones, and then inclu
   assert.deepEqual([cached?.answered, uncached, world.reads.waiting], ["shown", [7], 0]);
 });
 
-test("only the session's own leader ends its claims, and their readers go on without a lease when it expires", () => {
+test("only the session's leader can end its claims, and waiting readers continue without a lease when the session expires", () => {
   const { world, claim, readPastCache } = warm(item(1));
   claim(item(1));
   const [cached, uncached] = [world.read(item(1)), readPastCache()];

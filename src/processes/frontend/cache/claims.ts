@@ -29,7 +29,7 @@ export class Claims {
     return this.#last + 1;
   }
 
-  /** The number of the newest open claim. 0: none is open. */
+  /** The number of the newest open claim, or 0 if none is open. */
   get newest(): number {
     return this.#last > this.#endedThrough ? this.#last : 0;
   }

@@ -15,7 +15,7 @@ function grantOf(request: number, session: number, remainingMs: number = leaseMs
   return { request, session, remainingMs, term: term(inTerm), start: position(5) };
 }
 
-/** A lease with a leader, and so many requests at time 0. */
+/** Creates a lease with a known leader, and sends the given number of requests at time 0. */
 function requested(requests = 1): Lease {
   const lease = new Lease();
   lease.leaderChanged({ link, term: 1 });
@@ -60,7 +60,7 @@ describe("a lease", () => {
     assert.equal(lease.holds(renewEveryMs + leaseMs - 1), true);
   });
 
-  test("that has expired is over, once, even if its renewal has arrived meanwhile", () => {
+  test("ends exactly once when it expires, even if its renewal has arrived meanwhile", () => {
     const lease = held();
     lease.request(200);
     assert.deepEqual(lease.expire(leaseMs - 1), []);
@@ -70,7 +70,7 @@ describe("a lease", () => {
     assert.deepEqual(lease.request(leaseMs)?.request, { request: 3, session: 0 });
   });
 
-  test("ignores grants for requests that were superseded, forgotten or never sent, of another link or an older term", () => {
+  test("ignores grants for superseded, forgotten or unsent requests, and grants from another link or an older term", () => {
     const lease = held();
     for (const atMs of [50, 100]) lease.request(atMs);
     lease.granted(110, link, grantOf(3, 3, 10));
@@ -83,7 +83,7 @@ describe("a lease", () => {
     assert.deepEqual(forgetful.granted(0, link, grantOf(1, 3, 1e6)), []);
   });
 
-  test("of another session, or under another term, replaces the one that was held", () => {
+  test("is replaced by a grant for another session or term", () => {
     for (const [grant, began] of [
       [grantOf(2, 4), [{ kind: "began", session: 4, start: 5 }]],
       [grantOf(2, 3, leaseMs, 2), []],
@@ -94,7 +94,7 @@ describe("a lease", () => {
     }
   });
 
-  test("ends when another link, another term or nobody leads, and continues if the leader repeats that it leads", () => {
+  test("ends when the leader or term changes, but survives a repeated notice from the same leader", () => {
     for (const leader of [{ link: 8, term: 1 }, { link, term: 2 }, undefined]) {
       const lease = held();
       assert.deepEqual(lease.leaderChanged({ link, term: 1 }), []);
@@ -105,7 +105,7 @@ describe("a lease", () => {
     }
   });
 
-  test("is given back when it is recalled, and not requested again at once; once it is stopped, never", () => {
+  test("is released on recall and requested again only after a delay, or never once it is stopped", () => {
     const lease = held();
     lease.request(50);
     assert.deepEqual(lease.recalled(60, link, 3), ended(false));
@@ -119,7 +119,7 @@ describe("a lease", () => {
   });
 });
 
-test("in any course of events, a lease never outlasts the grants of its session, and ends once for each beginning", () => {
+test("for any event sequence, a lease never outlasts its grants, and each session ends exactly once", () => {
   const terms = fc.integer({ min: 1, max: 2 });
   const sessions = fc.integer({ min: 1, max: 3 });
   const leaders = fc.record({ link: fc.constantFrom(1, 2), term: terms });
@@ -138,7 +138,7 @@ test("in any course of events, a lease never outlasts the grants of its session,
       let last = 0;
       let leader: { readonly link: number; readonly term: number } | undefined;
       let held: number | undefined;
-      /** Until when the grants of the session that is held are valid. */
+      /** When the grants of the current session expire. */
       let validMs = 0;
       const note = (changes: ReturnType<Lease["expire"]>, untilMs = 0): void => {
         for (const change of changes) {

@@ -7,7 +7,7 @@
  * majority confirmed, and grants what is left of that when it answers, which is after the request was sent.
  * So a delay on the way shortens the lease and never extends it.
  *
- * The end is strict. Once a reading of the clock is not below `#untilMs`, the session is over for good, even
+ * Expiry is final. Once the clock reaches `#untilMs`, the session is over for good, even
  * if the leader has renewed it and the grant is waiting in a socket. So nobody has to prove that nothing
  * happened in between.
  */
@@ -76,7 +76,7 @@ export class Lease {
     return this.#nextRequestMs;
   }
 
-  /** The current session, which may have expired since the last check. Undefined: none. */
+  /** The current session, which may have expired since the last check. Undefined without a session. */
   get session(): number | undefined {
     return this.#held?.session;
   }

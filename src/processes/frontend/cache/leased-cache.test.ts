@@ -44,7 +44,7 @@ describe("a front-end with a lease", () => {
     return assert.fail(`${path} is never kept`);
   }
 
-  /** A change is announced, and not committed until the test says so. */
+  /** Sends the invalidation of a change, and leaves the change uncommitted until the test commits it. */
   async function announced(change: () => void): Promise<void> {
     const { acknowledgements } = leader.leases;
     leader.leases.commits = false;
@@ -52,7 +52,7 @@ describe("a front-end with a lease", () => {
     await until("its invalidation is carried out", () => leader.leases.acknowledgements > acknowledgements);
   }
 
-  test("knows a renamed item by its new name only, and by its id", async () => {
+  test("finds a renamed item by its id and its new name, but not by its old name", async () => {
     await warmed("/stocks/MenhirCo");
     const rename = async (from: string, name: string): Promise<void> => {
       const headers = { "content-type": "application/json" };
@@ -92,7 +92,7 @@ describe("a front-end with a lease", () => {
     assert.equal(questions(), asked);
   });
 
-  test("caches the first page, of a topic and of all items, and no other list", async () => {
+  test("caches only the first page of all items and of each topic", async () => {
     const item = { name: "Topical", priceMinor: 1, quantity: 1, topic: "a topic" };
     assert.equal((await world.post("/stocks", item)).status, 200);
     await warmed("/stocks");
@@ -112,7 +112,7 @@ describe("a front-end with a lease", () => {
     assert.equal((await world.get(`/stocks?q=${"x".repeat(129)}`)).status, 400);
   });
 
-  test("shows an order in every read that begins after the order's reply, and refills what is being read by push", async () => {
+  test("shows an order in every read that begins after the order's reply, and refills cached items from the leader's push", async () => {
     await warmed("/stocks");
     const { body } = await warmed("/stocks/FishCo");
     const asked = catalogQuestions();
@@ -212,7 +212,7 @@ describe("a front-end with a lease", () => {
       assert.equal((await world.get(`/orders?consistency=stale&atLeast=${position}`)).status, 200);
   });
 
-  test("repeats without a lease a read whose position was lost with the old leader", async () => {
+  test("retries a read without a lease if its position was lost with the old leader", async () => {
     await warmed("/stocks/BoarCo");
     other.leases.remainingMs = leaseMs;
     await announced(() => leader.leases.append([undefined], () => assert.fail("it is lost")));
@@ -233,7 +233,7 @@ describe("a front-end with a lease", () => {
   });
 
   test("waits for the position that a client names, without making a catalog wait for it", async () => {
-    // Acknowledgements of answers take positions, too: so several are waited for.
+    // Session acknowledgements also consume positions, so wait for several positions.
     const next = Number(positionOf(await world.post("/orders", fish))) + 5;
     const asked = leader.questions;
     let isRead = false;
@@ -302,7 +302,7 @@ describe("a front-end with a lease", () => {
   });
 });
 
-test("without catalogs a replica answers misses, without a cache only a reader requests a lease, and a stopping front-end gives its up first", async (t) => {
+test("replicas answer cache misses without catalogs, a cacheless front-end leases only on demand, and stopping releases the lease", async (t) => {
   for (const cache of [8, 0]) {
     const world = await worldFor(t, {
       cache,

@@ -1,7 +1,7 @@
 /**
- * A leader, catalogs and their connections to one `LeasedReads`, in virtual time and in memory, for its properties: the
- * frames of each direction wait in a queue until a step delivers one. The leader keeps the rules of its side: what is
- * appended is invalidated at once, and committed when every lease has acknowledged it or has ended by time.
+ * A simulated leader and catalogs for the property tests of `LeasedReads`, in memory and in virtual time. Frames wait
+ * in one queue per direction until a step delivers them. The leader follows the lease protocol: it invalidates an entry
+ * as soon as it is appended, and commits it when every holder has acknowledged it or its lease has expired.
  */
 import assert from "node:assert/strict";
 import type { CacheableRead, Content } from "../../../api/http/reads/item-read.ts";
@@ -25,9 +25,7 @@ interface Holder {
   untilMs: number;
 }
 
-/**
- * A read, with what anyone had been told when it began: the position of each item's last committed change.
- */
+/** A read, with the position of each item's last committed change at the time when the read began. */
 export interface Read {
   readonly cacheable: CacheableRead;
   readonly sent: ReadonlyMap<number, number>;
@@ -46,7 +44,7 @@ export class LeaseWorld {
   #link = 1;
   #sessions = 0;
   #holder: Holder | undefined;
-  /** Sessions of holders whose connection is gone. */
+  /** When the sessions of disconnected holders expire. */
   #outlivedMs = 0;
   #entries: Entry[] = [];
   #committed = 0;
@@ -140,10 +138,7 @@ export class LeaseWorld {
     this.reads.tick(this.nowMs);
   }
 
-  /**
-   * Another replica leads, and part of what was not committed is lost; or the same one leads over another
-   * connection.
-   */
+  /** Either elects another leader, which loses some uncommitted entries, or reconnects to the same leader. */
   lead(anew: boolean, lost: number): void {
     this.#link++;
     this.#toHolder = [];
@@ -189,7 +184,7 @@ export class LeaseWorld {
     this.reads.completeFill(this.nowMs, asking, content, "catalog");
   }
 
-  /** Reads that were neither answered nor handed back. */
+  /** Reads that have been neither answered nor returned through `leaseLost`. */
   get waiting(): readonly Read[] {
     return this.#begun.filter(({ answered }) => answered === "no");
   }

@@ -83,7 +83,7 @@ describe("a read under a lease", () => {
     assert.equal(world.reads.cache.entries, 0);
   });
 
-  test("of what is not cached continues without a lease if that ends before the answer, and only then", () => {
+  test("that bypasses the cache falls back to an unleased read only if the lease ends before the answer", () => {
     for (const isLost of [true, false]) {
       const world = warm();
       const unknown = world.read({ kind: "name", name: "nothing" });
@@ -154,7 +154,7 @@ const happening = fc.oneof(
   often(1, step("recall")),
 );
 
-test("in any course of events, no read shows less than anyone had been told when it began, or more than is committed", () => {
+test("for any event sequence, a read sees every write acknowledged before it began, and no uncommitted write", () => {
   let shown = 0;
   fc.assert(
     fc.property(

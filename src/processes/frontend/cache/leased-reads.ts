@@ -3,23 +3,22 @@
  * clock, so that a simulator can run it as it is: frames come in as calls, and the host carries out what is
  * to be done.
  *
- * Why its answers are linearizable: let a read begin, and let a clock reading *after* that find the lease
- * live. Then the leader has committed nothing that this holder has not acknowledged. And an acknowledgement
- * is sent only after the cache has dropped what the entry changes: **invalidate, then acknowledge**. In the
- * opposite order there would be a moment in which the entry may be committed, and its order confirmed to a
- * client, while this cache still answers with the old value. (Both happen in one turn of the event loop, so
- * that no read can come in between. The order matters all the same: if an error occurs in between, nothing
- * must have been acknowledged.) So whatever is in the cache at that clock reading is the newest value that
- * anyone has been told. For everything else, any state at or above the minimum position is new enough,
- * however long the answer takes and whatever becomes of the lease meanwhile.
+ * Why its answers are linearizable: let a read begin, and let a clock reading *after* that find the lease live. Then
+ * the leader has committed nothing that this holder has not acknowledged. And an acknowledgement is sent only after the
+ * cache has dropped what the entry changes: **invalidate, then acknowledge**. In the opposite order there would be a
+ * moment in which the entry may be committed, and its order confirmed to a client, while this cache still answers with
+ * the old value. (Both happen in one turn of the event loop, so that no read can come in between. The order matters all
+ * the same: if an error occurs in between, nothing must have been acknowledged.) So whatever is in the cache at that
+ * clock reading is at least as new as any value that a client has seen. For everything else, any state at or above the
+ * minimum position is new enough, however long the answer takes and whatever becomes of the lease meanwhile.
  *
  * The exception is an entry that this holder's claims cover (claims.ts): it may be committed before its invalidation
  * arrives. So a read waits until the claims that were open when it began have ended, unless its answer consists of
  * unclaimed items. It ignores later claims, because the entries that need them were committed after it began.
  *
- * When a session ends, the cache is cleared, and all waiting readers are handed back, to be read for without
- * a lease, whoever was asked for them. What the old leader had appended and not committed may be lost, and a
- * read that waits for its position may wait for ever.
+ * When a session ends, the cache is cleared, and all waiting readers are returned to the host, which repeats their
+ * reads without a lease, even if a request is in flight. What the old leader had appended and not committed may be
+ * lost, and a read that waits for its position may wait for ever.
  */
 
 import type { CacheableRead, Content } from "../../../api/http/reads/item-read.ts";
@@ -121,7 +120,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     return this.#lease.holds(nowMs);
   }
 
-  /** Like `holds`, for a reader. The lease is renewed only while there are readers. */
+  /** Returns `holds(nowMs)`, and records that a reader used the lease. The lease is renewed only while there are readers. */
   use(nowMs: number): boolean {
     this.#usedMs = nowMs;
     // The request for a lease leaves ahead of this reader's barrier, so that the grant arrives in time for it.
@@ -158,7 +157,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
       return slot;
     }
     const read = { reader, cacheable, deadlineMs, claim: this.#claims.newest };
-    // Only the row of an item tells whether it is claimed, so it is requested at once.
+    // Whether an item is claimed can be determined only from its row, so the row is requested at once.
     if (read.claim === 0 || (slot === undefined && cacheable.kind !== "page"))
       this.#awaitValue(nowMs, read, key);
     else this.#readAfterClaims(nowMs, read);
@@ -224,7 +223,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
       const key = cacheable.kind === "page" ? pageKey(cacheable) : content.rows[0]?.id;
       if (key !== undefined) this.cache.fill(session, key, content);
     }
-    // The readers of an ended session were handed back, so nobody waits for this answer.
+    // The readers of an ended session were returned through `leaseLost`, so nobody waits for this answer.
     if (session !== this.cache.session) return;
     if (content !== undefined) this.#show(nowMs, fill.key, content, source);
     const { failed, request } = this.#waiting.settle(fill, nowMs, content !== undefined);
@@ -239,7 +238,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     }
   }
 
-  /** Whether no covered entry can outdate this item: neither one that has arrived, nor one that is on its way. */
+  /** Whether this item is unaffected by all entries that claims cover, including entries whose invalidations are still in flight. */
   #isBeyondClaims({ position, rows }: Content): boolean {
     const [row] = rows;
     if (row === undefined || this.#claims.includesAny(rows)) return false;
@@ -280,7 +279,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     return true;
   }
 
-  /** The invalidation of an entry that the claims cover. */
+  /** Applies the invalidation of an entry that the claims cover. */
   covered(nowMs: number, link: number, entry: Invalidation): void {
     this.#applyChanges(this.#lease.expire(nowMs));
     if (this.#lease.sessionOf(link) !== undefined) this.cache.invalidate(entry.position, entry.scope);
@@ -292,11 +291,11 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     for (const waiter of this.#claims.end(through)) waiter.resume(nowMs);
   }
 
-  /** The leader applied an entry that changed these items. */
+  /** Handles the rows that the leader pushes after it has applied an entry. */
   changed(nowMs: number, link: number, at: Position, pushed: readonly ItemRow[]): void {
     this.#applyChanges(this.#lease.expire(nowMs));
     if (this.#lease.sessionOf(link) === undefined) return;
-    // Pushed rows are stored ones, which do not say how many units the items that they use allow.
+    // Skip items that use other items: their availability depends on those items, and a pushed row does not include it.
     const rows = pushed.filter((row) => !usesOthers(row));
     this.cache.changed(at, rows);
     if (this.#waiting.size === 0) return;
@@ -314,7 +313,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     if (due !== undefined) this.#host.sendRequest(due.link, due.request);
   }
 
-  /** How long `tick` has nothing to do. */
+  /** How long the next call of `tick` may be delayed. */
   restMs(nowMs: number): number {
     if (this.waiting > 0) return 0;
     return this.isWanted ? Math.max(0, this.#lease.nextRequestMs - nowMs) : Number.POSITIVE_INFINITY;

@@ -34,7 +34,7 @@ const items = (...ids: readonly number[]) => ({ kind: "items", items: ids.map(it
 const lists = (...ids: readonly number[]) => ({ kind: "lists", items: ids.map(itemId) }) as const;
 const all = { kind: "all" } as const;
 
-/** Whether the value was kept. */
+/** Offers a value to the cache, and returns whether it was cached. */
 function fill(cache: ReplyCache<string>, key: CacheKey, what: Content): boolean {
   return cache.fill(cache.session, key, what);
 }
@@ -51,7 +51,7 @@ describe("the cache", () => {
     assert.equal(cache.keyOf({ kind: "id", id: 1 }), 1);
   });
 
-  test("requires a state that includes an item that was added in this session", () => {
+  test("accepts an item that was added in this session only from a state that includes the addition", () => {
     const cache = opened();
     cache.invalidate(position(12), lists());
     fill(cache, 5, content(14, rowOf(5, 12)));
@@ -72,7 +72,7 @@ describe("the cache", () => {
     assert.equal(cache.byUrl("/2"), undefined);
   });
 
-  test("drops changed items, every page that contains one, and their ready replies", () => {
+  test("drops changed items, every page that contains one, and their prepared replies", () => {
     const cache = opened();
     for (const id of [1, 2]) fill(cache, id, content(10, rowOf(id, 3)));
     fill(cache, "", content(10, rowOf(1, 3), rowOf(2, 3)));
@@ -125,7 +125,7 @@ describe("the cache", () => {
     assert.equal(fill(cache, 1, content(15, rowOf(1, 3))), true);
   });
 
-  test("never keeps the absence of an item, an empty page, or what was requested in an earlier session", () => {
+  test("never stores a missing item, an empty page, or a value that was requested in an earlier session", () => {
     const cache = opened();
     const { session } = cache;
     for (const key of [1, "ds"]) assert.equal(fill(cache, key, content(20)), false);
@@ -174,7 +174,7 @@ describe("the cache", () => {
     assert.equal(cache.evictions, 2);
   });
 
-  test("drops as many slots as it takes to stay within its bytes, also when a pushed row is larger", () => {
+  test("evicts enough slots to stay within its byte limit, even when a pushed row has grown", () => {
     const cache = opened(100, 10, 10_000);
     for (let id = 1; id <= 20; id++) fill(cache, id, content(10, rowOf(id, 3)));
     const before = cache.entries;
@@ -186,7 +186,7 @@ describe("the cache", () => {
     assert.equal(cache.bytes, 0);
   });
 
-  test("drops an item on request under every URL, and keeps it again when it is read", () => {
+  test("evicts an item under all its URLs on request, and caches it again at the next read", () => {
     const cache = opened();
     assert.equal(cache.forget({ kind: "id", id: 1 }), false);
     fill(cache, 1, content(10, rowOf(1, 3)));
@@ -202,7 +202,7 @@ describe("the cache", () => {
 const ids = [1, 2, 3, 4, 5];
 const topicOf = (id: number): string => (id % 2 === 0 ? "even" : "odd");
 
-test("in any course of events, the cache keeps nothing older than its last invalidation, and no more than its limit", () => {
+test("for any event sequence, the cache holds no invalidated value and stays within its limit", () => {
   const some = fc.subarray(ids, { minLength: 1 });
   const key = fc.constantFrom<CacheKey>(...ids, "", "even", "odd");
   const happening = fc.oneof(

@@ -3,7 +3,7 @@
  * may be kept and what must be dropped. It knows nothing of leases, sockets or clocks (leased-reads.ts
  * combines them).
  *
- * The rule: while the lease is live, everything that anyone can have been told was invalidated here before.
+ * The rule: while the lease is live, every change is invalidated here before any client can see it.
  * So a value that was read at or after an item's last invalidation is current until the next one. The cache
  * therefore keeps minimum positions: for each item; for all items (the session's start, and the last entry
  * that might change anything); and for lists (the last entry that might add an item to one). A page must not
@@ -44,15 +44,18 @@ export interface Slot<Reply> extends LruNode<Slot<Reply>> {
   readonly key: CacheKey;
   /** The name that the slot's item, if any, had when the URLs were made. */
   name: string;
-  /** Whether the item used others when it was last read. Pushes do not fill such a slot. */
+  /** Whether the item used the stock of other items when it was last read. Pushes do not fill such a slot. */
   usesOthers: boolean;
   /** The cached rows; undefined after an invalidation. Only the cache writes this field. */
   content: Content | undefined;
   /** The complete reply for this `content`, made by the code that sends it. The cache only drops it. */
   reply: Reply | undefined;
-  /** The newest claim at the time when `content` was last found unclaimed; 0: never. The cache only resets it. */
+  /**
+   * The number of the newest claim when `content` was last checked and found unclaimed, or 0 if never. The cache only
+   * resets this field.
+   */
   unclaimedAt: number;
-  /** The URLs under which `byUrl` finds it. */
+  /** The URLs under which `byUrl` finds this slot. */
   urls: readonly string[];
   /** The estimated size of `content` and `reply`. */
   contentBytes: number;
@@ -72,7 +75,7 @@ export interface CachedValue {
   readonly content: Content;
 }
 
-/** Is told how the cache changes, for traces. It is called only while it is active, and never with an empty list. */
+/** Observes cache changes for request traces. It is called only while it is active, and never with an empty list. */
 export interface CacheObserver {
   readonly isActive: boolean;
   invalidated(at: Position, values: readonly CachedValue[]): void;
@@ -86,7 +89,7 @@ const positionZero = position(0);
 
 export const usesOthers = ({ links }: ItemRow): boolean => links?.uses !== undefined;
 
-/** The items, besides that of the key, whose changes outdate the content. */
+/** Returns the items whose changes invalidate this content, except the item that the key names. */
 function dependenciesOf(key: CacheKey, { rows }: Content): readonly ItemId[] {
   const ids = typeof key === "number" ? [] : rows.map(({ id }) => id);
   for (const { links } of rows) if (links?.uses !== undefined) ids.push(...links.uses.map(({ id }) => id));
@@ -102,7 +105,7 @@ export class ReplyCache<Reply> {
   readonly #lru = new LruList<Slot<Reply>>();
   readonly #filledItems = new Set<Slot<Reply>>();
   readonly #filledPages = new Set<Slot<Reply>>();
-  /** The filled slots that depend on an item: pages that contain it, and whatever uses it. */
+  /** The filled slots that depend on an item: pages that contain it, and items that use its stock. */
   readonly #dependents = new Map<ItemId, Set<Slot<Reply>>>();
   /**
    * The ids of existing items, by the folded name that they had when they were last seen. This survives sessions, and
@@ -112,7 +115,7 @@ export class ReplyCache<Reply> {
   readonly #idsByName = new Map<string, ItemId>();
   /** Folded item names, keyed by item id. */
   readonly #names = new Map<number, string>();
-  /** Each item's last invalidation in this session. At most one for each item. */
+  /** The position of each item's last invalidation in this session. */
   readonly #invalidated = new Map<number, Position>();
   #minListPosition = positionZero;
   #minPosition = positionZero;
@@ -136,7 +139,7 @@ export class ReplyCache<Reply> {
     return this.#filledItems.size + this.#filledPages.size;
   }
 
-  /** The estimated memory of all slots. */
+  /** The estimated memory use of all slots. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -238,8 +241,8 @@ export class ReplyCache<Reply> {
   }
 
   /**
-   * How new the answer must be to a read that begins now, under a live lease. For an item that is not known,
-   * and for pages, this is the last invalidation of anything.
+   * Returns the minimum position for a read that begins now under a valid lease. For pages and unknown items, it is the
+   * position of the latest invalidation of any item.
    */
   minPositionOf(key: CacheKey | undefined): Position {
     return typeof key === "number" ? this.#minItemPosition(key) : this.#acknowledged;
@@ -260,7 +263,7 @@ export class ReplyCache<Reply> {
     return invalidated !== undefined && invalidated > this.#changedThrough;
   }
 
-  /** Stores a value that was requested under `session`. Returns whether it was kept. */
+  /** Stores a value that was requested under `session`. Returns whether it was cached. */
   fill(session: number, key: CacheKey, content: Content): boolean {
     const [first] = content.rows;
     if (first === undefined) return false;
@@ -282,7 +285,7 @@ export class ReplyCache<Reply> {
     const isKnown = this.#names.has(id);
     this.#learnName(id, name);
     if (isKnown) return;
-    // The entry that added the item could not name it when it was appended.
+    // The entry that created the item did not invalidate it, because the item had no id when the entry was appended.
     if (changed > this.#minItemPosition(id)) this.#invalidated.set(id, changed);
   }
 
@@ -386,10 +389,7 @@ export class ReplyCache<Reply> {
     return typeof key === "number" ? this.#filledItems : this.#filledPages;
   }
 
-  /**
-   * Drops the slot, as if nobody had asked for it, and returns whether there was a reply. This only costs the next
-   * reader a miss.
-   */
+  /** Evicts the slot, and returns whether it held a reply. This is always safe: the next reader just has a cache miss. */
   forget(cacheable: CacheableRead): boolean {
     const key = this.keyOf(cacheable);
     const slot = key === undefined ? undefined : this.#slots.get(key);

@@ -17,7 +17,7 @@ function heapBytes(): number {
   return getHeapStatistics().used_heap_size;
 }
 
-/** Decoded, as rows are that a front-end receives, so that no two share a text. */
+/** Builds a row by decoding it, as a front-end does, so that no two rows share a string. */
 function received(id: number, fields: Partial<ItemRow>): ItemRow {
   const numbers = { priceMinor: 1_999, quantity: 1e10, volume: 12_345, supplied: 1e10, changed: position(1) };
   const body = new ByteWriter(256);
@@ -36,7 +36,7 @@ const cases: Record<string, { readonly fields: Partial<ItemRow>; readonly rows: 
 };
 
 for (const [name, { fields, rows }] of Object.entries(cases))
-  test(`a full cache of ${name} takes most of its bytes on the heap, and no more`, () => {
+  test(`a full cache of ${name} uses most of its byte limit on the heap, and never more`, () => {
     const bytes = 6 * 1024 * 1024;
     const renderer = createRenderer("USD");
     const before = heapBytes();

@@ -8,13 +8,13 @@ const sizes = {
   slot: 320,
   /** Bytes for a URL: its string, and its entries in the slot and in the index. */
   url: 120,
-  /** The headers of the prepared reply. */
+  /** Bytes for the headers of the prepared reply. */
   content: 760,
   /** Bytes for a row: its object, and the fields that every item has in the reply. */
   row: 340,
   /** Bytes for a character: up to two in the row, and three in the reply. */
   character: 5,
-  /** An entry in the index of what depends on an item. */
+  /** Bytes for one entry in the index of an item's dependents. */
   dependency: 240,
 } as const;
 

@@ -34,7 +34,7 @@ interface SharedRead<Reader> {
   readonly key: CacheKey;
   readonly cacheable: CacheableRead;
   waiters: Waiter<Reader>[];
-  /** The request in flight. 0: the readers wait for the push, until `pushDeadlineMs`. */
+  /** The number of the request in flight. It is 0 while the readers wait for the leader's push, until `pushDeadlineMs`. */
   requestNumber: number;
   readonly pushDeadlineMs: number;
 }
@@ -85,8 +85,8 @@ export class WaitingReads<Reader> {
   }
 
   /**
-   * The value is known as of `at`. Removes and returns the readers that this satisfies. If the value turns out to depend
-   * on other items, it must include every change of anything before each reader came.
+   * Removes and returns the readers that a value at position `at` satisfies. A value that depends on other items must
+   * also include every change, to any item, from before the reader arrived.
    */
   release(key: CacheKey, at: Position, dependsOnOthers = false): readonly Reader[] {
     const shared = this.#sharedReads.get(key);
@@ -98,7 +98,7 @@ export class WaitingReads<Reader> {
   }
 
   /**
-   * A request was answered, and `release` was called for its value; or the request failed. If it failed at
+   * Completes a request that has failed, or whose value was passed to `release`. If it failed at
    * its deadline, only readers without time left fail. If it failed earlier, all fail, because another
    * request at once would fail too.
    */

@@ -1,4 +1,4 @@
-/** Who gets a connection, and who is answered first, when a front-end is short of connections or of time. */
+/** Tests which clients an overloaded front-end admits, and which it answers first. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
@@ -48,7 +48,7 @@ async function serve(t: TestContext, connections: number) {
   return { ...listener, clock, log, open, ask, used };
 }
 
-test("silent clients and unfinished heads replace each other, and no spared or busy connection", async (t) => {
+test("at the limit, new connections evict silent clients and incomplete requests, but no spared or busy connection", async (t) => {
   const { connections, clock, log, open, ask, used } = await serve(t, 8);
   const spared = [await used("/spare"), await used("/node/spare")];
   const busy = ["/never", "/node/never"].map((url) => open().end(get(url)).resume());
@@ -67,7 +67,7 @@ test("silent clients and unfinished heads replace each other, and no spared or b
   );
 });
 
-test("a spared connection is closed last, and only after a second without a request", async (t) => {
+test("a spared (protected) connection is evicted last, and only after a second without a request", async (t) => {
   const { clock, open, ask, used } = await serve(t, 3);
   const [first, second, ordinary] = [await used("/spare"), await used("/spare"), await used("/")];
   await ask(first, "/");
@@ -77,7 +77,7 @@ test("a spared connection is closed last, and only after a second without a requ
 });
 
 for (const path of ["/direct", "/node"]) {
-  test(`a reply of ${path} ends a released connection only if many are open, and never a spared one`, async (t) => {
+  test(`a reply to ${path} closes a released connection only if many are open, and never closes a spared connection`, async (t) => {
     const { open, ask, used } = await serve(t, 3);
     const buyer = open();
     assert.match(await ask(buyer, `${path}/release`), /Connection: keep-alive/);
@@ -100,7 +100,7 @@ test("a hold on a new connection overtakes polls that arrived before it, and all
   await until("the backlog to end", () => connections.backlogSinceMs === undefined);
 });
 
-test("a waiting poll keeps its late body and the request behind it, also after the client's end", async (t) => {
+test("a queued poll keeps its late body and a pipelined request, even after the client half-closes", async (t) => {
   const { log, ask, used } = await serve(t, 100);
   const buyers = await Promise.all(Array.from({ length: 20 }, () => used("/")));
   const last = (await used("/")).setNoDelay().pause();
@@ -111,7 +111,7 @@ test("a waiting poll keeps its late body and the request behind it, also after t
   assert.deepEqual(log.slice(-2), ["/sales/late/queue", "/behind"]);
 });
 
-test("waiting polls do not take the connections that live streams leave for orders", async (t) => {
+test("queued polls and live streams together still leave connections free for orders", async (t) => {
   const { connections, log, open, used } = await serve(t, 64);
   const streams = connections.max * liveLimits.connectionShare;
   for (let i = 0; i < streams; i++) open().write(get("/never"));

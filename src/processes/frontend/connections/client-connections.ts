@@ -14,18 +14,18 @@ export function servedConnectionsMax(openFilesMax: number | undefined): number {
   return connectionsWithin(openFilesMax, reserved, httpLimits.connections);
 }
 
-/** A served connection's place among the others. */
+/** A served connection's entry in the LRU lists of idle connections. */
 export interface Slot extends LruNode<Slot> {
   /** The accepted socket, below TLS. Undefined once the slot is freed. */
   socket: Socket | undefined;
-  /** See `Peer.spare`. */
+  /** Whether the connection is protected from early eviction. See `Peer.spare`. */
   isSpared: boolean;
-  /** Undefined while a request is in progress. */
+  /** The idle list that contains this slot. Undefined while a request is in progress. */
   idleIn: IdleSlots | undefined;
   idleSinceMs: number;
 }
 
-/** Beyond this, the address whose connection was spared longest ago is forgotten. */
+/** The maximum number of remembered addresses of spared connections. The oldest address is forgotten first. */
 const knownAddressesMax = 10_000;
 
 interface IdleSlots {
@@ -35,11 +35,14 @@ interface IdleSlots {
 
 export class ClientConnections {
   readonly max: number;
-  /** `PollQueue` sets it while polls or handshakes wait there, and until the kernel's accept queue is empty too. */
+  /**
+   * When the current backlog began. `PollQueue` clears this once its polls, its handshakes and the kernel's accept
+   * queue are drained.
+   */
   backlogSinceMs: number | undefined;
   readonly #now: () => number;
   readonly #warn: (message: string) => void;
-  /** It includes connections that have not completed a handshake or the head of a request. */
+  /** Idle connections that are not spared, including those that have not completed a handshake or a request head. */
   readonly #ordinary: IdleSlots = { list: new LruList(), count: 0 };
   readonly #spared: IdleSlots = { list: new LruList(), count: 0 };
   readonly #knownAddresses = new Set<string | undefined>();
@@ -57,7 +60,7 @@ export class ClientConnections {
     this.#warn = warn;
   }
 
-  /** Connections that are served. */
+  /** The number of connections being served. */
   get open(): number {
     return this.#open;
   }
@@ -67,12 +70,12 @@ export class ClientConnections {
     return this.#refusals;
   }
 
-  /** Idle connections that were closed for new ones since the start. */
+  /** The number of idle connections that have been closed to make room for new ones. */
   get evictions(): number {
     return this.#evictions;
   }
 
-  /** Whether connections that will not be needed soon should end with their replies. */
+  /** Whether connections are scarce, so that those that will not be reused soon should be closed after their replies. */
   get isCrowded(): boolean {
     return this.#open > this.max * httpLimits.crowdedShare;
   }
@@ -82,7 +85,7 @@ export class ClientConnections {
     return this.#open - this.#ordinary.count - this.#spared.count > this.max * httpLimits.busyShare;
   }
 
-  /** Counts a new connection until it closes. Undefined: it is refused, and may be destroyed already. */
+  /** Counts a new connection until it closes. Returns `undefined` if it is refused; the socket may then be destroyed already. */
   add(socket: Socket): Slot | undefined {
     if (this.#open >= this.max && !this.#evict()) {
       this.#refuse(socket);
@@ -102,7 +105,7 @@ export class ClientConnections {
     return slot;
   }
 
-  /** See `Peer.spare`. */
+  /** Protects the connection from early eviction. See `Peer.spare`. */
   spare(slot: Slot): void {
     if (slot.isSpared) return;
     slot.isSpared = true;
@@ -116,7 +119,7 @@ export class ClientConnections {
     return this.#knownAddresses.has(remoteAddress);
   }
 
-  /** The connection is not closed for another until `markIdle`. */
+  /** Protects the connection from eviction until `markIdle` is called. */
   markBusy(slot: Slot): void {
     if (slot.idleIn === undefined) return;
     slot.idleIn.list.remove(slot);
@@ -140,8 +143,9 @@ export class ClientConnections {
   }
 
   /**
-   * A request may be on its way over a connection that was opened or used a moment ago, so such a connection stays.
-   * The exception is the oldest of many ordinary ones. Otherwise a fast stream of silent clients could keep everybody out.
+   * Closes an idle connection, if possible. Recently opened or used connections stay, because a request may be in
+   * transit. If many ordinary connections are idle, the oldest is closed anyway: otherwise a flood of silent clients
+   * could lock everybody out.
    */
   #evict(): boolean {
     const [ordinary, spared] = [this.#ordinary.list.oldest, this.#spared.list.oldest];

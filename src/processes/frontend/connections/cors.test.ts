@@ -42,7 +42,7 @@ describe("a front-end that allows two origins", () => {
     },
   });
 
-  test("lets their pages read whole replies, and no others", async () => {
+  test("lets only pages of those origins read its replies", async () => {
     await world.post("/orders", fish);
     for (const [method, path, status] of calls) {
       for (const origin of [
@@ -64,7 +64,7 @@ describe("a front-end that allows two origins", () => {
     }
   });
 
-  test("lets them read the headers of a change, including a repeated one", async () => {
+  test("exposes the reply headers of a write to those origins, also for a retry", async () => {
     for (const replayed of [null, "true"]) {
       const { headers } = await world.post("/orders", fish, { origin: shop, ...under("shared") });
       assert.equal(headers.get("access-control-allow-origin"), shop);
@@ -100,7 +100,7 @@ describe("a front-end that allows two origins", () => {
   });
 });
 
-test("a star allows every page, with the same headers for all", async (t) => {
+test("the origin * allows every page, with the same headers for all", async (t) => {
   const world = await worldFor(t, { allowedOrigins: ["*", shop], dialect: "asterix" });
   for (const path of ["/stocks/FishCo", "/stocks/nix", "/api/stocks/FishCo"]) {
     for (const origin of [shop, "null", undefined]) {

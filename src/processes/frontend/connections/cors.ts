@@ -36,7 +36,7 @@ const replyHeaders = [
 /** How long a browser may cache a preflight's answer. */
 const preflightMaxAgeS = 7_200;
 
-/** A browser's question whether a page may send a request. */
+/** A CORS preflight request, with which a browser asks whether a page may send a request. */
 export interface Preflight {
   readonly origin: string;
   readonly isAllowed: boolean;
@@ -51,7 +51,7 @@ export interface Cors {
   ): Preflight | undefined;
 }
 
-/** `allowedOrigins` as browsers write them, or `*`. Returns undefined if there are none. */
+/** `allowedOrigins` contains `Origin` header values, or `*`. Returns `undefined` if the list is empty. */
 export function createCors(allowedOrigins: readonly string[]): Cors | undefined {
   if (allowedOrigins.length === 0) return undefined;
   const allowsAll = allowedOrigins.includes("*");

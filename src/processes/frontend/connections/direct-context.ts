@@ -49,7 +49,7 @@ export class DirectHttpContext implements BufferedHttpContext {
     this.startedMs = now();
   }
 
-  /** Requests that are answered in this way have short replies. */
+  /** Direct requests are always admitted, because their replies are short. */
   admits(): boolean {
     return true;
   }

@@ -16,7 +16,7 @@ interface Served {
   answer: (() => void) | undefined;
 }
 
-/** More than the system takes for a client that does not read. */
+/** This is more than the kernel buffers for a client that does not read. */
 const largeText = "x".repeat(32 * 1024 * 1024);
 
 /**
@@ -76,7 +76,7 @@ const get = (url: string): string => `GET ${url} HTTP/1.1\r\nHost: a\r\n\r\n`;
 const post = (url: string, body: string, fields = ""): string =>
   `POST ${url} HTTP/1.1\r\nHost: a\r\n${fields}Content-Length: ${body.length}\r\n\r\n${body}`;
 
-test("whole requests are answered directly, and others in between by Node", async (t) => {
+test("complete simple requests are answered directly, and other requests on the connection by Node's server", async (t) => {
   const served = await serve(t);
   const { socket, received } = await connected(served);
   for (const [request, reply] of [
@@ -106,7 +106,7 @@ test("a request that arrives in pieces goes to Node, and the next one is answere
   await received("direct/direct/next.");
 });
 
-test("a connection with requests of another form stays with Node", async (t) => {
+test("after a request that the fast parser does not recognise, the connection stays with Node's server", async (t) => {
   const chunked =
     "POST /direct/a HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n";
   const cut = get("/direct/a");
@@ -129,7 +129,7 @@ test("a connection with requests of another form stays with Node", async (t) => 
   }
 });
 
-test("requests that come before a reply is sent are answered after it, in their order", async (t) => {
+test("pipelined requests are answered in order", async (t) => {
   const served = await serve(t);
   const { socket, text, received } = await connected(served);
   socket.write(get("/direct/later"));
@@ -142,7 +142,7 @@ test("requests that come before a reply is sent are answered after it, in their 
   assert.match(text(), /direct\/direct\/later\.HTTP.*node\/other\.HTTP.*node\/direct\/6\.$/s);
 });
 
-test("a client that closes its sending side still gets the reply, and then the end", async (t) => {
+test("a client that half-closes still gets its reply before the connection closes", async (t) => {
   const served = await serve(t);
   const { socket, text } = await connected(served);
   const ended = once(socket, "end");
@@ -154,7 +154,7 @@ test("a client that closes its sending side still gets the reply, and then the e
   assert.match(text(), /direct\/direct\/later\.$/);
 });
 
-test("a client that sends more requests and closes its sending side gets all replies, and then the end", async (t) => {
+test("a client that pipelines requests and half-closes gets all replies before the connection closes", async (t) => {
   for (const [more, last] of [
     [get("/other"), "node/other."],
     [get("/other") + get("/direct/7"), "node/direct/7."],
@@ -222,7 +222,7 @@ test("a direct request behind one that Node has not answered yet is answered aft
   assert.match(text(), /node\/later\.HTTP.*node\/direct\/9\.$/s);
 });
 
-test("requests behind the connection's last one are not executed", async (t) => {
+test("requests pipelined after a request that closes the connection are not executed", async (t) => {
   const served = await serve(t);
   const { socket, text } = await connected(served);
   socket.write(get("/last/later") + get("/other"));
@@ -233,7 +233,7 @@ test("requests behind the connection's last one are not executed", async (t) => 
   assert.deepEqual(served.log, ["node /first", "node /last/later"]);
 });
 
-test("a request that arrives while the server drains is answered as its connection's last", async (t) => {
+test("a request that arrives while the server drains is answered, and then its connection is closed", async (t) => {
   const served = await serve(t);
   const { socket, text, received } = await connected(served);
   socket.write(get("/direct/later"));
@@ -247,7 +247,7 @@ test("a request that arrives while the server drains is answered as its connecti
 });
 
 longTest(
-  "a client that reads no replies is not read from, and gets all of them when it reads again",
+  "the server stops reading from a client that reads no replies, and delivers them all when it reads again",
   async (t) => {
     const served = await serve(t);
     const { socket, text } = await connected(served);
@@ -309,7 +309,7 @@ test("a silent connection is closed, whether it is idle or waits for a reply", a
   assert.ok(idle.text().endsWith("direct/direct/11.") && waiting.text().endsWith("node/first."));
 });
 
-test("a direct reply may take longer than keep-alive lasts, which then begins anew", async (t) => {
+test("a direct reply may take longer than the keep-alive timeout, which restarts afterwards", async (t) => {
   const served = await serve(t, { keepAliveMs: 1 });
   const waiting = await connected(served, "/direct/first");
   waiting.socket.write(get("/direct/later"));
@@ -320,7 +320,7 @@ test("a direct reply may take longer than keep-alive lasts, which then begins an
   await once(waiting.socket, "end");
 });
 
-test("a connection beyond the limit gets one refusal, and its place is free once another closes", async (t) => {
+test("a connection over the limit is refused, and a new one is accepted once another closes", async (t) => {
   const served = await serve(t, { connections: 1 });
   const { socket } = await connected(served);
   const refusal = await raw(served.port, get("/direct/12") + get("/other"));
@@ -346,7 +346,7 @@ for (const first of ["/first", "/direct/first"]) {
   });
 }
 
-test("a connection that Node's server never saw is closed by its client's end, by silence and by draining", async (t) => {
+test("a connection that never reached Node's server closes when the client closes, on timeout, and on drain", async (t) => {
   const [served, impatient] = [await serve(t, short), await serve(t, { ...short, keepAliveMs: 1 })];
   const silent = await connected(impatient, "/direct/silent");
   const [ending, idle] = [await connected(served, "/direct/ending"), await connected(served, "/direct/idle")];

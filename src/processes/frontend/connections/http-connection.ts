@@ -27,12 +27,12 @@ export type AnswerDirectly = (head: RequestHead, body: Buffer, send: SendReply, 
 export type Answer = (request: IncomingMessage, response: ServerResponse) => void;
 
 export interface ConnectionHost {
-  /** Undefined: Node's server gets every request. */
+  /** If this is undefined, Node's server handles every request. */
   readonly answerDirectly: AnswerDirectly | undefined;
   /** Gives the stream to Node's server. Called once, for the first request that is not answered directly. */
   attach(stream: Duplex): void;
   readonly connections: ClientConnections;
-  /** Undefined: the connection is beyond the limit. */
+  /** The connection's slot, or `undefined` if the connection exceeds the connection limit. */
   readonly slot: Slot | undefined;
   readonly polls: PollQueue;
   /** How long an idle connection stays open. */
@@ -40,7 +40,7 @@ export interface ConnectionHost {
   now(): number;
 }
 
-/** A connection only moves down this list. */
+/** The states of a connection, in order. A connection never returns to an earlier state. */
 type State =
   | { readonly kind: "open" }
   /** The last request is known. Requests behind it are not executed, because they would get no reply. */
@@ -65,7 +65,7 @@ function dateLine(): string {
 export class HttpConnection implements Peer {
   readonly #socket: Socket;
   readonly #host: ConnectionHost;
-  /** What Node's server takes for the socket, once it has one. */
+  /** The stream that Node's server uses in place of the socket. It is created on first use. */
   #stream: Duplex | undefined;
   #state: State = { kind: "open" };
   /** The request whose direct reply is pending, or the poll that waits for its turn. */
@@ -76,7 +76,7 @@ export class HttpConnection implements Peer {
   readonly #replies: ServerResponse[] = [];
   /** Bytes of the current request that are still to come. Negative once the boundaries of requests are unknown. */
   #missingBytes = 0;
-  /** When the incomplete head began. The first one begins with the connection. */
+  /** When the incomplete request head began to arrive. For the first request, this is when the connection opened. */
   #headStartedMs: number | undefined;
   /** The latest request of Node's server, and when its head began. Read it through `#incomplete`. */
   #latest: { readonly request: IncomingMessage; readonly startedMs: number } | undefined;
@@ -90,7 +90,7 @@ export class HttpConnection implements Peer {
       // A direct reply may take longer than keep-alive lasts. It has a deadline of its own, and restarts this timer.
       if (this.#direct === undefined) this.destroy();
     });
-    // Like Node's server, wait a second longer than clients are told, so that they close first.
+    // Like Node's server, wait a second longer than the advertised timeout, so that clients close first.
     socket.setTimeout(host.keepAliveMs + 1_000);
     socket.on("data", (chunk: Buffer) => this.#received(chunk));
     socket.on("end", () => {
@@ -129,7 +129,7 @@ export class HttpConnection implements Peer {
     return !this.isIdle && this.#socket.bytesRead > 0;
   }
 
-  /** Makes the newest request the last one, if its reply can still say so. */
+  /** Closes the connection after the newest request, if its reply can still include `Connection: close`. */
   closeAfterReply(): void {
     const response = this.#replies.at(-1);
     if (response === undefined || response.headersSent || this.#state.kind !== "open") return;
@@ -191,7 +191,7 @@ export class HttpConnection implements Peer {
   #received(chunk: Buffer): void {
     if (this.#discardsInput) return;
     if (this.#direct !== undefined) {
-      // Node's server does not know of that reply, and would answer this request before it.
+      // Node's server does not know of the pending direct reply, and would answer this request before it.
       this.#socket.pause().unshift(chunk);
       return;
     }
@@ -299,7 +299,7 @@ export class HttpConnection implements Peer {
     const lingers = this.#state.kind === "rejected" || this.#incomplete !== undefined;
     this.#state = { kind: "ended" };
     if (!lingers) {
-      // A crowd ends a connection with most polls, so the system call that closes only the sending side is saved.
+      // Skip the half-close to save a system call: in a crowded sale, most polls end their connections.
       if (this.#isReleased && socket.writableLength === 0) socket.destroy();
       else socket.destroySoon();
       return;

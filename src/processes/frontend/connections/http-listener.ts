@@ -1,5 +1,5 @@
 /**
- * Accepts clients' connections, keeps their time limits, and closes them when the front-end stops. Node's HTTP
+ * Accepts clients' connections, enforces their timeouts, and closes them when the front-end stops. Node's HTTP
  * server does not listen: it parses requests and writes replies on the streams that it is given.
  */
 import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from "node:http";
@@ -35,12 +35,12 @@ export interface HttpListener {
 export interface ListenerOptions {
   readonly address: Address;
   readonly connections: ClientConnections;
-  /** Undefined: all connections speak plain HTTP. */
+  /** If this is undefined, all connections use plain HTTP. */
   readonly tls?: TlsOptions | undefined;
-  /** Whole seconds, in milliseconds. Default: that of `httpLimits`. */
+  /** The keep-alive timeout, which must be a multiple of 1,000 ms. The default comes from `httpLimits`. */
   readonly keepAliveMs?: number | undefined;
   readonly answer: Answer;
-  /** Undefined: `answer` gets every request. */
+  /** If this is undefined, `answer` handles every request. */
   readonly answerDirectly: AnswerDirectly | undefined;
   /** Answers a request with this problem, and does not execute it. */
   refuse(request: IncomingMessage, response: ServerResponse, why: Problem): void;
@@ -61,7 +61,7 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   const { connections, answer, answerDirectly, refuse, now, keepAliveMs = httpLimits.keepAliveMs } = options;
   const { headersTimeoutMs, requestTimeoutMs } = httpLimits;
   const open = new Set<HttpConnection>();
-  /** The connections that Node's server knows, by their streams. One beyond the limit is not served. */
+  /** The connections attached to Node's server, keyed by stream. A connection over the limit is attached, but not served. */
   const attached = new Map<Duplex, { readonly connection: HttpConnection; readonly isServed: boolean }>();
   const polls = new PollQueue(now, connections);
   let draining = false;
@@ -80,7 +80,7 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   const http = createHttpServer({
     maxHeaderSize: httpLimits.headerBytes,
     keepAliveTimeout: keepAliveMs,
-    // Node would refuse such requests itself, without an explanation. The same holds for the events below.
+    // Node would refuse a request without a Host header itself, without an explanation. The same holds for the events below.
     requireHostHeader: false,
   });
   http.setTimeout(httpLimits.connectionTimeoutMs);
@@ -168,8 +168,8 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
 /** Resolves with the port. */
 async function listen(server: Server, { host, port }: Address): Promise<number> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
-  // The listener stays: if a connection cannot be accepted later, such as without a free file descriptor, its
-  // client tries again.
+  // The error listener stays registered, so that later accept errors, such as a lack of file descriptors, are ignored.
+  // The client retries.
   server.on("error", reject);
   server.listen({ host, port, exclusive: true, backlog: httpLimits.backlog }, resolve);
   await promise.catch((error: unknown) => {

@@ -8,7 +8,7 @@ import { httpLimits } from "../../../api/http/request/limits.ts";
 import { malformed, type Problem, problem, renderProblem } from "../../../api/http/request/problem.ts";
 import { systemCode } from "../../../lib/failure.ts";
 
-/** `headers` are complete lines. */
+/** Formats a problem as a raw HTTP response. `headers` contains additional, complete header lines. */
 function rawReply(refused: Problem, headers = ""): string {
   const body = `${renderProblem(refused)}\n`;
   return `HTTP/1.1 ${refused.status} ${refused.reason}\r\n${headers}Cache-Control: ${cacheControl}\r\nContent-Type: ${jsonType}\r\nContent-Length: ${Buffer.byteLength(body)}\r\nConnection: close\r\n\r\n${body}`;

@@ -1,21 +1,21 @@
 /**
- * Lets all other work go before the polls of waiting buyers, and before the TLS handshakes of unknown clients. These are
+ * Gives the lowest priority to the polls of waiting buyers, and to the TLS handshakes of unknown clients. These are
  * served in a short slice at the end of a turn of the event loop, so the turns stay short however many wait.
  *
  * Node takes one connection from the kernel's accept queue in each turn, and that queue has no priorities. Slices are therefore
- * put off while connections arrive: the crowd then waits here, where a checkout can pass it.
+ * put off while connections arrive: the crowd then waits here, where a checkout can overtake it.
  */
 import type { ClientConnections } from "./client-connections.ts";
 import type { RequestHead } from "./request-head.ts";
 
-/** Polls get half as long as other work took since the last slice, within these bounds, so that it cannot starve them. */
+/** A time slice for polls lasts half as long as the other work since the last slice, within these bounds. So polls cannot starve. */
 const sliceMs = { min: 1, minWhileAccepting: 0.25, max: 10 } as const;
-/** New connections put off a slice for at most so many turns. */
+/** New connections postpone a time slice for at most this many turns of the event loop. */
 const postponedTurnsMax = 32;
 /** While this share of all possible connections waits here, further ones are left to wait in the kernel. */
 const waitingShare = 1 / 4;
 
-/** Whether it is a request to a sale's queue, or the preflight of one. */
+/** Whether the request goes to a sale's queue. CORS preflights count too. */
 export const isPoll = ({ url }: RequestHead): boolean => url.endsWith("/queue") && url.includes("/sales/");
 
 type Task = () => void;
@@ -48,7 +48,7 @@ export class PollQueue {
   readonly #handshakes = new Tasks();
   /** The replies of the running slice. Undefined between slices. */
   #writes: Task[] | undefined;
-  /** When the next slice was scheduled. Undefined: nothing waits. */
+  /** When the next slice was scheduled. Undefined while the queue is empty. */
   #scheduledMs: number | undefined;
   /** Whether a connection has arrived in this turn. */
   #hasAccepted = false;
@@ -66,12 +66,12 @@ export class PollQueue {
 
   add(answer: Task): void {
     this.#polls.add(answer);
-    // A connection that waits here cannot be closed for a new one, and live streams may have most of the others.
+    // Queued connections cannot be evicted, and live streams may occupy most of the other connections.
     if (this.#connections.areMostBusy) this.#polls.runOldest();
     this.#schedule();
   }
 
-  /** Each slice begins one handshake, which costs about as much as all its polls. */
+  /** Queues a TLS handshake. Each time slice starts only one, because a handshake costs about as much as all polls in a slice. */
   addHandshake(begin: Task): void {
     this.#handshakes.add(begin);
     if (this.#handshakes.size > this.#waitingMax || this.#connections.areMostBusy)

@@ -93,7 +93,7 @@ test("pages of other sites cannot change anything through a visitor's browser", 
   assert.equal(await cancel({}), 404);
 });
 
-test("an unknown name is repeated in the message, even a long one", async () => {
+test("the error for an unknown name quotes that name, even a long one", async () => {
   const name = "The Art of Surviving Graduate School, in Three Volumes";
   const answer = await world.get(`/stocks/${encodeURIComponent(name)}`);
   assert.equal(answer.body.error?.message, `There is no item "${name}".`);
@@ -146,7 +146,7 @@ for (const [what, request, fate] of rejected) {
   });
 }
 
-test("an unsupported expectation, or no content type, is refused, and the connection stays open", async () => {
+test("an unsupported Expect header or a missing content type is refused, and the connection stays open", async () => {
   const expecting = posting.replace("\r\n", "\r\nExpect: the-impossible\r\n");
   const untyped = posting.replace("Content-Type: application/json\r\n", "");
   const answer = await raw(world.port, expecting + untyped + last);

@@ -5,7 +5,7 @@ import { readRequestHead } from "./request-head.ts";
 const valueFor = (sent: string): string | undefined =>
   readRequestHead(Buffer.from(`GET / HTTP/1.1\r\nHost: a\r\nX:${sent}\r\n\r\n`))?.rawHeaders[3];
 
-test("a field's value has no blanks around it, however many were sent", () => {
+test("whitespace around a header value is trimmed, however long it is", () => {
   const blanks = " \t".repeat(900);
   assert.equal(valueFor("a b"), "a b");
   assert.equal(valueFor(`${blanks}a  b${" ".repeat(100)}`), "a  b");

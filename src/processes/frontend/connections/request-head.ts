@@ -11,13 +11,13 @@ interface HeaderFields {
   /** Names and values alternate, as in Node's `rawHeaders`. */
   readonly rawHeaders: readonly string[];
   readonly bodyBytes: number;
-  /** Its `X-Request-Id`, if that is usable. */
+  /** The request's `X-Request-Id`, if it is valid. */
   readonly requestId: string | undefined;
-  /** False with an idempotency key, a request id or a buyer's token, which make the fields of most requests different. */
+  /** Whether the same headers are likely to recur. False with an idempotency key, a request id or a buyer's token. */
   readonly isRepeated: boolean;
-  /** Whether it has `Connection: close`. */
+  /** Whether the request has `Connection: close`. */
   readonly isLast: boolean;
-  /** Nothing else in the head concerns the connection or the transfer, except keep-alive, and it has one Host. */
+  /** Whether the head has exactly one Host, and no other header about the connection or the transfer except keep-alive. */
   readonly isPlain: boolean;
 }
 
@@ -28,20 +28,23 @@ export interface RequestHead extends HeaderFields {
   readonly headBytes: number;
 }
 
-/** Longer heads are not recognised. */
+/** Longer request heads are left to Node's parser. */
 const headBytesMax = 2_048;
 
 const requestLine = /^([A-Z]+) ([\x21-\x7e]+) HTTP\/1\.1$/;
-/** A value begins after all blanks. If it could begin at any of them, a long run would take quadratic time. */
+/**
+ * The pattern lets a value start only after all leading whitespace. Otherwise backtracking over many spaces would take
+ * quadratic time.
+ */
 const fieldLines = /^(?:[!#$%&'*+.^_`|~0-9A-Za-z-]+:[ \t]*(?![ \t])[\x20-\x7e]*(?:\r\n|$))+$/;
 const length = /^[0-9]{1,9}$/;
 
-/** With one of these, the body may not end where `Content-Length` says, or the connection may change its protocol. */
+/** With one of these headers, the body may not end where `Content-Length` says, or the connection may change its protocol. */
 const unrecognised: readonly string[] = ["transfer-encoding", "expect", "upgrade", "trailer"];
 
 /**
- * Heads and fields that were read lately, by their text: clients send the same ones again and again, and reading one
- * anew would take longer than finding it. Only those with `isRepeated` are kept.
+ * A cache of recently parsed heads and header fields, keyed by their text. Clients repeat them, and a lookup is faster
+ * than parsing. Only those with `isRepeated` are cached.
  */
 class Recent<T> {
   readonly #values = new Map<string, T>();
@@ -107,18 +110,18 @@ function readFields(text: string): HeaderFields | undefined {
   return isRepeated ? recentFields.add(text, fields) : fields;
 }
 
-/** Undefined if the chunk does not begin with a whole head that is recognised. */
+/** Parses the request head at the start of the chunk. Returns `undefined` if it is incomplete or not recognised. */
 export function readRequestHead(chunk: Buffer): RequestHead | undefined {
   const text = chunk.toString("latin1", 0, Math.min(chunk.length, headBytesMax));
   const end = text.indexOf("\r\n\r\n");
   if (end === -1) return undefined;
-  // A slice of `text` would keep the order that follows the head in memory, too.
+  // Caching a slice of `text` would keep the request body in memory too.
   return recentHeads.get(text.slice(0, end)) ?? readHead(chunk.toString("latin1", 0, end));
 }
 
 function readHead(text: string): RequestHead | undefined {
   const lineEnd = text.indexOf("\r\n");
-  // Without any field there is no Host.
+  // A request without headers lacks the required Host header.
   if (lineEnd === -1) return undefined;
   const [, method = "", url = ""] = requestLine.exec(text.slice(0, lineEnd)) ?? [];
   if (method === "" || method === "CONNECT") return undefined;

@@ -5,7 +5,7 @@ import { shareWorld, until } from "../testing/fake-world.test-support.ts";
 
 const world = shareWorld({ catalogs: 1, token: "sesame" });
 
-/** Milliseconds by tier. */
+/** Parses `Server-Timing` into the milliseconds spent in each tier. */
 function tiers(headers: Headers): Readonly<Record<string, number>> {
   const timing = headers.get("server-timing") ?? "";
   assert.match(timing, /^\w+;dur=[\d.]+(, \w+;dur=[\d.]+)*$/);
@@ -27,7 +27,7 @@ const calls: readonly (readonly [path: string, status: number, tiers: string])[]
   ["/nothing", 404, "frontend"],
 ];
 
-test("a reply names the tiers that were involved, and no more time than it took", async () => {
+test("Server-Timing names the tiers involved, and reports no more time than the request took", async () => {
   for (const [path, status, expected] of calls) {
     const startedMs = performance.now();
     const reply = await world.get(path);
@@ -39,7 +39,7 @@ test("a reply names the tiers that were involved, and no more time than it took"
   }
 });
 
-test("the wait for a leader counts as the order tier's", async () => {
+test("Server-Timing attributes the wait for a leader to the order tier", async () => {
   const [replica] = world.replicas;
   replica?.lead(1, undefined, false);
   await until("nobody leads", () =>

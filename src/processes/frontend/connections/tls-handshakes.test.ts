@@ -26,13 +26,13 @@ function newCertificate(t: TestContext): Certificate {
   return { cert: readFileSync(cert, "utf8"), key: readFileSync(key, "utf8") };
 }
 
-/** A listener that says who answered, and the client's address. */
+/** Starts a listener whose replies name the handler that answered, and the client's address. */
 async function serve(t: TestContext, limits?: Parameters<typeof listenerFor>[2]) {
   const current = { certificate: newCertificate(t) };
   const listener = await listenerFor(
     t,
     {
-      // No connection is ever idle for long.
+      // The clock stands still, so no connection counts as idle for long.
       now: () => 0,
       tls: { plainPort: 0, certificate: () => current.certificate },
       answer: (request, response) => response.end(`node ${request.socket.remoteAddress}`),
@@ -65,7 +65,7 @@ async function bodyOf(client: Socket, url: string): Promise<string | undefined> 
   return String(await once(client, "data")).split("\r\n\r\n")[1];
 }
 
-test("both paths answer over TLS, and know the client's address", { skip }, async (t) => {
+test("direct replies and Node's server both work over TLS, and see the client's address", { skip }, async (t) => {
   const { secured, opened } = await serve(t);
   const client = await secured();
   assert.equal(client.alpnProtocol, "http/1.1");
@@ -75,7 +75,7 @@ test("both paths answer over TLS, and know the client's address", { skip }, asyn
   await opened(0);
 });
 
-test("new connections get a new certificate, and open ones go on", { skip }, async (t) => {
+test("after a certificate change, new connections use the new certificate and open ones keep working", { skip }, async (t) => {
   const { secured, current } = await serve(t);
   const early = await secured();
   current.certificate = newCertificate(t);
@@ -84,7 +84,7 @@ test("new connections get a new certificate, and open ones go on", { skip }, asy
   for (const client of [early, late]) assert.equal(await bodyOf(client, "/direct"), `direct ${host}`);
 });
 
-test("a handshake has a time limit, also if its bytes keep coming", { skip }, async (t) => {
+test("a handshake times out even if its bytes keep arriving", { skip }, async (t) => {
   const { port, secured, opened } = await serve(t, { handshakeTimeoutMs: 1_000 });
   const finished = await secured();
   const [silent, slow] = [connect(port, host), connect(port, host)];
@@ -111,7 +111,7 @@ test("a handshake counts towards the limit on connections until it ends", { skip
   assert.equal(await bodyOf(await secured(), "/direct"), `direct ${host}`);
 });
 
-test("at the limit, an unfinished handshake and an idle connection make room", { skip }, async (t) => {
+test("at the connection limit, unfinished handshakes and idle connections are evicted", { skip }, async (t) => {
   const { port, secured, opened } = await serve(t, { connections: 2, handshakeTimeoutMs: 600_000 });
   const silent = closed(connect(port, host));
   await opened(1);
@@ -126,7 +126,7 @@ test("at the limit, an unfinished handshake and an idle connection make room", {
 /** Only Linux has further loopback addresses without configuration. */
 const onLinux = { skip: skip || (process.platform !== "linux" && "needs Linux") };
 
-test("the handshake of a known address overtakes a crowd's, and all succeed", onLinux, async (t) => {
+test("a handshake from a known address overtakes queued handshakes, and all succeed", onLinux, async (t) => {
   const { port, secured } = await serve(t);
   await bodyOf(await secured(), "/spare");
   let finished = 0;
@@ -150,7 +150,7 @@ test("clients that leave before their handshake begins free their connections", 
   await opened(1);
 });
 
-test("plain HTTP ends a connection, before the handshake and after it", { skip }, async (t) => {
+test("sending plain HTTP closes a TLS connection, both before and after the handshake", { skip }, async (t) => {
   const { port, secured, opened } = await serve(t, {
     handshakeTimeoutMs: 600_000,
     headersTimeoutMs: 600_000,
@@ -163,7 +163,7 @@ test("plain HTTP ends a connection, before the handshake and after it", { skip }
   await opened(0);
 });
 
-test("closing the listener ends handshakes", { skip }, async (t) => {
+test("closing the listener aborts pending handshakes", { skip }, async (t) => {
   const { port, opened, drain, close } = await serve(t, { handshakeTimeoutMs: 600_000 });
   const ended = closed(connect(port, host));
   await opened(1);

@@ -20,7 +20,7 @@ export class TlsHandshakes {
   readonly #server: Server;
   /** The sockets below all TLS connections, also those that are still in their handshake. */
   readonly #sockets = new Set<Socket>();
-  /** What follows each handshake, by its endpoints. */
+  /** The callback to run after each handshake, keyed by the connection's endpoints. */
   readonly #secured = new Map<string, (socket: Socket) => void>();
   #certificate: Certificate | undefined;
 
@@ -42,7 +42,7 @@ export class TlsHandshakes {
   }
 
   /**
-   * Returns the function that begins the handshake, and its time limit. `secured` gets the connection if the handshake
+   * Returns the function that starts the handshake and its timeout. `secured` gets the connection if the handshake
    * succeeds. Otherwise the connection is closed.
    */
   prepare(socket: Socket, secured: (socket: Socket) => void): () => void {

@@ -18,7 +18,7 @@ const importText = async (body: string): Promise<Record<string, number>> => {
   return data;
 };
 
-test("of an exported file of items, an import takes the edits alone", async () => {
+test("importing an edited item export applies only the edits", async () => {
   await world.post("/stocks", { name: "=1+1", priceMinor: 5, quantity: 9, title: "'tis; -5 °C", sku: "007" });
   await world.post("/stocks", { name: "Old", priceMinor: 5, quantity: 0, retired: true });
   const file = await exported("/stocks?format=csv");
@@ -61,13 +61,13 @@ test("orders and movements are exported oldest first, and only those of the peri
     boars.map(({ quantity, customer }) => [quantity, customer]),
     Array(3).fill([-1, "carla"]),
   );
-  // All orders of the fake market are of the same moment.
+  // All orders in the fake market have the same timestamp.
   const later = "since=2026-01-02T00:00:00Z";
   for (const path of ["/orders", "/changes"])
     assert.equal(await exported(`${path}?format=jsonl&${later}`), "", path);
 });
 
-test("a return is a movement with its date, also if its units are written off", async (t) => {
+test("a return is exported as a dated stock movement, even if its units are written off", async (t) => {
   const { url, get, post } = await worldFor(t);
   const stock = async (): Promise<number> => (await get("/stocks/FishCo")).body.data.quantity;
   const before = await stock();
@@ -95,7 +95,7 @@ test("an export needs the token, and a known format", async (t) => {
   assert.equal((await guarded.get("/stocks")).status, 200);
 });
 
-test("a period has all of its orders and movements, although a clock was wrong in the middle of it", async (t) => {
+test("the export of a period includes all its orders and movements, even if a clock was wrong during the period", async (t) => {
   const { url, post, market } = await worldFor(t);
   for (const day of ["2026-01-01", "2026-02-01", "2025-01-01", "2026-02-02", "2027-01-01", "2026-02-03"]) {
     market.wallClock = Date.parse(day);

@@ -57,7 +57,7 @@ export class Exports implements Exporter {
       await (request.httpVersion === "1.1" ? sendParts : sendWithLength)(http, headers, texts);
     } catch (error) {
       if (!(error instanceof TableUnavailable)) throw error;
-      // A client notices that a reply without its end is incomplete.
+      // Abort the connection, so that the client can tell that the reply is incomplete.
       if (response.headersSent) response.destroy();
       else respondProblem(http, readTimedOut);
     }
@@ -76,7 +76,7 @@ async function* whileConnected<Part>(
   }
 }
 
-/** The head is sent with the first part, so that a failure before it gets an error's status. */
+/** The headers are sent only with the first part, so that an earlier failure can still return an error status. */
 async function sendParts(
   http: NodeHttpContext,
   headers: string[],
@@ -85,7 +85,7 @@ async function sendParts(
   const { request, response, metrics, route, startedMs } = http;
   for await (const part of parts) {
     if (!response.headersSent) response.writeHead(200, headers);
-    // A filter may find nothing for long, although the connection is in use.
+    // A filter may match nothing for a long time. The connection must not time out meanwhile.
     if (part.length === 0) request.socket.setTimeout(httpLimits.connectionTimeoutMs);
     else if (!response.write(part)) await whenDrained(response, request.socket);
   }
@@ -107,7 +107,7 @@ async function sendWithLength(
   const file = await spool(texts).finally(() => socket.setTimeout(httpLimits.connectionTimeoutMs));
   if ("status" in file) return respondProblem(http, file);
   const content = whileConnected<Uint8Array>(http, file.content);
-  // If the file cannot be read, the client gets less than its length.
+  // If the file cannot be read, the client gets fewer bytes than `Content-Length` announced.
   return await sendParts(http, [...headers, "content-length", String(file.bytes)], content).catch(() => {
     http.response.destroy();
   });

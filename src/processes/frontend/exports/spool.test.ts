@@ -28,7 +28,7 @@ function openFiles(): number {
 
 const request = (path: string): string => `GET ${path} HTTP/1.0\r\n\r\n`;
 
-test("over HTTP/1.0 every export has its length, and the same content as over HTTP/1.1", async (t) => {
+test("over HTTP/1.0 every export has a Content-Length, and the same content as over HTTP/1.1", async (t) => {
   const world = await worldFor(t);
   await world.post("/orders", { name: "FishCo", quantity: 1, customer: "Zoë" });
   const paths = ["/stocks", "/orders", "/changes"].flatMap((path) => [
@@ -47,7 +47,7 @@ test("over HTTP/1.0 every export has its length, and the same content as over HT
   }
 });
 
-test("an export over HTTP/1.0 that fails on its way is an error, and not the beginning of a file", async (t) => {
+test("an export over HTTP/1.0 that fails midway returns an error instead of a truncated file", async (t) => {
   const world = await worldFor(t);
   for (const replica of world.replicas) replica.holdsLists = true;
   assert.match(
@@ -56,7 +56,7 @@ test("an export over HTTP/1.0 that fails on its way is an error, and not the beg
   );
 });
 
-test("if the file cannot be written, the error says why and what to do", async (t) => {
+test("if the spool file cannot be written, the error says why and what to do", async (t) => {
   const world = await worldFor(t);
   process.env.TMPDIR = join(directory, "missing");
   t.after(() => Object.assign(process.env, { TMPDIR: directory }));
@@ -64,7 +64,7 @@ test("if the file cannot be written, the error says why and what to do", async (
   assert.match(reply, /^HTTP\/1\.1 503 .*\(ENOENT\).*TMPDIR.*proxy_http_version 1\.1/s);
 });
 
-test("a file has no name, and is closed when it was read, is too long, or its source fails", {
+test("a spool file is unlinked, and is closed when it has been read, grows too large, or its source fails", {
   skip,
 }, async () => {
   const fitting = await spool(Readable.from(["ä", "bc"]), 4);
@@ -86,7 +86,7 @@ test("a file has no name, and is closed when it was read, is too long, or its so
   assert.equal(openFiles(), 0);
 });
 
-test("a client that leaves frees its file", { skip }, async (t) => {
+test("a spool file is closed when its client disconnects", { skip }, async (t) => {
   const world = await worldFor(t);
   const [replica] = world.replicas;
   assert.ok(replica !== undefined);

@@ -1,5 +1,5 @@
 /**
- * Writes an export to a temporary file, so that its length is known before it is sent. The file loses its name as soon
+ * Writes an export to a temporary file, so that its length is known before it is sent. The file is unlinked as soon
  * as it is open: the system frees its space when it is closed, also if the process is killed.
  */
 import { randomUUID } from "node:crypto";
@@ -17,7 +17,7 @@ const withoutFile = "use HTTP/1.1, which needs no such file (in nginx: proxy_htt
 
 export interface Spooled {
   readonly bytes: number;
-  /** Closes the file when it ends or is destroyed. */
+  /** A stream of the file's content. The file is closed when the stream ends or is destroyed. */
   readonly content: Readable;
 }
 

@@ -6,7 +6,7 @@ import type { ThreadData } from "../../../lib/threads/start-thread.ts";
 import { lowerThreadPriority } from "../../../lib/threads/thread-priority.ts";
 import { createRenderer } from "../../../market/changes/renderer.ts";
 
-/** What the thread is started with. */
+/** The currency settings that the thread receives as `workerData`. */
 export interface CurrencyFormat {
   readonly currency: string;
   readonly digits: number;

@@ -12,7 +12,7 @@ import type { CurrencyFormat } from "./page-renderer-thread.ts";
 
 const threadModule = moduleUrl("./page-renderer-thread.ts", import.meta.url);
 
-/** A page is garbage as soon as it is sent. */
+/** The thread needs little memory, because a page can be collected as soon as it is sent. */
 const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 128 } as const;
 
 /**
@@ -26,7 +26,7 @@ export class PageRenderer implements ListRenderer {
   readonly #renderer: Renderer;
   #inlineBytesLeft = inlineBytesMax;
   #thread: Worker | undefined;
-  /** Callers, in the order in which their pages were sent. */
+  /** The callbacks of pending renders, in the order in which their pages were sent to the thread. */
   #waiting: ((page: RenderedPage) => void)[] = [];
 
   constructor({ currency, digits }: CurrencyFormat) {

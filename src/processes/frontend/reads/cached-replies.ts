@@ -1,6 +1,6 @@
 /**
  * The fastest way to answer: the URL is known exactly, the lease is live, and the reply is ready from last
- * time. Nothing is parsed, matched or built that is the same each time. A hit costs little more than
+ * time. No parsing, routing or rendering is repeated. A hit costs little more than
  * `node:http` itself.
  */
 
@@ -17,13 +17,13 @@ import { isHidden } from "../../../market/items/item-table.ts";
 import type { LeasedReads } from "../cache/leased-reads.ts";
 import { type CacheKey, productMark, publicMark, type Slot, type UrlsOf } from "../cache/reply-cache.ts";
 
-/** A complete reply, except for the time that it took and the headers that Node adds. */
+/** A complete reply, except for its `Server-Timing` value and the headers that Node adds. */
 export interface PreparedReply {
-  /** The renderer of the audience for which it was made. */
+  /** The renderer that produced this reply. Each audience has its own renderer. */
   readonly renderer: Renderer;
-  /** The time goes into it at `timingAt`. */
+  /** The header names and values. The `Server-Timing` value is written at index `timingAt`. */
   readonly headers: string[];
-  /** The same headers as text, before and after the time. */
+  /** The headers as text, split into the parts before and after the `Server-Timing` value. */
   readonly beforeTiming: string;
   readonly afterTiming: string;
   /** One character for each byte of the body, which Node joins with the head into one write. */
@@ -38,8 +38,8 @@ function headerLines(before: string, headers: readonly string[]): string {
 }
 
 /**
- * `Server-Timing` for whole microseconds. To build the text each time would take longer than the time that it
- * reports.
+ * Precomputed `Server-Timing` values, indexed by microseconds. Formatting one would take longer than the duration that
+ * it reports.
  */
 const timings: readonly string[] = Array.from(
   { length: 1_000 },
@@ -114,8 +114,8 @@ export type FindCachedReply = (
 ) => { readonly reply: PreparedReply; readonly timing: string } | undefined;
 
 /**
- * It reads the clock after the request was parsed, and then the cache, in the same turn of the event loop.
- * The lease was live at that reading, so the cached value was the newest that anyone had been told.
+ * The finder reads the clock after the request was parsed, and then the cache, in the same turn of the event loop. If
+ * the lease is valid at that time, no client can have seen a newer value than the cached one.
  */
 export function createReplyFinder({ leased, renderer, metrics, gate, now }: CacheContext): FindCachedReply {
   const isUsable = (
@@ -135,7 +135,7 @@ export function createReplyFinder({ leased, renderer, metrics, gate, now }: Cach
     if (full === undefined && visible === undefined) return undefined;
     const startedMs = now();
     if (!leased.use(startedMs)) return undefined;
-    // The gate counts whom it limits, so such a caller may pass only if their reply is here.
+    // Passing the gate counts against the caller's rate limit, so a limited caller passes here only on a cache hit.
     const caller = gate.pass(request, peer, isUsable(visible) || gate.isOpen ? visitors : staff);
     if (caller === undefined) return undefined;
     const audience = audienceOf(caller);

@@ -49,7 +49,7 @@ import type { RequestTracer } from "../trace/request-tracer.ts";
 import type { PreparedReply } from "./cached-replies.ts";
 import { cachedUrls } from "./cached-replies.ts";
 
-/** Unlike routes, the holder of the lease also sends frames about it. */
+/** The services that routes use, plus the ability to send lease frames. */
 type ItemServices = ReadServices & { readonly replicas: Pick<Replicas, "send"> };
 
 interface CacheOptions extends Pick<LeasedReadsOptions, "entries"> {
@@ -81,7 +81,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     this.#limiter.tick(nowMs);
   }
 
-  /** Lists that are not cached wait for their turn. */
+  /** Starts a read. Uncached lists are queued by the concurrency limiter. */
   read(read: ItemRead): void {
     const { http, query, cacheable, consistency } = read;
     if (!isList(query)) return this.#readNow(read);
@@ -91,7 +91,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     });
   }
 
-  /** If a list's reader requires a position, some process has reached it. */
+  /** Runs a read without queueing. If a list requires a minimum position, some process has already reached that position. */
   #readNow(read: ItemRead): void {
     const { http, cacheable } = read;
     const { stale, atLeast } = read.consistency;
@@ -125,7 +125,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   }
 
   /**
-   * Reads without a lease. Everything that anyone was told before is included in the state at the leader's
+   * Reads without a lease. Every previously acknowledged write is included in the state at the leader's
    * barrier. With `cacheable`, the read fills the cache if a lease has begun by then.
    */
   #readBehindBarrier(read: ItemRead, cacheable: CacheableRead | undefined): void {
@@ -140,7 +140,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     });
   }
 
-  /** Lists have a route of their own: `recipient` is for single items. */
+  /** `recipient` applies only to single items, because lists are routed separately. */
   #send(
     query: Query,
     freshness: Freshness,
@@ -153,13 +153,13 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     else replicas.ask(query, freshness, recipient, deadlineMs, onAnswer);
   }
 
-  /** `earlierTimes`: time that was spent before. */
+  /** `earlierTimes` is the time that earlier steps of this read have taken. */
   #ask(read: ItemRead, freshness: Freshness, recipient: Recipient, earlierTimes: TierTimes): void {
     const onAnswer = this.#answerHandler(read, earlierTimes);
     this.#send(read.query, freshness, recipient, readDeadlineMs(read.http), onAnswer);
   }
 
-  /** Handles the answer to a request that is sent now. */
+  /** Returns the answer callback for a request that is about to be sent. */
   #answerHandler(read: ItemRead, earlierTimes: TierTimes): OnAnswer {
     const { stale, atLeast } = read.consistency;
     const { now } = this.#services;
@@ -198,18 +198,18 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
       );
     const timing = serverTiming(this.#services.now(), http.startedMs, tierTimes);
     const hides = content.rows.some(isHidden) && isPublic(http.caller);
-    // An absent item is never a hit.
+    // An item that is reported as absent never counts as a cache hit.
     const headers = ["x-cache", hides && cache === "hit" ? "miss" : cache, "server-timing", timing];
     if (consistency.stale) headers.push(...ageHeader(this.#services));
     show(hides ? { ...content, rows: content.rows.filter((row) => !isHidden(row)) } : content, headers);
   }
 
-  // What the leased reads need:
+  // The following methods implement the host interface of `LeasedReads`.
 
   request(fill: CacheFill): void {
     const { cacheable, key, minPosition, deadlineMs } = fill;
     const limit = cacheable.kind === "page" ? requestLimits.pageDefault : 1;
-    // Its readers may have asked by id or by name, and the item may have another name now.
+    // Query by id: some readers may have asked by name, but the item may have been renamed since.
     const query: Query = typeof key === "number" ? { kind: "item", item: key } : queryFor(cacheable);
     this.#send(query, freshnessAt(minPosition), "catalog", deadlineMs, (found, fromCatalog) => {
       const source = fromCatalog ? "catalog" : "order";

@@ -56,7 +56,7 @@ describe("barriers", () => {
     assert.deepEqual(Object.fromEntries(world.answered), { a: 7, b: 7, c: 8 });
   });
 
-  test("that fail at their deadline fail readers without time left, and the others wait for the next", () => {
+  test("that time out fail only the readers past their deadline, and the other readers wait for the next barrier", () => {
     const world = new World();
     world.read("a", 10);
     world.read("b", 20);

@@ -9,7 +9,7 @@ import type { Position } from "../../../lib/units.ts";
 import type { Replicas } from "../backends/replicas.ts";
 
 interface Waiter {
-  /** `undefined`: there was no leader by the deadline, or too many reads wait. */
+  /** Receives the position, or `undefined` if there was no leader by the deadline or too many reads are waiting. */
   readonly then: (at: Position | undefined) => void;
   readonly deadlineMs: number;
 }
@@ -53,7 +53,7 @@ export class ReadBarriers implements LeaderBarriers {
       this.#inFlight = [];
       const nowMs = this.#now();
       const at = found.kind === "rows" ? found.position : undefined;
-      // If it failed at its deadline, readers with time left wait for the next one. If it failed earlier, all fail.
+      // If the barrier failed at its deadline, readers with time left wait for the next one. If it failed earlier, all fail.
       const expired = at === undefined && nowMs >= deadlineMs;
       const left = readers.filter((reader) => expired && reader.deadlineMs > nowMs);
       if (left.length > 0) this.#waiting = [...left, ...this.#waiting];

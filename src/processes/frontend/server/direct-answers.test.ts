@@ -71,7 +71,7 @@ test("orders get the same replies as through Node's server", async (t) => {
   }
 });
 
-test("an order with a chosen key is placed once, however its repetitions arrive", async (t) => {
+test("an order with an idempotency key is placed once, whichever path its retries take", async (t) => {
   const world = await worldFor(t);
   const before = world.market.orders.length;
   const request = order(

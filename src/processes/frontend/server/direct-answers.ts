@@ -1,4 +1,7 @@
-/** What a front-end answers without Node's HTTP server (http-connection.ts): cached reads, preflights, and the most frequent changes. */
+/**
+ * The requests that a front-end answers without Node's HTTP server (http-connection.ts): cached reads, preflights, and
+ * the most frequent changes.
+ */
 
 import type { LoggedRequest } from "../../../api/http/request/access-log.ts";
 import { type Gate, nobody } from "../../../api/http/request/caller.ts";
@@ -15,12 +18,12 @@ interface DirectHost extends HttpServices {
   readonly router: Router;
   readonly gate: Gate;
   readonly cors: Cors | undefined;
-  /** Set if there is a dialect. Its requests are not answered directly. */
+  /** Whether the dialect handles a request, which is then not answered directly. Undefined if there is no dialect. */
   readonly isTranslated: ((method: string, url: string) => boolean) | undefined;
   fatal(error: unknown): void;
 }
 
-/** Replies to longer bodies may be so large that unread-replies.ts must count them. */
+/** The largest request body that is answered directly. Larger bodies may produce replies that unread-replies.ts must account for. */
 const bodyBytesMax = 1_024;
 
 export function createDirectAnswers(host: DirectHost, findCachedReply: FindCachedReply): AnswerDirectly {

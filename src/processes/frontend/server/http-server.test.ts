@@ -14,7 +14,7 @@ import {
 const fish = { name: "FishCo", quantity: 1 };
 const fishes = { orders: [fish] };
 
-/** All pages of a list, of which each names the next. */
+/** Fetches all pages of a list by following each page's reference to the next. */
 async function allPages(world: World, path: string, parameter: string) {
   const found = [];
   for (let next: string | undefined = ""; next !== undefined; ) {
@@ -78,12 +78,12 @@ describe("a front-end", () => {
     assert.equal(body.error?.message, message);
   });
 
-  test("finds no item by white space", async () => {
+  test("returns no items for a search that is only whitespace", async () => {
     for (const q of ["%20", "%E2%80%8B"])
       assert.deepEqual((await world.get(`/stocks?q=${q}`)).body.list, [], q);
   });
 
-  test("sells items that are named by their sku, digits or not", async () => {
+  test("sells items by sku, whether or not the sku is numeric", async () => {
     const sku = "4006381333931";
     const pen = { name: "Pen", priceMinor: 250, quantity: 10, sku };
     const added = await world.post("/stocks", pen);
@@ -100,7 +100,7 @@ describe("a front-end", () => {
     assert.equal((await world.get("/stocks/Pen")).body.data.quantity, 5);
   });
 
-  test("refuses another body under a batch's key, and does not confuse it with a single order's key", async () => {
+  test("refuses a different body for a batch's idempotency key, and does not confuse that key with a single order's", async () => {
     const send = (path: string, body: unknown, key: string) => world.post(path, body, under(key));
     const first = await send("/orders/batch", fishes, "batch-1");
     assert.equal(first.status, 200);
@@ -119,7 +119,7 @@ describe("a front-end", () => {
     assert.equal(own.body.data.order_number, (first.body.list[0]?.data?.order_number ?? 0) + 2);
   });
 
-  test("repeats the answer for the same key and body, and refuses another body", async () => {
+  test("replays the answer for the same idempotency key and body, and refuses a different body", async () => {
     const first = await world.post("/orders", fish, under("my-key"));
     const again = await world.post("/orders", fish, under("my-key"));
     assert.deepEqual(again.body, first.body);
@@ -130,7 +130,7 @@ describe("a front-end", () => {
     assert.deepEqual(fateOf(other), [422, "idempotency-key-reused"]);
   });
 
-  test("repeats a refusal for the same key, even if there is enough stock by then", async () => {
+  test("replays a refusal for the same idempotency key, even if there is enough stock by then", async () => {
     const order = { name: "QuarryBank", quantity: 101 };
     const first = await world.post("/orders", order, under("refused-key"));
     const { code, reason, message, ...facts } = first.body.error ?? assert.fail("no error");
@@ -147,7 +147,7 @@ describe("a front-end", () => {
     assert.equal((await world.post("/orders", order, under("new-key"))).status, 200);
   });
 
-  test("recognises a key that it issued, until the answer was acknowledged", async () => {
+  test("recognises an idempotency key that it issued, until the answer was acknowledged", async () => {
     const placeTwice = async () => {
       const first = await world.post("/orders", fish);
       const key = first.headers.get("idempotency-key") ?? "";
@@ -168,7 +168,7 @@ describe("a front-end", () => {
     assert.deepEqual(fateOf(late), [422, "idempotency-key-expired"]);
   });
 
-  test("uses the same names for an order's number in every reply", async () => {
+  test("uses the same field names for an order's number in every reply", async () => {
     const { body: placed } = await world.post("/orders", fish);
     const { number } = placed.data;
     const shown = [
@@ -182,7 +182,7 @@ describe("a front-end", () => {
     assert.deepEqual([one?.data?.number, one?.data?.order_number], [number + 1, number + 1]);
   });
 
-  test("answers each order of a batch, and repeats the whole answer under its key", async () => {
+  test("answers each order of a batch, and replays the complete answer for its idempotency key", async () => {
     const orders = [
       fish,
       { name: "nix", quantity: 1 },
@@ -213,7 +213,7 @@ describe("a front-end", () => {
       assert.equal((await world.post("/orders", { ...fish, ...limit })).body.error?.reason, reason);
   });
 
-  test("adds an item once, and finds it then", async () => {
+  test("adds an item only once, and then finds it", async () => {
     const item = { name: "Fox/Den & Söhne", priceMinor: 150, quantity: 7, topic: "woods" };
     const added = await world.post("/stocks", item, under("add-1"));
     assert.deepEqual([added.status, added.body.data.price], [200, 1.5]);
@@ -225,7 +225,7 @@ describe("a front-end", () => {
     assert.deepEqual((await world.get("/stocks?topic=WOODS")).body.list, [added.body.data]);
   });
 
-  test("refuses an item that looks like another, and finds the intended one", async () => {
+  test("refuses a new item whose name looks like an existing one, and finds the intended item", async () => {
     const item = { name: "Чай  с\u00a0лимоном ", priceMinor: 150, quantity: 7 };
     const added = await world.post("/stocks", item);
     assert.equal(added.body.data.name, "Чай с лимоном");
@@ -305,7 +305,7 @@ describe("a front-end with a token", () => {
   const world = shareWorld({ token: "sesame", guardsSells: true });
   const bearer = { authorization: "Bearer sesame" };
 
-  test("allows only clients with it to change items and list orders", async () => {
+  test("requires the token to change items and to list orders", async () => {
     const item = { name: "new", priceMinor: 1, quantity: 1 };
     for (const path of ["/orders", "/api/orders"]) {
       const none = await world.get(path);
@@ -329,7 +329,7 @@ describe("a front-end with a token", () => {
     const { secret, transaction_number: _, customer, reference, ...open } = placed;
     assert.deepEqual([customer, reference], ["Ada", "r-1"]);
     const path = `/orders/${placed.number}`;
-    // A wrong token is treated like none: this call never needed one.
+    // A wrong token is ignored, because this call does not require a token.
     for (const headers of [{}, { authorization: "Bearer other" }] as Record<string, string>[])
       assert.deepEqual((await world.get(path, { headers })).body.data, open);
     const entitled = [
@@ -344,7 +344,7 @@ describe("a front-end with a token", () => {
     assert.match(batch.body.list[0]?.data?.secret ?? "", /^[0-9a-f]{32}$/);
   });
 
-  test("lets everybody buy and read items, but with --guard-sells only clients with the token sell", async () => {
+  test("lets everybody buy and read items, but with --guard-sells requires the token to sell", async () => {
     const sell = { ...fish, type: "sell" };
     const lines = { lines: [{ id: 1, quantity: 1 }], type: "sell" };
     assert.equal((await world.post("/orders", fish)).status, 200);

@@ -30,7 +30,7 @@ test("all series of a metric follow one help and type line, each with its proces
   ]);
 });
 
-test("a histogram's buckets each include those before them, and the last includes all", () => {
+test("histogram buckets are cumulative, and the last one counts all samples", () => {
   const durations = new DurationHistogram();
   for (const ms of [0.05, 0.1, 0.2, 3, 60_000]) durations.add(ms);
   const page = renderMetrics([

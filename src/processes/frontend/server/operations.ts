@@ -31,12 +31,12 @@ import type { HtmlPages, Page } from "../../../ui/manual/html-pages.ts";
 import { metricsType, renderMetrics } from "./metrics-page.ts";
 
 export interface Operations {
-  /** Knows all processes. */
+  /** The supervisor, which reports on all processes. */
   readonly supervisor: Pick<ProcessHost, "cluster" | "metrics">;
   readonly resource: string;
   /** Whether the process is stopping. */
   isStopping(): boolean;
-  /** Whether its host is draining. */
+  /** Whether this front-end's host is draining. */
   isDraining(): boolean;
   /** The API's description, as JSON. */
   description(): Promise<string>;
@@ -54,7 +54,7 @@ const notInstalled = problem(
   "The files for this page are missing. Install Bazaar again, and restart it.",
 );
 
-/** Anybody may read `/cluster`, and these fields have paths, addresses and lines of logs. */
+/** Removes the fields that contain paths, addresses and log lines, because anybody may read `/cluster`. */
 const withoutPrivateTexts = (name: string, value: unknown): unknown =>
   [
     "failure",
@@ -73,7 +73,7 @@ function respondPage(http: NodeHttpContext, { html, policy }: Page): void {
   respond(http, 200, html, ["content-security-policy", policy], "text/html; charset=utf-8");
 }
 
-/** Whether a browser asks: `Accept` includes HTML. */
+/** Whether the request comes from a browser, that is, `Accept` includes HTML. */
 function isBrowser({ request }: NodeHttpContext): boolean {
   return /(?:^|[,\s])text\/html(?:[;,\s]|$)/i.test(header(request, "accept") ?? "");
 }

@@ -15,7 +15,7 @@ const world = shareWorld({
   },
 });
 
-/** What differs from one call to the next, and a length that is the path's own. */
+/** The parts of a reply that vary between calls, or depend on the length of the path. */
 const varying =
   /^(date|server-timing|x-cache|bazaar-position|idempotency-key|content-length): .*$|"(number|order_number|transaction_number|at)":\d+|"secret":"\w+"|text of \d+ characters/gim;
 
@@ -54,7 +54,7 @@ const calls: readonly (readonly [status: number, line: string, header?: string, 
   [404, "PROPFIND /nix"],
 ];
 
-test("a call fares the same under every spelling of its path", async () => {
+test("a call gets the same reply under every spelling of its path", async () => {
   for (const [status, line, header = "X: y", body = ""] of calls) {
     const [method, path] = line.split(" ");
     const answers = new Set<string>();
@@ -68,13 +68,13 @@ test("a call fares the same under every spelling of its path", async () => {
   }
 });
 
-test("a request may give the whole URL", async () => {
+test("a request line may contain an absolute URL", async () => {
   const request =
     "GET http://a.example/stocks/FishCo HTTP/1.1\r\nHost: a.example\r\nConnection: close\r\n\r\n";
   assert.match(await raw(world.port, request), /^HTTP\/1\.1 200 [\s\S]*"name":"FishCo"/);
 });
 
-test("polls take the direct path whatever their sale is called", () => {
+test("queue polls are answered without Node's server, whatever the sale's name", () => {
   const router = new Router([{ method: "POST", path: "/sales/:name/queue", isDirect: true } as ServedRoute]);
   for (const segment of ["drop", "Summer drop", "Zoë's (no. 2)!", "50 % / 50 %"].map(encodeURIComponent))
     assert.equal(router.findDirect(`/api/-/sales/${segment}/queue`)?.segment, segment);

@@ -1,20 +1,20 @@
 /**
- * Finds the route of a request, under `/`, `/api` and `/api/-`. A market's word for its items may be one that is also a
- * route's, such as `keys`. The items keep it, except under `/api/-`, where they can always be called `items`.
+ * Finds the route of a request, under `/`, `/api` and `/api/-`. The resource name of a market's items may collide with a route,
+ * such as `keys`. The items then take precedence, except under `/api/-`, where they can always be called `items`.
  */
 
 import type { BufferedHttpContext, NodeHttpContext } from "../../../api/http/request/http-context.ts";
 import type { Route } from "../../../api/http/route.ts";
 import type { RouteContext } from "../../../api/http/route-context.ts";
 
-/** A route in one front-end. Its path has the market's word for items. */
+/** A route as one front-end serves it. Its path uses the market's resource name for items. */
 export interface ServedRoute extends Pick<Route, "method" | "path" | "allow" | "isDirect" | "since"> {
   readonly isOfItems: boolean;
   /** Only a direct route may be given a `BufferedHttpContext`. See `Route.serve` for the other arguments. */
   handle(http: NodeHttpContext | BufferedHttpContext, segment: string, query: string): void;
 }
 
-/** `part`: what the route's feature keeps in this front-end. */
+/** Binds a route to this front-end. `part` is the state that the route's feature keeps here. */
 export function serveRoute(
   route: Route<never>,
   resource: string,
@@ -36,14 +36,14 @@ export interface RouteMatch {
   readonly segment: string;
 }
 
-/** The part of a path at this place: -1 is the last one, -2 the one before it. */
+/** Returns a path segment, counted from the end: -1 is the last segment, -2 the one before it. */
 function partAt(path: string, place: number): string {
   let end = path.length;
   for (let i = -1; i > place; i--) end = path.lastIndexOf("/", end - 1);
   return path.slice(path.lastIndexOf("/", end - 1) + 1, end);
 }
 
-/** Routes that came with these rules or later leave their first word to a market that calls its items so. */
+/** Routes added in this rules version or later give way to the item routes if their first segment equals the items' resource name. */
 const yieldingSince = 6;
 
 const directUrlsMax = 1_000;
@@ -56,11 +56,11 @@ export class Router {
   readonly #table: readonly {
     readonly route: ServedRoute;
     readonly pattern: RegExp;
-    /** Counted from the path's end. 0: there is no parameter. */
+    /** The index of the parameter's segment, counted from the end of the path, or 0 if there is no parameter. */
     readonly parameterAt: number;
   }[];
 
-  /** The direct routes that were found lately, by their URLs. */
+  /** A cache of recently matched direct routes, keyed by URL. */
   readonly #direct = new Map<string, RouteMatch>();
 
   constructor(routes: readonly ServedRoute[]) {
@@ -84,7 +84,7 @@ export class Router {
     ];
   }
 
-  /** `path`: without the query. Throws a `URIError` if it has a malformed escape. */
+  /** Finds the route for a path without its query string. Throws a `URIError` if the path has a malformed escape. */
   find(sentMethod: string | undefined, path: string): RouteMatch | undefined {
     const method = sentMethod === "HEAD" ? "GET" : sentMethod;
     // A request may give the whole URL (RFC 9112, section 3.2.2).
@@ -104,7 +104,7 @@ export class Router {
     try {
       found = this.find("POST", url);
     } catch {
-      // The ordinary path explains the malformed escape.
+      // Leave the request to the ordinary handler, which reports the malformed escape.
       return undefined;
     }
     if (found?.route.isDirect !== true) return undefined;

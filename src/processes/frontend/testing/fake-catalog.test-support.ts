@@ -18,9 +18,9 @@ export class FakeCatalog {
   readonly #connections = new Set<Connection>();
   #waiting: { readonly connection: Connection; readonly question: ReadRequest }[] = [];
   #listener: Listener | undefined;
-  /** Accepts questions and answers nothing. */
+  /** If true, the catalog accepts queries but never answers. */
   silent = false;
-  /** Refuses every question with this code. */
+  /** Refuses every query with this code. */
   refusal: FailureCode | undefined;
   readonly questions: ReadRequest[] = [];
   readonly #applied = (): void => {

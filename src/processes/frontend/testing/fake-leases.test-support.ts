@@ -1,7 +1,7 @@
 /**
- * A fake leader's side of leases: it tells holders of every entry before it is applied, waits for their
+ * A fake leader's side of leases: it notifies holders of every entry before it is applied, waits for their
  * acknowledgements, and pushes what was changed. A test decides whether leases are granted, for how long, and whether
- * entries are applied, or told of, at all.
+ * entries are applied, or announced, at all.
  */
 
 import { type ByteReader, ByteWriter } from "../../../lib/bytes.ts";
@@ -28,11 +28,11 @@ interface Session {
 }
 
 export class FakeLeases {
-  /** How long grants last. 0: none are given. */
+  /** How long each grant lasts. With 0, no lease is granted. */
   remainingMs = 0;
   /** Whether changes are pushed. */
   pushes = true;
-  /** Sessions that were begun, and that were given up or lost. */
+  /** Counts of the sessions that have begun, and of those that were released or lost. */
   begun = 0;
   ended = 0;
   requests = 0;
@@ -84,7 +84,7 @@ export class FakeLeases {
         break;
       }
       case serviceFrames.claim.kind: {
-        // This leader covers nothing, so it ends each claim at once.
+        // This fake leader never uses a claim to cover an entry, so it ends each claim at once.
         const { session, number } = serviceFrames.claim.read(body);
         connection.send(serviceFrames.claimsEnd, { session, through: number });
         return;
@@ -102,7 +102,7 @@ export class FakeLeases {
     this.#entries = [];
   }
 
-  /** Ends the session. What its front-end still relies on is up to the test. */
+  /** Ends the connection's lease session without waiting for the lease to expire. */
   leave(connection: Connection): void {
     if (this.#sessions.delete(connection)) this.ended++;
     this.#commitWhatMayBe();

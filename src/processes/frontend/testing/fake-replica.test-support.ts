@@ -1,7 +1,7 @@
 /**
- * An order replica for tests: it speaks the whole conversation of `protocol/service.ts` and answers from a market in
+ * An order replica for tests: it implements all of `protocol/service.ts` and answers from a market in
  * memory, without a log. Several of them may share one market, as replicas share one log; a test decides who leads,
- * and which of them holds its answers back, refuses, or lets its connections go.
+ * and which of them holds its answers back, refuses, or drops its connections.
  */
 
 import { readItemRows } from "../../../api/http/reads/decoding.ts";
@@ -65,18 +65,18 @@ import { OrdersPageBuilder } from "../../../storage/store/orders-page.ts";
 import { orderFilter } from "../../replica/order-filter.ts";
 import { type Committed, FakeLeases } from "./fake-leases.test-support.ts";
 
-/** The one market, with what a store would hold. */
+/** The market that the fake replicas share, including the rows that a store would hold. */
 export class FakeMarket {
   readonly #market = emptyMarket();
   readonly #orders: OrderRow[] = [];
   readonly #cancellations: CancellationRow[] = [];
   readonly #journal: JournalRow[] = [];
-  /** Every state of each hold, with the position from which on it was so. */
+  /** Every version of each hold, with the position at which that version took effect. */
   #holds: { readonly since: Position; readonly hold: HoldRow }[] = [];
   readonly #known = new StoredRowCache(schema);
   /** The maximum number of rows on a page, as if more were too large for an answer. */
   rowsMax = Number.POSITIVE_INFINITY;
-  /** How often each command came, by its bytes. */
+  /** How often each command was received, keyed by its encoding. */
   readonly seen = new Map<string, number>();
   /** Called after every batch of commands. */
   readonly applied = new Set<() => void>();
@@ -90,7 +90,7 @@ export class FakeMarket {
     this.#apply([{ kind: "adopt-rules", version: latestRules }]);
   }
 
-  /** Lets seconds pass, with the commands that a leader adds to its ticks. */
+  /** Advances the market's time, and applies the commands that a leader adds to its ticks. */
   tick(seconds = 1): void {
     for (let left = seconds; left > 0; left--) {
       this.wallClock += 1_000;
@@ -98,7 +98,7 @@ export class FakeMarket {
     }
   }
 
-  /** Continues under other limits than those of any version. */
+  /** Overrides limits of the current rules with values chosen by the test. */
   overrideRules(rules: Readonly<Record<string, number>>): void {
     this.#market.rules = { ...this.#market.rules, ...rules };
   }
@@ -108,7 +108,7 @@ export class FakeMarket {
     return { version: this.#market.rules.version, earlierKeys: this.#market.earlierKeysUntil > 0 };
   }
 
-  /** The number of rows searched for one page of orders or changes, which says how far the search came. */
+  /** The maximum number of rows scanned for one page of orders or changes. The page reports where the scan stopped. */
   looksAt = Number.POSITIVE_INFINITY;
   wallClock = 1_767_225_600_000;
 
@@ -147,7 +147,7 @@ export class FakeMarket {
     return { replies, items };
   }
 
-  /** The items that `command` may change. Undefined: any, or others. */
+  /** The items that `command` may change, or `undefined` if they cannot be listed. */
   touched(command: Command): readonly ItemId[] | undefined {
     if (command.kind === "open-session" || command.kind === "acknowledge") return [];
     if (command.kind !== "place") return undefined;
@@ -293,25 +293,25 @@ export class FakeReplica {
   readonly #connections = new Set<Connection>();
   #listener: Listener | undefined;
   #notice = { term: 0, leader: undefined as number | undefined, leading: false };
-  /** The version that its next notices name. */
+  /** The protocol version that the replica reports in its next notices. */
   protocol: number = latestProtocol;
-  /** Accepts submissions and questions, and answers nothing. */
+  /** If true, the replica accepts submissions and queries but never answers. */
   silent = false;
   /** Applies submissions and answers nothing, like a leader that fails with the entry committed. */
   mute = false;
   /** Answers only stale reads: partitioned, or still copying the state. */
   lags = false;
-  /** Has applied no more than this, and shows orders and holds as they were then. */
+  /** If set, the replica acts as if it had applied the log only up to this position when it returns orders and holds. */
   standsAt: Position | undefined;
-  /** Has no market yet, and refuses every question. */
+  /** If true, the replica has no market yet, and refuses every query. */
   empty = false;
   /** Refuses everything with this code. */
   refusal: FailureCode | undefined;
-  /** Commands whose replies are damaged. */
+  /** Selects the commands whose replies are corrupted. */
   spoils: (command: Command) => boolean = () => false;
   /** Grants leases, if it leads. */
   readonly leases = new FakeLeases();
-  /** Submissions received, whatever became of them. */
+  /** The number of submissions received, regardless of their outcome. */
   submissions = 0;
   questions = 0;
   /** How many of `questions` asked for lists of orders. */

@@ -41,7 +41,7 @@ export interface World {
   readonly events: ProcessEvent[];
   /** The access log, if `config` has `hasAccessLog`. */
   readonly requests: RequestRecord[];
-  /** `path`: from the front-end's root. */
+  /** Sends a GET request. `path` is relative to the front-end's base URL. */
   get(path: string, init?: RequestInit): Promise<Answer>;
   post(path: string, body: unknown, headers?: Record<string, string>): Promise<Answer>;
   setDraining(isDraining: boolean): void;
@@ -53,7 +53,7 @@ export interface WorldOptions {
   readonly rules?: number;
   readonly replicas?: number;
   readonly catalogs?: number;
-  /** Replies that the front-end may cache. Leases for them are granted only if `prepare` arranges it. */
+  /** The capacity of the front-end's cache. Leases are granted only if `prepare` enables them. */
   readonly cache?: number;
   readonly token?: string;
   readonly guardsSells?: boolean;
@@ -175,10 +175,7 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
   };
 }
 
-/**
- * Resolves when the market was told that the request of this issued key is finished, except for what stays
- * open.
- */
+/** Resolves when the front-end's session acknowledgement has passed the request with this issued idempotency key. */
 export async function acknowledged({ market }: World, key: string): Promise<void> {
   const [, session, first, count = 1] = key
     .replace(/-[^-]*$/, "")
@@ -228,7 +225,7 @@ export interface Answer {
   readonly status: number;
   readonly headers: Headers;
   readonly body: {
-    /** The fields that tests look at, whatever came. A list is given as `list`. */
+    /** The reply's data, typed with all fields that tests read. An array is available as `list`. */
     readonly data: Data;
     readonly list: readonly Data[];
     readonly error?: { readonly code: number; readonly reason: string; readonly message: string };
@@ -265,7 +262,7 @@ export const fateOf = ({ status, body }: Answer): readonly [number, string | und
   body.error?.reason,
 ];
 
-/** The reply to bytes that no HTTP client would send, until the server closes the connection. */
+/** Sends raw bytes, and returns everything that the server sends until it closes the connection. */
 export async function raw(port: number, text: string): Promise<string> {
   const socket = connect(port, "127.0.0.1");
   socket.write(text);

@@ -8,7 +8,7 @@ export interface TestListener extends HttpListener {
   readonly connections: ClientConnections;
 }
 
-/** Closed after the test. `limits` replace those of `httpLimits` that are read when the listener opens. */
+/** Opens a listener that is closed after the test. `limits` replace those of `httpLimits` that are read when the listener opens. */
 export async function listenerFor(
   t: TestContext,
   handlers: Pick<ListenerOptions, "answer"> & Partial<ListenerOptions>,

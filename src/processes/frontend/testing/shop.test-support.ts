@@ -17,7 +17,7 @@ export async function shopFor(t: TestContext, options?: WorldOptions) {
     const init = { method, headers: { ...headers, "content-type": "application/json" } };
     return (await world.get(path, { ...init, ...(body && { body: JSON.stringify(body) }) })).body;
   };
-  /** The reply's data. It must succeed. */
+  /** Sends a request, asserts that it succeeds, and returns the reply's data. */
   const ok = async (...call: Parameters<typeof send>): Promise<Json> => {
     const { data, error } = await send(...call);
     assert.equal(error, undefined, call[0]);
@@ -27,7 +27,7 @@ export async function shopFor(t: TestContext, options?: WorldOptions) {
     world,
     send,
     ok,
-    /** The error. It must have this reason. */
+    /** Sends a request, asserts that it is refused with this reason, and returns the error. */
     async refused(reason: string, ...call: Parameters<typeof send>): Promise<Json> {
       const { data, error } = await send(...call);
       assert.equal(error?.reason, reason, JSON.stringify(error ?? data));
@@ -35,7 +35,7 @@ export async function shopFor(t: TestContext, options?: WorldOptions) {
     },
     add: (name: string, fields: object): Promise<Json> =>
       ok("POST /stocks", { name, priceMinor: 100, ...fields }),
-    /** What can be bought of each. */
+    /** Returns the available quantity of each named item. */
     quantities: (...names: string[]): Promise<number[]> =>
       Promise.all(names.map(async (name) => (await ok(`GET /stocks/${name}`)).quantity)),
   };

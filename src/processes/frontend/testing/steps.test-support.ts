@@ -1,4 +1,4 @@
-/** Steps of random courses of events, for property tests. */
+/** Generators for the steps of random event sequences in property tests. */
 import fc from "fast-check";
 
 /** A step of this kind, with random values for its fields. */

@@ -1,6 +1,6 @@
 /**
  * A front-end's part of `watch --requests`: chooses the requests to trace, and reports what they and the log do to the cache.
- * While nobody watches, a request costs it the reading of one flag.
+ * While nobody watches, the overhead per request is one flag check.
  */
 
 import type { Content } from "../../../api/http/reads/item-read.ts";

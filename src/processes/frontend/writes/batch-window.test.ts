@@ -50,7 +50,7 @@ async function submitParts(
   return submittedMs;
 }
 
-test("parts of batches enter in turn while there is room, and further ones as parts are answered", async () => {
+test("batches take turns submitting parts until the window is full, and continue as parts are answered", async () => {
   const { window } = createWindow();
   const batch = window.begin(3 * windowWork, 0);
   const entered: string[] = [];
@@ -85,7 +85,7 @@ test("new batches are refused while too much work is in flight, and the window k
   assert.deepEqual([window.full, window.idle], [false, true]);
 });
 
-test("while single changes come in, one part is submitted at a time, with a pause after each", async () => {
+test("while single writes arrive, batch parts are submitted one at a time, with a pause after each", async () => {
   const world = createWindow();
   world.changes.submitted(0);
   const submittedMs = await submitParts(world, world.window.begin(4 * partWork, 0), 10);
@@ -94,7 +94,7 @@ test("while single changes come in, one part is submitted at a time, with a paus
   assert.ok(world.changes.isContended(world.clock.nowMs), "lists make way too");
 });
 
-test("the pauses end when single changes do", async () => {
+test("batch throttling stops when single writes stop", async () => {
   const { clock, changes, window } = createWindow();
   const batch = window.begin(3 * partWork, 0);
   changes.submitted(0);
@@ -115,7 +115,7 @@ test("the pauses end when single changes do", async () => {
   assert.equal(entered, 3);
 });
 
-test("a batch that pauses is submitted in time, even if other large batches wait for it", async () => {
+test("a throttled batch meets its deadline, even if other large batches are queued behind it", async () => {
   const last = { bytes: 3_520_000, startedMs: 0 };
   const work = estimateWork(last.bytes);
   const parts = work / partWork;
@@ -134,7 +134,7 @@ test("a batch that pauses is submitted in time, even if other large batches wait
   }
 });
 
-test("waiting batches do not shorten the pauses, unless a client has given up waiting", async () => {
+test("queued batches do not shorten the throttling pauses, unless a client has given up waiting", async () => {
   const waiting = { bytes: 4_000_000, startedMs: 0 };
   const endMs = async (others: Bodies, hurries: boolean) => {
     const world = createWindow(others);
@@ -162,7 +162,7 @@ test("waiting behind other large bodies postpones a batch's deadline, by 17 seco
   );
 });
 
-test("batches of one part do not pause while single changes stay fast", async () => {
+test("single-part batches are not throttled while single writes stay fast", async () => {
   const world = createWindow();
   const submitOne = () => submitParts(world, world.window.begin(partWork, world.clock.nowMs), 10);
   assert.deepEqual([await submitOne(), await submitOne()], [[0], [10]]);

@@ -1,7 +1,7 @@
 /**
  * Limits how much work of all batches is submitted and not yet answered. The leader executes submissions in
  * order, and a single order must not wait behind ten thousand orders of somebody else. So batches are
- * submitted in parts, and take turns. Each part is a step of background work (lib/pacing.ts). All amounts are work
+ * submitted in parts, and take turns. Each part is a step of background work (lib/pacing.ts). All amounts are in units of work
  * (market/values/work.ts).
  */
 import { setImmediate, setTimeout } from "node:timers/promises";
@@ -20,7 +20,7 @@ export interface BatchWindowHost {
   waitingBodies(): readonly { readonly bytes: number; readonly startedMs: number }[];
 }
 
-/** The deadline of a batch whose request came at `startedMs`, and whose body is read from `turnMs` on. */
+/** The deadline of a batch whose request came at `startedMs`, and whose body began to be read at `turnMs`. */
 function deadlineOf(startedMs: number, turnMs: number): number {
   return Math.min(turnMs, startedMs + batchLimits.queuedMsMax) + orderTimes.deadlineMs;
 }
@@ -34,7 +34,7 @@ export function estimateWork(bodyBytes: number): number {
 export class BatchWindow implements BatchScheduler {
   readonly #host: BatchWindowHost;
   readonly #pacer: Pacer;
-  /** The whole work of all unanswered batches. */
+  /** The total work of all unanswered batches. */
   #admittedWork = 0;
   readonly #batches = new Set<AdmittedBatch>();
   readonly #waiting: { readonly work: number; readonly admit: () => void }[] = [];

@@ -1,4 +1,4 @@
-/** What a client is told of an order if something went wrong, and how long its key stays valid. */
+/** Tests the reply to an order after a failure, and how long its idempotency key stays valid. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { notSubmitted, outcomeUnknown } from "../../../api/http/request/problem.ts";
@@ -27,7 +27,7 @@ const keyOf = ({ headers }: Answer): string => present(headers.get("idempotency-
 describe("an order", () => {
   const world = shareWorld();
 
-  /** The replies to orders of BoarCo are damaged meanwhile. */
+  /** Runs `act` while the replica corrupts its replies to orders for BoarCo. */
   async function spoiled<T>(act: () => Promise<T>): Promise<T> {
     const replica = present(world.replicas[0], "the leader");
     replica.spoils = (command) =>
@@ -50,7 +50,7 @@ describe("an order", () => {
   test("whose reply is damaged has an unknown outcome, which a retry with its key resolves, however much later", async () => {
     const orders = [boar, { name: "nix", quantity: 1 }];
     const unknown = await spoiled(() => world.post("/orders", boar));
-    // Keys of answered orders serve until the next acknowledgement, which is a second away after this one.
+    // The key of an answered order stays valid until the next acknowledgement. Waiting for one now leaves a full second.
     await acknowledged(world, keyOf(await world.post("/orders", boar)));
     const answered = await world.post("/orders", boar);
     const batch = await world.post("/orders/batch", { orders });
@@ -70,7 +70,7 @@ describe("an order", () => {
     assert.ok(!world.events.some(({ kind }) => kind === "peer-lost"));
   });
 
-  test("of a batch is repeated under the batch's key as long as another one's outcome is unknown", async () => {
+  test("in a batch is replayed for the batch's idempotency key while another order's outcome is unknown", async () => {
     const orders = [fish, boar, { ...fish, quantity: 2 }];
     const first = await spoiled(() => world.post("/orders/batch", { orders }));
     const reasons = ({ body }: Answer) => body.list.map(({ error }) => error?.reason);
@@ -113,14 +113,14 @@ describe("an order", () => {
     const { status } = await world.get("/orders/0");
     const tookMs = performance.now() - startMs;
     replica.silent = false;
-    // What it did not answer is sent again, so that the front-end can stop.
+    // Disconnecting makes the front-end resend its unanswered requests, so that it can stop.
     replica.disconnect();
     assert.equal(status, 503);
     assert.ok(tookMs < orderTimes.readDeadlineMs * 1.5, `${tookMs} ms`);
   });
 });
 
-test("the key of an unknown outcome stays valid, and a key that was not issued is released", () => {
+test("an idempotency key stays valid after an unknown outcome, and is released if it was never sent to the client", () => {
   const session = new Session(sessionId(1), 0);
   const unavailable = { kind: "problem", problem: notSubmitted.withoutKey, replayed: false } as const;
   const firstSequence = session.allocate(3);
@@ -131,7 +131,7 @@ test("the key of an unknown outcome stays valid, and a key that was not issued i
   assert.deepEqual(session.acknowledge(0, true)?.open, [firstSequence]);
 });
 
-test("a front-end keeps its connection if the reply to its session is damaged, and opens another session", async (t) => {
+test("a front-end keeps its connection and opens another session if the reply to opening a session is damaged", async (t) => {
   let spoilt = 0;
   const world = await worldFor(t, {
     prepare: (replica) => {
@@ -142,7 +142,7 @@ test("a front-end keeps its connection if the reply to its session is damaged, a
   assert.ok(!world.events.some(({ kind }) => kind === "peer-lost"));
 });
 
-test("a front-end that knows no leader yet says so, and keeps orders with a key until there is one", async (t) => {
+test("a front-end reports that it knows no leader yet, and queues orders with an idempotency key until there is one", async (t) => {
   let early: Promise<Answer> | undefined;
   const world = await worldFor(t, {
     catalogs: 1,

@@ -1,4 +1,4 @@
-/** Keys whose answers are older than the market's current rules. */
+/** Tests idempotency keys whose answers were recorded under an earlier version of the rules. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { chosenKeyIds } from "../../../api/http/writes/idempotency-keys.ts";
@@ -7,10 +7,10 @@ import { fateOf, under, worldFor } from "../testing/fake-world.test-support.ts";
 
 const fish = { name: "FishCo", quantity: 1 };
 
-test("answers from the time of the first rules are repeated, whatever the rules are now", async (t) => {
+test("answers recorded under rules version 1 are still replayed under later rules", async (t) => {
   const world = await worldFor(t, { rules: 1 });
   const { market, replicas } = world;
-  // These were added before texts were cleaned, so they are recognised by the original text.
+  // These items were added before the rules normalised text, so a retry is matched by the original text.
   const items = ["Two  spaces ", "Un\u200bseen"].map((name) => ({ name, priceMinor: 1, quantity: 1 }));
   for (const [i, item] of items.entries()) {
     const ids = chosenKeyIds({ text: `item-${i}`, quoted: false }, "single", {
@@ -38,7 +38,7 @@ test("answers from the time of the first rules are repeated, whatever the rules 
   for (const [i, item] of items.entries()) {
     const again = await world.post("/stocks", item, under(`item-${i}`));
     assert.deepEqual([again.status, again.body.data?.name], [200, item.name]);
-    // Without the key it is a new item: cleaned, or refused.
+    // Without the key, the request adds a new item, whose text is normalised or refused.
     assert.deepEqual(
       fateOf(await world.post("/stocks", item)),
       i === 0 ? [200, undefined] : [400, "malformed"],

@@ -49,7 +49,7 @@ const cases = [
 
 for (const [what, path, body, plant] of cases) {
   for (const own of [undefined, "mine"]) {
-    test(`the 500 for ${what} has ${own ? "the client's" : "a new"} key, with which it takes effect once`, async (t) => {
+    test(`the 500 for ${what} has ${own ? "the client's" : "a new"} idempotency key, with which a retry takes effect once`, async (t) => {
       const world = await worldFor(t, { token: "secret" });
       const fatal = catchFatal(t);
       plant(t);
@@ -64,7 +64,7 @@ for (const [what, path, body, plant] of cases) {
   }
 }
 
-test("so has the 500 for an order that is answered without Node's server", async (t) => {
+test("the 500 for an order that bypasses Node's server includes an idempotency key", async (t) => {
   const world = await worldFor(t);
   catchFatal(t);
   const socket = connect(world.port, "127.0.0.1");

@@ -1,4 +1,4 @@
-/** A session with the market, and its keeper. */
+/** Tests `Session` and `SessionKeeper`. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
@@ -14,7 +14,7 @@ import { SessionKeeper } from "./session-keeper.ts";
 const id = sessionId(7);
 const { acknowledgeMs, acknowledgeEvery, refreshMs } = sessionLimits;
 
-/** A session that has allocated so many sequences. */
+/** A session that has allocated the given number of sequences. */
 function sessionWith(sequences: number): Session {
   const session = new Session(id, 0);
   session.allocate(sequences);
@@ -27,7 +27,7 @@ const acknowledge = (below: number, ...open: readonly number[]) => {
 };
 
 describe("a session", () => {
-  test("acknowledges answers after a while, after many at once, and now and then even if there are none", () => {
+  test("acknowledges answers after a delay, at once if there are many, and periodically even if there are none", () => {
     const session = sessionWith(acknowledgeEvery + 2);
     assert.equal(session.acknowledge(acknowledgeMs), undefined);
     session.markDelivered(1);
@@ -39,7 +39,7 @@ describe("a session", () => {
     assert.ok(session.acknowledge(acknowledgeMs + 1 + refreshMs));
   });
 
-  test("keeps answers whose client was told that the outcome is unknown, or comes back before the acknowledgement", () => {
+  test("keeps an answer if its outcome was reported as unknown, or its client retries before the acknowledgement", () => {
     const session = sessionWith(3);
     session.keepAnswer(1);
     for (const sequence of [2, 3]) session.markDelivered(sequence);
@@ -47,12 +47,12 @@ describe("a session", () => {
     for (let i = 0; i < 2; i++) {
       assert.deepEqual(session.acknowledge(0, true), acknowledge(4, 1, 2));
       session.keepAnswer(1);
-      // It was acknowledged as finished, so it is too late.
+      // This sequence was already acknowledged as finished, so its answer can no longer be kept.
       session.keepAnswer(3);
     }
   });
 
-  test("is exhausted by too many open sequences, and then acknowledges nothing; before that, what it says can be decoded", () => {
+  test("sends valid acknowledgements until too many open sequences exhaust it, and none afterwards", () => {
     for (const wereAnswered of [false, true]) {
       const session = sessionWith(sessionLimits.open);
       const sequences = numbers(1, sessionLimits.open);
@@ -82,7 +82,7 @@ describe("a session", () => {
     assert.deepEqual(session.acknowledge(laterMs + acknowledgeMs), acknowledge(2));
   });
 
-  test("acknowledges, in any order of answers and retries, what was delivered before the first gap and not asked for since", () => {
+  test("acknowledges only answers that were delivered before the first gap and not retried, for any order of events", () => {
     const ends = fc.array(fc.tuple(fc.integer({ min: 1, max: 31 }), fc.boolean()), { maxLength: 60 });
     fc.assert(
       fc.property(ends, (course) => {
@@ -158,7 +158,7 @@ class World {
 }
 
 describe("a session's keeper", () => {
-  test("opens another session instead of acknowledging an exhausted one, and sends nothing until it has it", () => {
+  test("replaces an exhausted session instead of acknowledging it, and sends nothing until the new one is open", () => {
     const world = new World();
     world.open(0);
     const first = world.session.allocate(sessionLimits.open);

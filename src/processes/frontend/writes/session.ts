@@ -1,5 +1,5 @@
 /**
- * A front-end's session with the market. It allocates sequences, and knows which of them are finished, so
+ * A front-end's session with the market. It allocates sequence numbers, and knows which of them are finished, so
  * that the market may forget their answers.
  *
  * A sequence is *finished* when its answer was delivered. It stays *open* if its client was told "outcome
@@ -15,9 +15,9 @@ import type { SessionId } from "../../../lib/units.ts";
 export class Session implements OpenSession {
   readonly id: SessionId;
   #next = 1;
-  /** Every sequence below it is finished or open. */
+  /** Every sequence below this number is finished or open. */
   #below = 1;
-  /** Finished or open, at or above `#below`. */
+  /** The sequences at or above `#below` that are finished or open. */
   readonly #ended = new Set<number>();
   readonly #open = new Set<number>();
   /** The limit in the last acknowledgement. Below it, the market keeps only what was open then. */
@@ -62,13 +62,13 @@ export class Session implements OpenSession {
     while (this.#ended.size > 0 && this.#ended.delete(this.#below)) this.#below++;
   }
 
-  /** Whether there are finished sequences that the market has not been told about, and still can be. */
+  /** Whether any finished sequences still need to be, and can be, acknowledged to the market. */
   get hasUnacknowledged(): boolean {
     return this.#endedSinceLast > 0 && !this.isExhausted;
   }
 
   /**
-   * The acknowledgement to be submitted now, if one is due. An exhausted session gives none, so none lists
+   * The acknowledgement to be submitted now, if one is due. An exhausted session returns none, so no acknowledgement lists
    * more than `sessionLimits.open` sequences.
    */
   acknowledge(nowMs: number, force = false): CommandOf<"acknowledge"> | undefined {

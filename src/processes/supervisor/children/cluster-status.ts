@@ -12,7 +12,7 @@ export interface NamedMarket {
   readonly engine: string;
 }
 
-/** `responded`: the processes that have just sent their status. */
+/** Builds the cluster status. `responded` contains the processes that have just sent their status. */
 export function clusterStatus(
   market: NamedMarket,
   processes: readonly SupervisedProcess[],

@@ -42,7 +42,7 @@ export class ConnectionTarget {
     this.#listener = listener;
   }
 
-  /** The process was started, again perhaps. */
+  /** Call this each time the front-end's process is started. */
   attach(child: Child): void {
     this.#child = child;
     this.#respondedAt = Number.NEGATIVE_INFINITY;
@@ -57,7 +57,7 @@ export class ConnectionTarget {
     this.#child.send({ kind: "ping", ...(hasBacklog && { hasBacklog }) }, undefined, {}, () => undefined);
   }
 
-  /** The process has sent `pong` or `ready`. */
+  /** Call this when the process has sent `pong` or `ready`. */
   responded(isFull = false): void {
     this.#isPinged = false;
     this.#isFull = isFull;
@@ -65,7 +65,7 @@ export class ConnectionTarget {
     this.#listener();
   }
 
-  /** The process has sent `taken`. */
+  /** Call this when the process has sent `taken`. */
   acknowledged(): void {
     this.#settle(this.#child?.pid === process.pid ? "moved" : "taken");
   }

@@ -1,10 +1,10 @@
 /**
- * Times of events, with which events of different processes can be sorted. All processes of a machine share its
+ * Timestamps by which events of different processes can be sorted. All processes of a machine share its
  * monotonic clock, which is never set. The supervisor alone converts these times to Unix time for display, so the
  * conversion does not change their order.
  */
 
-/** Milliseconds with a fraction. Comparable between all processes of one machine. */
+/** Reads the monotonic clock, in fractional milliseconds. Readings are comparable between all processes of one machine. */
 export function monotonicMs(): number {
   const [seconds, nanoseconds] = process.hrtime();
   return seconds * 1_000 + nanoseconds / 1e6;

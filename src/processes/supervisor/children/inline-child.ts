@@ -20,7 +20,7 @@ export class InlineChild extends EventEmitter implements Child {
   readonly #directory: string;
   #role: ChannelEvents | undefined;
 
-  /** `directory`: the data directory. */
+  /** `directory` is the data directory. */
   constructor(start: StartRole, { name, role, log }: ProcessPlan, directory: string) {
     super();
     this.#directory = directory;
@@ -46,7 +46,7 @@ export class InlineChild extends EventEmitter implements Child {
   send(message: ToProcess, socket?: Socket): void {
     const copy = copyOf(message);
     setImmediate(() => {
-      // A socket that arrives over IPC is not paused either.
+      // Resume the socket, to match a socket that arrives over IPC.
       if (this.connected) this.#role?.message(copy, socket?.resume());
     });
   }

@@ -5,14 +5,14 @@ import { withMemberships } from "./cluster-status.ts";
 
 export interface HostStatus {
   readonly host: string;
-  /** `undefined`: it did not answer. */
+  /** The host's status, or `undefined` if the host did not answer. */
   readonly cluster: ClusterStatus | undefined;
 }
 
 const roles = ["order", "catalog", "frontend", "course"];
 
 /**
- * `own`: of the host that asks. Its processes are listed first among those of the same role. The highest term decides
+ * `own` is the status of this host. Its processes are listed first among those of the same role. The highest term decides
  * who leads, because a former leader may not know yet that it was replaced.
  */
 export function joinedStatus(own: ClusterStatus, others: readonly HostStatus[]): ClusterStatus {

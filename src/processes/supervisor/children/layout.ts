@@ -47,17 +47,17 @@ const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
 export interface RunShape {
   readonly frontends: number;
   readonly catalogs: number;
-  /** Number of replies that each front-end caches; 0: none; undefined: the front-end's default. */
+  /** The number of replies that each front-end caches. 0 disables the cache, and `undefined` selects the default. */
   readonly cache: number | undefined;
   readonly dialect: DialectName | undefined;
-  /** See `FrontendConfig`. */
+  /** Whether orders of type `sell` require the token. */
   readonly guardsSells: boolean;
   readonly allowedOrigins: readonly string[];
   readonly keepAliveMs: number;
   readonly hasAccessLog: boolean;
   /** The values of the features' settings (lib/command-line/setting.ts), by their keys. */
   readonly settings: object;
-  /** See `OrderConfig`. */
+  /** The minimum amount of log that compaction keeps. See `OrderConfig`. */
   readonly keptLogBytes: number;
   readonly segmentBytes: number;
   readonly archive?: ArchiveConfig | undefined;
@@ -70,9 +70,9 @@ export interface LayoutOptions {
   /** The data directory. */
   readonly directory: string;
   readonly host: string;
-  /** 0: any free one. */
+  /** The public port. 0 selects any free port. */
   readonly port: number;
-  /** Present: the front-ends speak TLS. */
+  /** If set, the front-ends use TLS. */
   readonly certificates?: CertificateFiles | undefined;
   readonly engine: Engine;
   /** The address of an external engine. */
@@ -81,7 +81,7 @@ export interface LayoutOptions {
   readonly outside?: OutsideAddress | undefined;
   readonly shape: RunShape;
   readonly output: HostOutput;
-  /** Present: the market is standalone. */
+  /** If set, the market is standalone, and its roles are started with this function. */
   readonly startInline?: StartInline | undefined;
 }
 
@@ -112,7 +112,7 @@ export interface Layout {
   readonly plans: readonly ProcessPlan[];
 }
 
-/** `replicas`: the ids of the order replicas. Throws `CommandFailure` if the public port is not available. */
+/** Plans all processes, given the ids of the order replicas. Throws `CommandFailure` if the public port is not available. */
 export async function layOut(options: LayoutOptions, replicas: readonly number[]): Promise<Layout> {
   const { directory, host, shape } = options;
   const ports = new PortBlocks(seededRandom(randomBytes(6).readUIntBE(0, 6)));
@@ -154,7 +154,7 @@ export async function layOut(options: LayoutOptions, replicas: readonly number[]
   return { run, ports, publicAddress, plainAddress, orders, catalogs, frontends, outside, control, plans };
 }
 
-/** A free port for other hosts; `undefined`: there are none. */
+/** Allocates an address at which other hosts can connect. Returns `undefined` if the market has a single host. */
 async function outsideAddress(
   { outside }: LayoutOptions,
   ports: PortBlocks,
@@ -179,15 +179,15 @@ function planOf(
   return startInline === undefined ? plan : { ...plan, inline: () => startInline(plan, directory) };
 }
 
-/** The opened cluster, with what its processes need besides. */
+/** The opened cluster, plus the further configuration that its processes need. */
 export interface ConfiguredCluster extends OpenedCluster, Tokens {
-  /** See `FrontendConfig`. */
+  /** The token for subcommands on this machine. See `FrontendConfig`. */
   readonly localToken?: string;
   /** The file with the commands that create a large market. */
   readonly bootstrapFile: string | undefined;
 }
 
-/** Another order replica, with a free port. `orders`: the existing ones. */
+/** Plans an additional order replica on a free port. `orders` lists the existing replicas. */
 export async function layOutReplica(
   options: LayoutOptions,
   { run, ports, publicAddress, outside: outsides }: Layout,

@@ -36,7 +36,7 @@ test("becoming ready, however briefly, resets the count of exits", () => {
   );
 });
 
-test("a process whose start cannot succeed has failed, and one that was told to stay down is down", () => {
+test("a process whose start cannot succeed enters the failed state, and one told to stay down enters the down state", () => {
   const starting = spawned(neverStarted);
   const refused = exited({ ...starting, failure: "wrong data" }, 0);
   assert.deepEqual([refused.lifecycle.state, refused.restartInMs], ["failed", null]);

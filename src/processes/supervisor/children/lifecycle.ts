@@ -69,7 +69,7 @@ export function keepsExiting({ state, desired, readyAtMs, delayMs }: Lifecycle, 
   return state === "down" || nowMs - (readyAtMs ?? nowMs) < restartTimes.stableAfterMs;
 }
 
-/** `restartInMs`: the delay before the next start; `null`: there is none. */
+/** Records an exit. The result's `restartInMs` is the delay before the next start, or `null` if the process is not restarted. */
 export function exited(
   lifecycle: Lifecycle,
   nowMs: number,

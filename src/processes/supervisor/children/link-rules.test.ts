@@ -27,7 +27,7 @@ test("the last rule for a slow process replaces earlier ones, and a delay of 0 r
   assert.deepEqual(withSlow(first, { name: "order-1", delayMs: 0, loss: 0 }).slows, []);
 });
 
-test("a process gets the cuts at both ends and its own delay, and no other rules", () => {
+test("a process receives only the cuts that involve it, and its own delay", () => {
   const cut = withCut(noLinkRules, "order-1", "order-2", true);
   const rules = withSlow(cut, { name: "order-2", delayMs: 10, loss: 0 });
   assert.deepEqual(rulesFor(rules, "order-1"), cut);

@@ -23,7 +23,7 @@ function pathOf(t: TestContext): string {
 }
 
 test("when the file is closed it has all lines in order, and later ones are dropped", async (t) => {
-  // On a busy machine `close` would give up waiting.
+  // Mock the timers, because on a busy machine `close` could time out.
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const path = pathOf(t);
   const file = new LogFile(path);

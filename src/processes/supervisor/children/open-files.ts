@@ -5,14 +5,17 @@ interface Limits {
   readonly userLimits?: { readonly open_files?: { readonly soft?: number | string } };
 }
 
-/** `undefined`: there is no limit, or it is not known. */
+/** Returns the limit on open files, or `undefined` if it is unlimited or unknown. */
 export function openFilesMax(): number | undefined {
   const onLinux = /^Max open files\s+(\S+)/m.exec(readTextFile("/proc/self/limits") ?? "")?.[1];
   const limit = Number(onLinux ?? reportedLimit());
   return Number.isSafeInteger(limit) && limit > 0 ? limit : undefined;
 }
 
-/** Takes about 10 ms. Without `excludeNetwork` it would also wait for a name server. */
+/**
+ * Reads the limit from Node's diagnostic report, which takes about 10 ms. Without `excludeNetwork` it would also wait
+ * for a name server.
+ */
 function reportedLimit(): number | string | undefined {
   // Node's types lack this property.
   const report = process.report as NodeJS.ProcessReport & { excludeNetwork: boolean };

@@ -27,7 +27,7 @@ export class PendingRequests<T> {
     return promise;
   }
 
-  /** Like `open`, but for expensive requests: callers share the response of a request that is already pending. */
+  /** A variant of `open` for expensive requests: callers share the response of a request that is already pending. */
   share(timeoutMs: number, ask: (ticket: number) => void): Promise<T | undefined> {
     this.#shared ??= this.open(timeoutMs, ask).finally(() => {
       this.#shared = undefined;

@@ -1,4 +1,4 @@
-/** SIGTERM to a process, under a supervisor of this version and under an older one that does not know `told-to-end`. */
+/** Tests how a process handles SIGTERM, under the current supervisor and under an older one that does not know `told-to-end`. */
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -29,7 +29,7 @@ test("a process reports SIGTERM to its supervisor, and stops when the supervisor
   assert.deepEqual(await once(child, "exit"), [0, null]);
 });
 
-test("under an older supervisor, which does not know that message, it stops cleanly by itself", async (t) => {
+test("under an older supervisor that does not handle SIGTERM reports, a process stops cleanly by itself", async (t) => {
   const child = await started(t, {});
   let said = "";
   child.stdout?.on("data", (chunk: Buffer) => {

@@ -37,7 +37,10 @@ const answerWithinMs = 2_000;
 /** A process that stops waits this long until the supervisor has the last lines of its access log. */
 const lastLinesWithinMs = 250;
 
-/** The supervisor repeats its verdict on a replica every second. If it stands still, an old one must not block the market. */
+/**
+ * The supervisor resends a replica's fitness every second. The value expires, so that a stalled supervisor cannot block
+ * the market.
+ */
 const fitnessValidMs = 10_000;
 
 function answered<Answer>(answer: Answer | undefined): Answer {

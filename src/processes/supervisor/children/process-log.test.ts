@@ -7,7 +7,7 @@ import type { TimelineEvent } from "../../../protocol/timeline.ts";
 import { ProcessLog } from "./process-log.ts";
 
 function open(t: TestContext): { readonly log: ProcessLog; readonly path: string } {
-  // Otherwise `close` stops waiting for a slow disk.
+  // Mock the timers, because on a slow disk `close` could time out.
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const directory = mkdtempSync(join(tmpdir(), "bazaar-log-"));
   const path = join(directory, "order-1.log");

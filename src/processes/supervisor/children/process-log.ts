@@ -14,9 +14,9 @@ const tailBytesMax = 2_048;
 
 /** The standard output of `up`. No method blocks. */
 export interface HostOutput {
-  /** A record of something that a process has printed. */
+  /** Receives a log record of a process's own output. */
   printed(line: string): void;
-  /** Lines of the access log, and the number of those that their front-end has dropped. */
+  /** Receives access log lines, and the number of lines that the front-end dropped. */
   requests(lines: string, dropped: number): void;
   readonly droppedLines: number;
 }
@@ -28,7 +28,7 @@ export class ProcessLog {
   readonly #output: HostOutput | undefined;
   #tail = "";
 
-  /** `process`: the name of the process. */
+  /** `process` is the name of the process. */
   constructor(path: string, process: string, output?: HostOutput) {
     this.#output = output;
     this.path = path;
@@ -50,7 +50,7 @@ export class ProcessLog {
     this.#output?.printed(line);
   }
 
-  /** Like `logOutput`, but waits for the disk, because the supervisor's own process is about to exit. */
+  /** Writes output synchronously, because the supervisor's own process is about to exit. */
   logBeforeExit(text: string): void {
     const line = logLine({
       at: Date.now(),
@@ -62,7 +62,7 @@ export class ProcessLog {
     try {
       appendFileSync(this.path, line, { mode: 0o600 });
     } catch {
-      // The disk may be the reason for the exit.
+      // Ignore write errors: a disk failure may be the reason for the exit.
     }
   }
 
@@ -83,7 +83,7 @@ export class ProcessLog {
       .slice(-count);
   }
 
-  /** Returns the line. */
+  /** Appends a record to the file, and returns its formatted line. */
   #write(at: number, level: LogLevel, event: string, fields: object): string {
     const line = logLine({ at, level, process: this.#process, event, fields });
     this.#file.append(Buffer.from(line));

@@ -79,14 +79,14 @@ test("`cut leader` applies to the next leader while leadership is being transfer
   assert.match(reply.kind === "done" ? reply.message : "", /traffic from order-3 to order-1 is blocked/);
 });
 
-test("`kill leader` does so too, and names the process that it killed", async (t) => {
+test("`kill leader` kills the next leader during a leadership transfer, and names the killed process", async (t) => {
   const supervisor = await handingOver(t, "2");
   const request = { verb: "kill", name: "leader", stayDown: true } as const;
   const reply = await handleControlRequest(marketOf(supervisor), request);
   assert.match(reply.kind === "done" ? reply.message : "", /^order-3 was killed/);
 });
 
-test("while there is no leader, `start followers` names the replicas that are down and `start all`", async (t) => {
+test("while there is no leader, `start followers` names the replicas that are down and suggests `start all`", async (t) => {
   const supervisor = await handingOver(t, "2");
   for (const name of ["order-1", "order-3"]) supervisor.process(name)?.kill(true);
   while (supervisor.processes.some(({ pid }, i) => i !== 1 && pid !== undefined)) await sleep(5);
@@ -96,7 +96,7 @@ test("while there is no leader, `start followers` names the replicas that are do
   );
 });
 
-test("`kill leader` does not wait for an older version that does not know the request", async (t) => {
+test("`kill leader` does not wait for an older replica that cannot be asked to keep its leadership", async (t) => {
   const supervisor = await handingOver(t);
   const request = { verb: "kill", name: "leader", stayDown: true } as const;
   const reply = await handleControlRequest(marketOf(supervisor), request);

@@ -36,7 +36,7 @@ const needsLeader = (name: string): boolean => name === "leader" || name === "fo
 /** A process of this host, or a row of the status of any host. */
 type Selectable = Pick<SupervisedProcess, "name" | "role" | "life">;
 
-/** Why `leader` and `followers` name no process now, with what to do. */
+/** Explains why `leader` and `followers` currently match no process, and what to do. */
 function noLeader(processes: readonly Selectable[]): string {
   const replicas = processes.filter(({ role }) => role === "order");
   const down = replicas.filter(({ life }) => life === "down" || life === "failed");
@@ -58,7 +58,7 @@ export async function selectProcesses(
   return names.map((name) => processesNamed(name, supervisor.processes, leader));
 }
 
-/** `leader`: the name of the current leader, if there is one. */
+/** Resolves a name to processes. `leader` is the name of the current leader, if there is one. */
 export function processesNamed<Process extends Selectable>(
   given: string,
   processes: readonly Process[],

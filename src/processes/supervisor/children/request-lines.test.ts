@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RequestLines } from "./request-lines.ts";
 
-test("lines share a message, and those beyond 2 MiB are counted while the supervisor takes none", async () => {
+test("access log lines are batched, and lines beyond 2 MiB are dropped and counted while the supervisor is stalled", async () => {
   const messages: [bytes: number, dropped: number][] = [];
   const [first, taken] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const lines = new RequestLines((text, dropped) => {

@@ -1,14 +1,14 @@
 /**
  * Passes a front-end's access log to its supervisor, many lines in one message. Only one message is under way at a time,
- * so a supervisor that stands still costs lines, and neither memory nor time.
+ * so a stalled supervisor causes dropped lines, but no memory growth or delay.
  */
 
-/** Lines wait this long for others. A front-end that is killed loses them. */
+/** Lines are batched for this long before they are sent. A front-end that is killed loses its current batch. */
 const collectMs = 20;
 /** The lines are ASCII, so characters are bytes. */
 const waitingBytesMax = 2 * 1024 * 1024;
 
-/** `dropped`: the number of lines that were left out after these. Resolves when the system has taken the message. */
+/** Sends lines, and the number of lines dropped after them. Resolves when the operating system has accepted the message. */
 export type SendLines = (lines: string, dropped: number) => Promise<void>;
 
 export class RequestLines {
@@ -27,7 +27,7 @@ export class RequestLines {
     this.#sending ??= this.#sendAll();
   }
 
-  /** Resolves when no line waits. */
+  /** Resolves when all queued lines have been sent. */
   async sent(): Promise<void> {
     await this.#sending;
   }

@@ -22,7 +22,7 @@ interface Started {
   ready(): Promise<void>;
 }
 
-/** Exits with code 1 while it works, as after a failed fsync. */
+/** A script that exits with code 1 after it is ready, as a replica does after a failed fsync. */
 const failing = `
 process.on("message", ({ kind }) => { if (kind === "watch") process.exit(1); });
 process.send({ kind: "ready" });

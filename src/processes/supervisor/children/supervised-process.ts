@@ -115,7 +115,7 @@ export class SupervisedProcess {
   readonly role: ProcessPlan["role"];
   /** Passes connections of the public port to the process, if it is one of several front-ends. */
   readonly connections = new ConnectionTarget(() => this.#lifecycle.state === "ready");
-  /** See `ClusterStatus`. */
+  /** Why the changed certificate files cannot be used. See `ClusterStatus`. */
   certificateProblem: string | undefined;
   readonly #events: SupervisedEvents;
   readonly #requests = new PendingRequests<FromProcess>();
@@ -143,7 +143,7 @@ export class SupervisedProcess {
     this.#events = events;
   }
 
-  /** `paused` too if the process was stopped by a signal from outside, where /proc shows it. */
+  /** The lifecycle state. It is also `paused` if /proc shows that an external signal has stopped the process. */
   get life(): LifecycleState {
     const { state } = this.#lifecycle;
     return state === "ready" && this.pid !== undefined && isStopped(this.pid) ? "paused" : state;
@@ -157,17 +157,17 @@ export class SupervisedProcess {
     return this.#lifecycle.restarts;
   }
 
-  /** Why the process has failed; `undefined`: it has not. */
+  /** Why the process has failed, or `undefined` if it has not. */
   get failure(): string | undefined {
     return this.#lifecycle.state === "failed" ? this.#reason() : undefined;
   }
 
-  /** See `ClusterStatus`. */
+  /** The log entry that a failed order replica cannot apply. */
   get failedEntry(): number | undefined {
     return this.#lifecycle.state === "failed" ? this.#failedEntry : undefined;
   }
 
-  /** See `ClusterStatus`. */
+  /** The reason for the last crash, while the process keeps crashing. */
   get crashing(): string | undefined {
     const last = this.#previous;
     if (last === undefined || !keepsExiting(this.#lifecycle, performance.now())) return undefined;
@@ -176,12 +176,12 @@ export class SupervisedProcess {
     return last.signalCode === null ? `exit code ${last.exitCode}` : `signal ${last.signalCode}`;
   }
 
-  /** Whether it is an order replica that has found that the log lacks committed entries. */
+  /** Whether this process is an order replica that has found that the log lacks committed entries. */
   get isLogLost(): boolean {
     return this.#isLogLost;
   }
 
-  /** Whether it is a front-end of a host that is draining. */
+  /** Whether this process is a front-end of a host that is draining. */
   get isDraining(): boolean {
     const setting = this.#settings.get("drain");
     return setting?.kind === "drain" && setting.on;
@@ -240,7 +240,7 @@ export class SupervisedProcess {
     this.#send({ kind: "replicas", orders });
   }
 
-  /** Send a request to the process. `undefined`: it is not ready, or did not respond in time. */
+  /** Sends a request to the process. Resolves to `undefined` if the process is not ready, or does not respond in time. */
   async ask<Kind extends keyof Responses>(
     kind: Kind,
     request: RequestOf<Kind>,
@@ -272,7 +272,7 @@ export class SupervisedProcess {
     return { process: this.plan.name, role: this.plan.role, samples: [...observed, ...(own?.samples ?? [])] };
   }
 
-  /** Add an event to the timeline that the supervisor caused or observed. */
+  /** Adds an event that the supervisor caused or observed to the timeline. */
   emit(event: SupervisorEvent): void {
     this.#emitAt(monotonicMs(), event);
   }
@@ -426,7 +426,7 @@ export class SupervisedProcess {
 
   #exited(child: Child, code: number | null, signal: string | null): void {
     if (this.#child !== child) return;
-    // Read before a restart replaces it.
+    // Capture `#ended` before a restart replaces it.
     const ended = this.#ended;
     this.#child = undefined;
     this.#previous = child;

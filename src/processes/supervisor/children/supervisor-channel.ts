@@ -2,7 +2,7 @@
 import type { FromProcess, ToProcess } from "../../../protocol/process.ts";
 
 export interface ChannelEvents {
-  /** `handle`: the socket of the message `connection`. */
+  /** Receives a message from the supervisor. For a `connection` message, `handle` is the socket. */
   message(message: ToProcess, handle: unknown): void;
   /** The role's own process has received SIGTERM or SIGHUP. */
   signalled(): void;
@@ -13,7 +13,7 @@ export interface SupervisorChannel {
   readonly reportsProcess: boolean;
   listen(events: ChannelEvents): void;
   send(message: FromProcess, sent?: () => void): void;
-  /** Writes an error's text before it returns. */
+  /** Writes an error message synchronously. */
   print(text: string): void;
   /** Ends the role. With any code but 0 it ends the process, and does not return. */
   exit(code: number): void;

@@ -34,7 +34,7 @@ const stopWithinMs = { frontend: 4_500, catalog: 1_000, order: 2_500 } as const;
  */
 const killedWithinMs = 1_000;
 
-/** Somebody on this host, somebody on another one, or the output of `up`. */
+/** Who watches events: a client on this host, a client on another host, or the output of `up`. */
 type Watcher = "here" | "elsewhere" | "output";
 
 export type HostFindings = Pick<ClusterStatus, "engineProblem" | "clockOffsets">;
@@ -48,7 +48,7 @@ export interface Elsewhere {
   metrics(): Promise<readonly ProcessMetrics[]>;
 }
 
-/** What is measured of this host as a whole. */
+/** Measurements of this host as a whole. */
 export interface HostGauges {
   disk(): Promise<DiskUsage | undefined>;
   samples(): Promise<readonly Sample[]>;
@@ -70,7 +70,7 @@ export class Supervisor {
   /** The order replicas of this host, if they have changed since the start, and of the others. */
   #orders: readonly ServiceAddress[] | undefined;
   #ordersElsewhere: readonly ServiceAddress[] = [];
-  /** Unset: the market runs on this host alone. */
+  /** The processes on other hosts. Undefined if the market runs only on this host. */
   elsewhere: Elsewhere | undefined;
   gauges: HostGauges | undefined;
 
@@ -156,7 +156,7 @@ export class Supervisor {
     for (const process of this.#processes) process.replicasChanged(all);
   }
 
-  /** `own`: the replicas of this host at the start. */
+  /** Updates the replicas of other hosts. `own` lists the replicas that this host had at startup. */
   replicasElsewhereChanged(own: readonly ServiceAddress[], orders: readonly ServiceAddress[]): void {
     this.#ordersElsewhere = orders;
     this.replicasChanged(this.#orders ?? own);
@@ -276,7 +276,7 @@ export class Supervisor {
 
   /** The status of the processes on this host. */
   async status(): Promise<ClusterStatus> {
-    // First, so that the processes' answers do not grow old while the disk is measured.
+    // Measure the disk first, so that the processes' statuses do not go stale during the measurement.
     const disk = await this.gauges?.disk();
     const processes = this.#processes;
     const answers = await Promise.all(processes.map((process) => process.ask("ask-status", {})));
@@ -323,7 +323,7 @@ export class Supervisor {
   }
 
   #changed(): void {
-    // The constructor's calls of `spawn` lead here too, after the watchdog was created and before all processes run.
+    // This also runs during the constructor's `spawn` calls, when the watchdog exists but not all processes are running yet.
     this.#watchdog?.watch(this.#processes.flatMap(({ pid }) => pid ?? []));
     if (this.#processes.every(({ life }) => life === "ready" || life === "failed" || life === "paused")) {
       this.#started.resolve();

@@ -30,7 +30,7 @@ export class Watchdog {
   #pids: readonly number[] = [];
   #closed = false;
 
-  /** `run`: the token in the arguments of every process of this run. */
+  /** `run` is the token in the arguments of every process of this run. */
   constructor(run: string) {
     this.#run = run;
     this.#start();

@@ -61,7 +61,7 @@ async function converse(
   await promise;
 }
 
-/** The reply to one request; `undefined`: the connection ended without one, or `limit` was aborted. */
+/** Sends one request and returns its reply, or `undefined` if the connection ends first or `limit` is aborted. */
 export async function askOver(
   socket: Socket,
   request: ControlRequest,
@@ -76,7 +76,7 @@ export async function askOver(
   return answer;
 }
 
-/** Each is longer than the supervisor's own limit for that request. */
+/** Returns the client's timeout for a request, which is always longer than the supervisor's own timeout. */
 function replyWithinMs({ verb }: ControlRequest): number {
   if (verb === "digests") return digestWithinMs + 30_000;
   return verb === "member-add" || verb === "member-remove" ? 90_000 : 30_000;
@@ -101,9 +101,7 @@ export async function askSupervisor(
   return answer;
 }
 
-/**
- * Like `askSupervisor`, for a subcommand's flag `--data`. The reply is never `refused`: that is thrown as `CommandFailure`.
- */
+/** Sends a request to the supervisor of a subcommand's `--data` directory. A `refused` reply is thrown as `CommandFailure`. */
 export async function ask(data: string, request: ControlRequest): Promise<ControlReply> {
   const reply = await askSupervisor(resolvePath(data), request);
   if (reply.kind === "refused") throw new CommandFailure(exitCodes.failure, reply.message);

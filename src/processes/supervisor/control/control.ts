@@ -21,7 +21,7 @@ const upTo =
 const isLinkRules = (value: unknown): value is LinkRules =>
   typeof value === "object" && value !== null && "cuts" in value && "slows" in value;
 
-/** All requests with the checks of their fields. `name`, `a` and `b` may stand for several processes, as `followers`. */
+/** All requests with the checks of their fields. `name`, `a` and `b` may stand for several processes, as `followers` does. */
 const requestFields = {
   status: {},
   digests: {},
@@ -58,7 +58,7 @@ export type ControlRequest<Kind extends ControlKind = ControlKind> = {
 /** The response of an order replica to `check --deep`. */
 export interface NamedDigest {
   readonly name: string;
-  /** Absent: the replica is not ready, or did not respond. */
+  /** Absent if the replica is not ready, or did not respond. */
   readonly digest?: StateDigest | DigestFailure;
 }
 
@@ -77,7 +77,7 @@ export type ControlReply =
 export const done = (message: string): ControlReply => ({ kind: "done", message });
 export const refused = (message: string): ControlReply => ({ kind: "refused", message });
 
-/** One reply for several processes. It is a refusal only if all of theirs are. */
+/** Combines the replies of several processes. The result is a refusal only if all of them refused. */
 export function combined(replies: readonly ControlReply[]): ControlReply {
   const messages = (kind: "done" | "refused"): string =>
     replies.flatMap((reply) => (reply.kind === kind ? reply.message : [])).join("\n");
@@ -85,8 +85,8 @@ export function combined(replies: readonly ControlReply[]): ControlReply {
 }
 
 /**
- * Order replicas in a cluster. With seven, three may fail. More replicas would slow down every order for little
- * extra protection.
+ * The maximum number of order replicas in a cluster. With seven, three may fail. More replicas would slow down every
+ * order for little extra protection.
  */
 export const orderReplicasMax = 7;
 
@@ -101,7 +101,7 @@ export const controlLimits = {
   watcherBytes: 1024 * 1024,
 } as const;
 
-/** `undefined`: the line is not a valid request. */
+/** Parses a control request. Returns `undefined` if the line is not a valid request. */
 export function parseRequest(line: string): ControlRequest | undefined {
   const given = parseJsonObject(line) ?? {};
   if (typeof given.verb !== "string" || !Object.hasOwn(requestFields, given.verb)) return undefined;

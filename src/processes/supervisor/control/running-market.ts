@@ -9,7 +9,7 @@ import { readClusterFile } from "../data-directory/data-directory.ts";
 import { readSupervisorFile } from "../data-directory/supervisor-file.ts";
 import { askStatus, NotRunning } from "./control-client.ts";
 
-/** Throws `NotRunning` if there is none. */
+/** Returns the URL of the running market. Throws `NotRunning` if no market is running. */
 export async function urlOfRunning(data: string): Promise<string> {
   // A killed supervisor may have left the file, or it may be a copy from another market. Do not send orders there.
   await askStatus(data);
@@ -37,7 +37,7 @@ const olderSupervisor =
 
 /**
  * A function that sends requests as the operator of the market that runs now. `RESOURCE` in a path stands for the items.
- * It says so if a reply is slow to begin, and `fetch` gives up after five silent minutes.
+ * It prints a notice if a reply is slow to begin, and `fetch` gives up after five silent minutes.
  */
 export async function operatorOf(data: string): Promise<MarketRequest> {
   const url = await urlOfRunning(data);
@@ -82,7 +82,7 @@ export async function callAsOperator<Data>(
   const headers = { "idempotency-key": randomUUID(), ...(body && { "content-type": "application/json" }) };
   const init = { method, headers, ...(body && { body: JSON.stringify(body) }) };
   let response = await requestAsOperator(data, path, init);
-  // The user cannot repeat it under this key, and a second run of the subcommand could make a second secret.
+  // Retry here: the user cannot reuse this idempotency key, and running the subcommand again could create a second secret.
   for (let repeats = 0; response.status === 504 && repeats < 2; repeats++) {
     await response.body?.cancel();
     response = await requestAsOperator(data, path, init);
@@ -97,7 +97,7 @@ export async function callAsOperator<Data>(
   return ((await response.json()) as { readonly data: Data }).data;
 }
 
-/** Each run of a subcommand has a new key, so its user cannot act on that advice. */
+/** Removes the advice to retry with the same idempotency key, because each run of a subcommand uses a new key. */
 export const withoutAdviceOnKeys = (message: string): string =>
   message.replace(/ To try again, use a new Idempotency-Key\b.*$/, "");
 

@@ -14,10 +14,10 @@ import { writeDurably } from "../../../lib/files/durable-file.ts";
 
 const hashFile = "token-hash";
 
-/** All are absent in a market without protection. */
+/** A market's tokens. All fields are absent if the market is unprotected. */
 export interface Tokens {
   readonly token?: string;
-  /** Where `token` is, if it was created. */
+  /** The file that contains `token`, if the market generated it. */
   readonly tokenFile?: string;
   /** The hash of the BAZAAR_TOKEN of an earlier start, which is accepted too. */
   readonly earlierTokenHash?: string;
@@ -31,7 +31,7 @@ function givenToken(): string | undefined {
   return process.env.BAZAAR_TOKEN || undefined;
 }
 
-/** `undefined`: the file does not exist. */
+/** Returns the file's text, or `undefined` if the file does not exist. */
 function readText(path: string): string | undefined {
   try {
     return readFileSync(path, "utf8").trim();
@@ -41,27 +41,30 @@ function readText(path: string): string | undefined {
   }
 }
 
-/** The hash of the last BAZAAR_TOKEN; `undefined`: there was none. A damaged file protects too, and matches no token. */
+/**
+ * Returns the hash of the last BAZAAR_TOKEN, or `undefined` if there was none. A damaged file still protects the
+ * market, but matches no token.
+ */
 export function rememberedToken(directory: string): string | undefined {
   const text = readText(join(directory, hashFile));
   return text === undefined || /^[0-9a-f]{64}$/.test(text) ? text : "0".repeat(64);
 }
 
-/** `undefined` forgets it. */
+/** Stores the token's hash, or deletes the stored hash if `tokenHash` is `undefined`. */
 export function rememberToken(directory: string, tokenHash: string | undefined): void {
   if (tokenHash === rememberedToken(directory)) return;
   if (tokenHash === undefined) rmSync(join(directory, hashFile));
   else writeDurably(join(directory, hashFile), `${tokenHash}\n`);
 }
 
-/** Whether the market will have a token if it listens on this address. `forgets`: `--no-token`. */
+/** Whether the market will have a token if it listens on this address. `forgets` is set by `--no-token`. */
 export function hasToken(directory: string, host: string, forgets: boolean): boolean {
   return (
     givenToken() !== undefined || !isLoopback(host) || (!forgets && rememberedToken(directory) !== undefined)
   );
 }
 
-/** The tokens of this start. What later starts need is stored durably. */
+/** Determines the tokens for this start, and durably stores what later starts need. */
 export function settleTokens(directory: string, host: string, forgets: boolean): Tokens {
   const given = givenToken();
   if (given !== undefined || forgets) rememberToken(directory, given && hash("sha256", given));

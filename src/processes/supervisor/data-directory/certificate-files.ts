@@ -33,7 +33,7 @@ async function readPair(paths: CertificatePaths): Promise<Certificate | Problem>
   return texts;
 }
 
-/** The pair, if a TLS server can use it. */
+/** Checks that a TLS server can use this certificate and key. */
 async function checked(pair: Certificate | Problem, paths: CertificatePaths): Promise<Certificate | Problem> {
   if ("problem" in pair) return pair;
   // Loaded on demand, because most supervisors have no certificate.
@@ -59,7 +59,7 @@ function invalidity({ validFromDate: from, validToDate: to }: X509Certificate): 
   return Date.now() > to.getTime() ? `expired at ${to.toISOString()}` : undefined;
 }
 
-/** A renewal that fails often leaves the files as they are, so only the date shows it. */
+/** Detects an overdue renewal. A failed renewal often leaves the files unchanged, so only the expiry date reveals it. */
 function overdue(leaf: X509Certificate): string | undefined {
   const { validFromDate: from, validToDate: to } = leaf;
   const marginMs = Math.min(7 * dayMs, (to.getTime() - from.getTime()) / 10);
@@ -94,7 +94,10 @@ export class CertificateFiles {
     return new CertificateFiles(paths, first);
   }
 
-  /** Call this once. A content counts when two polls in a row have seen it, so that a renewal can write both files first. */
+  /**
+   * Starts polling; call it once. New content is used only after two consecutive polls see it, so that a renewal can
+   * write both files first.
+   */
   watch({ use, warn }: CertificateListener, everyMs = pollEveryMs): void {
     let seen: Certificate | Problem = this.#first;
     let handled: Certificate | Problem = this.#first;
@@ -102,7 +105,7 @@ export class CertificateFiles {
     let found: Certificate | Problem = this.#first;
     let used = this.#first;
     let warned: string | undefined;
-    /** A certificate that clients would refuse does not replace a valid one. It is judged again at each poll. */
+    /** A certificate that clients would refuse does not replace a valid one. It is checked again at each poll. */
     const adopt = (): string | undefined => {
       if ("problem" in found) return found.problem;
       if (found === used) return undefined;

@@ -52,7 +52,7 @@ test("a manual change of the market is detected", () => {
   assert.deepEqual(problemPaths({ ...file, market: { ...market, currency: "EUR" } }), ["market"]);
 });
 
-test("the hash of a market ignores the order of its fields and sees every value", () => {
+test("the hash of a market ignores the order of its fields and depends on every value", () => {
   const { name, items, ...rest } = market;
   assert.equal(marketHash({ items, ...rest, name }), marketHash(market));
   assert.notEqual(marketHash({ ...market, maxPerOrder: 1 }), marketHash(market));
@@ -89,7 +89,7 @@ test("for a large market the file has a hash of the whole definition", () => {
   }
 });
 
-test("a cluster of --log course is started only with that flag, and no other cluster is", () => {
+test("--log course is required for a cluster that was created with it, and refused for any other", () => {
   const course: ClusterFile = { ...file, engine: "course" };
   assert.deepEqual(parseClusterFile(JSON.stringify(course)), { kind: "valid", file: course });
   assert.deepEqual(clusterDifferences(course, { engine: "course" }), []);

@@ -43,7 +43,7 @@ export interface ReplicaRecord {
 
 export interface HostIdentity {
   readonly name: string;
-  /** Determines the ids of its processes (processes/supervisor/data-directory/host-record.ts). */
+  /** The host's number, which determines the ids of its processes (processes/supervisor/data-directory/host-record.ts). */
   readonly number: number;
 }
 
@@ -54,11 +54,11 @@ export interface ClusterFile {
   readonly engine: Engine;
   /** The number of replicas that the cluster was created with. */
   readonly orders: number;
-  /** Unset: unchanged since creation, with ids from 1 on. */
+  /** The current replicas. If absent, they are the initial replicas, with ids starting at 1. */
   readonly replicas?: readonly ReplicaRecord[];
   /** The lowest id that was never used. */
   readonly nextReplica?: number;
-  /** If the log is on an external engine: this host among those that run the market. */
+  /** This host's identity among the market's hosts. Present only if the log is on an external engine. */
   readonly host?: HostIdentity;
   /** One entry for each time that the market was restored from a backup, the oldest first. */
   readonly restorations?: readonly Restoration[];
@@ -182,7 +182,7 @@ export function isEditedMarket(file: ClusterFile, market: MarketDefinition | und
   return market !== undefined && market.name === file.market.name && !isMarketOf(file, market);
 }
 
-/** `market`: a whole definition, or the `market` of the file itself. */
+/** Whether the cluster was created with `market`, which is either a complete definition or the file's own `market` field. */
 function isMarketOf(file: ClusterFile, market: MarketDefinition): boolean {
   const { items, itemCount } = file.market;
   if (file.definitionHash !== undefined && market.itemCount === undefined) {

@@ -23,7 +23,7 @@ for (const prepare of [prepareDirectory, prepareForRestore]) {
     assert.equal(statSync(root).mode & 0o777, 0o700);
   });
 
-  test(`${prepare.name} accepts what systems put into an empty volume, but no other hidden entry`, (t) => {
+  test(`${prepare.name} accepts the entries that operating systems put into an empty volume, but no other hidden entry`, (t) => {
     const root = volume(t, 0o755);
     for (const name of [".DS_Store", ".fseventsd", "._.Trashes", ".Trash-1000", "$RECYCLE.BIN", "@eaDir"])
       mkdirSync(join(root, name));

@@ -54,7 +54,7 @@ export interface SystemFormats {
 
 export interface OpenedCluster {
   readonly file: ClusterFile;
-  /** 64 hexadecimal digits. */
+  /** The cluster's secret, as 64 hexadecimal digits. */
   readonly secret: string;
 }
 
@@ -64,8 +64,8 @@ export interface RequestedCluster {
   readonly orders?: number;
   readonly market?: MarketDefinition;
   /**
-   * Default: embedded, even if the existing cluster has the other one, because the unsafe protocol must be requested
-   * at each start.
+   * The default is `embedded`, even for an existing `course` cluster, because the unsafe protocol must be requested at
+   * each start.
    */
   readonly engine?: Engine;
 }
@@ -94,7 +94,7 @@ const isIgnored = (entry: string): boolean =>
 
 const isReplica = (entry: string): boolean => /^order-\d+$/.test(entry);
 
-/** Use the directory. A system error, such as a missing permission, becomes a `CommandFailure` with this advice. */
+/** Runs an operation on the directory. A system error, such as a missing permission, becomes a `CommandFailure` with this advice. */
 function accessing<T>(directory: string, advice: string, use: () => T): T {
   try {
     return use();
@@ -113,7 +113,8 @@ function makePrivate(directory: string): void {
     chmodSync(directory, 0o700);
   } catch (error) {
     if (systemCode(error) !== "EPERM") throw error;
-    // It belongs to another user, as a volume's root does. So its contents become private; child processes inherit the mask.
+    // The directory belongs to another user, as a volume's root does. Make its contents private with the umask, which
+    // child processes inherit.
     accessSync(directory, constants.W_OK);
     process.umask(0o077);
     for (const entry of readdirSync(directory).filter(isReplica)) chmodSync(join(directory, entry), 0o700);
@@ -178,7 +179,7 @@ function refuseOtherFiles(directory: string, entries: readonly string[]): void {
   );
 }
 
-/** `undefined`: it is missing or damaged. */
+/** Reads the cluster's secret. Returns `undefined` if the file is missing or damaged. */
 export function readSecret(directory: string): string | undefined {
   const secret = readTextFile(join(directory, secretFile))?.trim() ?? "";
   return /^[0-9a-f]{64}$/.test(secret) ? secret : undefined;
@@ -282,12 +283,12 @@ export function refuseInterrupted(directory: string, defaultMarket: MarketDefini
 /** A replica that `build` creates, with its directory. */
 type PlannedReplica = Required<NewReplica> & { readonly directory: string };
 
-/** What a new data directory is made for. */
+/** The parameters of a cluster that is being created. */
 interface NewCluster {
   readonly orders: number;
   readonly secret: string;
   readonly host?: HostIdentity | undefined;
-  /** The id of the cluster that this host joins; absent: a new one. */
+  /** The id of the cluster that this host joins. If absent, a new id is generated. */
   readonly cluster?: string;
 }
 

@@ -17,10 +17,10 @@ const statBlockBytes = 512;
 const answerWithinMs = 100;
 /** A measurement is reused for this long. */
 const freshMs = 1_000;
-/** The rate at which the disk fills is taken over at least `minMs`, and at most `maxMs`. */
+/** The disk's fill rate is measured over a window between `minMs` and `maxMs` long. */
 const trend = { everyMs: 5 * 60_000, minMs: 3_600_000, maxMs: 6 * 3_600_000 } as const;
 
-/** Whether the operator should make room. */
+/** Whether disk space is so low, or shrinking so fast, that the operator should free some. */
 export function isDiskShort({ freeBytes, fullInSeconds = Number.POSITIVE_INFINITY }: DiskUsage): boolean {
   return freeBytes < diskLimits.freeBytesMin || fullInSeconds < diskLimits.fullInSecondsMin;
 }
@@ -61,7 +61,7 @@ export function diskSamples({ dataBytes, freeBytes, totalBytes }: DiskUsage): re
   ];
 }
 
-/** Measures when it is asked, and every few minutes to know how fast the disk fills. */
+/** Measures disk usage on demand, and also every few minutes to estimate the fill rate. */
 export class DiskMonitor {
   readonly #measure: () => Promise<DiskUsage>;
   readonly #now: () => number;
@@ -71,13 +71,13 @@ export class DiskMonitor {
   #answered: Promise<unknown> | undefined;
   #staleAtMs = 0;
 
-  /** `now`: monotonic milliseconds. */
+  /** `now` returns monotonic milliseconds. */
   constructor(measure: () => Promise<DiskUsage>, now: () => number) {
     this.#measure = measure;
     this.#now = now;
   }
 
-  /** The previous figures if the disk is slow to answer; `undefined`: there are none. */
+  /** Measures the disk usage. If the disk is slow to respond, returns the previous measurement, or `undefined` without one. */
   async usage(): Promise<DiskUsage | undefined> {
     if (this.#now() >= this.#staleAtMs) this.#answered = within(answerWithinMs, this.#refresh());
     await this.#answered;
@@ -89,7 +89,7 @@ export class DiskMonitor {
   }
 
   async #refresh(): Promise<void> {
-    // A hung disk must not collect measurements, each of which would occupy a thread.
+    // Run one measurement at a time: on a hung disk, each would block a thread.
     this.#staleAtMs = Number.POSITIVE_INFINITY;
     const usage = await this.#measure().catch(() => undefined);
     this.#latest = usage && { ...usage, ...this.#forecast(usage) };

@@ -10,12 +10,12 @@ import { join } from "node:path";
 import { systemCode } from "../../../lib/failure.ts";
 import { readTextFile } from "../../../lib/files/text-file.ts";
 
-/** All that a host knows when it has just joined: the market was bootstrapped. */
+/** The highest position assumed by a host that has just joined. It knows only that the market was bootstrapped. */
 export const newHostPosition = 1;
 
 const pathIn = (directory: string): string => join(directory, "highest-position");
 
-/** 0 if the file is missing or damaged. */
+/** Reads the stored position. Returns 0 if the file is missing or damaged. */
 export function readHighestPosition(directory: string): number {
   return Number(/^\d{1,16}(?=\n$)/.exec(readTextFile(pathIn(directory)) ?? "")?.[0] ?? 0);
 }
@@ -58,7 +58,7 @@ export class HighestPosition {
         this.#written = value;
       }
     } catch (error) {
-      // A full or failing disk, which the replicas report. The next position is another attempt.
+      // Ignore a full or failing disk, which the replicas report. The write is retried with the next position.
       if (systemCode(error) === undefined) throw error;
     } finally {
       this.#writing = undefined;

@@ -10,15 +10,15 @@ export interface HostRecord {
   readonly orders: readonly { readonly id: number; readonly name: string; readonly port: number }[];
   /** The host's wall clock, in Unix milliseconds. Changes as long as the host runs. */
   readonly beat: number;
-  /** The id of the host's market. Hosts of older versions announce neither this nor the following. */
+  /** The id of the host's market. Hosts of older versions announce neither this field nor the following ones. */
   readonly cluster?: string;
-  /** See highest-position.ts. */
+  /** The highest position that this host knows the market to have reached. See highest-position.ts. */
   readonly highestPosition?: number;
-  /** One of its replicas has found that the log lacks committed entries. */
+  /** Whether one of the host's replicas has found that the log lacks committed entries. */
   readonly isLogLost?: boolean;
-  /** The ids of the replicas, of any host, to which its front-ends are connected. */
+  /** The ids of the replicas, of any host, to which this host's front-ends are connected. */
   readonly reaches?: readonly number[];
-  /** The ids of its replicas that could lead. A draining host has none. */
+  /** The ids of this host's replicas that could lead. A draining host has none. */
   readonly candidates?: readonly number[];
   readonly isDraining?: boolean;
 }
@@ -30,7 +30,7 @@ export const hostKey = (name: string): string => `${hostsPrefix}${name}`;
 const idsPerHost = 10;
 export const firstIdOf = (hostNumber: number): number => (hostNumber - 1) * idsPerHost + 1;
 
-/** The order replicas of another host. `key`: of the connections between hosts. */
+/** Returns the addresses of another host's order replicas. `key` encrypts the connections between hosts. */
 export function addressesOf({ address, orders }: HostRecord, key: string): readonly ServiceAddress[] {
   return orders.map(({ id, name, port }) => ({ id, name, host: address, port, key }));
 }

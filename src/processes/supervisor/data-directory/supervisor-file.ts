@@ -21,7 +21,7 @@ export interface SupervisorFile {
   readonly url: string;
   /** The public address, if it speaks TLS. */
   readonly publicUrl?: string;
-  /** With it, the subcommands on this machine may do everything. Older supervisors have none. */
+  /** The token that gives subcommands on this machine every permission. Older supervisors have none. */
   readonly localToken?: string;
   /** What the market was started with. Older supervisors record none. */
   readonly settings?: readonly SettingInForce[];
@@ -50,9 +50,10 @@ export function readSupervisorFile(directory: string): SupervisorFile | undefine
     : undefined;
 }
 
-/** Durable when this returns. */
+/** Writes `supervisor.json` durably. */
 export function writeSupervisorFile(directory: string, { socket, ...others }: SupervisorFile): void {
-  // A relative name inside the directory: subcommands for a copy of the directory must not reach the original's supervisor.
+  // Store the socket's path relative to the directory: subcommands for a copy of the directory must not reach the
+  // original's supervisor.
   const file = { ...others, socket: dirname(socket) === directory ? socketName : socket };
   writeDurably(join(directory, fileName), `${JSON.stringify(file)}\n`);
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isClockContradicted, isPoorlyReached } from "./fitness.ts";
 
-test("a clock is contradicted only by a majority of the running hosts that agree with each other", () => {
+test("a host's clock counts as wrong only if a majority of running hosts agrees on another time", () => {
   const hour = 3_600_000;
   for (const [offsets, expected] of [
     [[], false],
@@ -18,12 +18,12 @@ test("a clock is contradicted only by a majority of the running hosts that agree
     assert.equal(isClockContradicted(offsets), expected, `${offsets}`);
 });
 
-test("a replica is poorly reached only if more hosts reach another one that could lead", () => {
+test("a replica counts as poorly reachable only if more hosts can reach another candidate for leader", () => {
   const poor = (...hosts: { reaches?: number[]; candidates?: number[] }[]) =>
     [1, 11].filter((id) => isPoorlyReached(id, hosts));
   assert.deepEqual(poor({ reaches: [1, 11], candidates: [1] }, { reaches: [11], candidates: [11] }), [1]);
   assert.deepEqual(poor({ reaches: [1, 11], candidates: [1] }, { reaches: [11], candidates: [] }), []);
   assert.deepEqual(poor({ reaches: [1], candidates: [1] }, { reaches: [11], candidates: [11] }), []);
-  // A host of an older version announces neither.
+  // A host of an older version announces neither `reaches` nor `candidates`.
   assert.deepEqual(poor({ reaches: [1], candidates: [1] }, {}), [11]);
 });

@@ -1,13 +1,16 @@
 /**
  * Whether the replicas of this host should lead, judged by what the running hosts announce. Pure. The engine alone decides
- * who does lead, so a wrong verdict costs a change of leader and never a promise.
+ * who does lead, so a wrong verdict can cause a change of leader, but cannot break a guarantee.
  */
 import type { HostRecord } from "../data-directory/host-record.ts";
 
-/** Clocks that differ by more contradict each other. They are compared to within about two seconds. */
+/** Two clocks disagree if they differ by more than this. Offsets are measured with an accuracy of about two seconds. */
 export const clockToleranceMs = 5_000;
 
-/** `offsetsMs`: how far the clock of each other running host is ahead of this one's. */
+/**
+ * Whether a majority of the running hosts disagrees with this host's clock. `offsetsMs` is how far each other host's
+ * clock is ahead.
+ */
 export function isClockContradicted(offsetsMs: readonly number[]): boolean {
   const agree = (a: number, b: number): boolean => Math.abs(a - b) <= clockToleranceMs;
   const against = offsetsMs.filter((offset) => !agree(offset, 0));
@@ -29,7 +32,7 @@ export function isPoorlyReached(replica: number, hosts: Hosts): boolean {
   );
 }
 
-/** Whether a replica that is not among `own` could lead, and as many hosts reach it as any of those. */
+/** Whether a replica outside `own` could lead, and is reachable from at least as many hosts as any replica in `own`. */
 export function hasSuccessor(own: readonly number[], hosts: Hosts): boolean {
   const needed = Math.max(0, ...own.map((id) => reachedBy(id, hosts)));
   return hosts.some(({ candidates = [] }) =>

@@ -29,7 +29,7 @@ import { LeaderAdvice } from "./leader-advice.ts";
 import { OtherHosts } from "./other-hosts.ts";
 import { routeRequest } from "./route-request.ts";
 
-/** The key of connections between hosts, which follows from the market's secret. */
+/** Derives the encryption key for connections between hosts from the market's secret. */
 export const hostsKey = (secret: string): string =>
   createHmac("sha256", secret).update("connections between hosts").digest("hex");
 
@@ -131,12 +131,12 @@ export class HostGroup implements Elsewhere {
     return retired ?? (await routeRequest(this.#options.market(), this.#others, request));
   }
 
-  /** Somebody watches this host, or nobody does any more. */
+  /** Call this when the watch level of this host changes. */
   setWatched(level: WatchLevel): void {
     this.#others.setWatching(level);
   }
 
-  /** An event of this host, for supervisors that watch it. */
+  /** Sends an event of this host to the other supervisors that are watching. */
   publish(event: TimelineEvent): void {
     this.#server.publish(event);
   }
@@ -147,7 +147,7 @@ export class HostGroup implements Elsewhere {
     await this.#server.close();
   }
 
-  /** `member remove HOST`. `undefined`: the name is neither a host's nor that of a silent host's replica. */
+  /** Handles `member remove HOST`. Returns `undefined` if the name is neither a host nor a replica of an unresponsive host. */
   async #retire(name: string): Promise<ControlReply | undefined> {
     const { others } = this.#registry;
     const host = others.find(({ record }) => record.name === name);
@@ -200,7 +200,7 @@ export class HostGroup implements Elsewhere {
 
   #synced(self: Omit<HostRecord, "beat">, hosts: readonly KnownHost[]): void {
     const { supervisor, name } = this.#options;
-    // An older record says nothing: it is as old as the log beside it.
+    // Ignore a stale record: it is stored on the same engine as the log, and may be just as outdated.
     for (const { record, isCurrent } of hosts) if (isCurrent) supervisor.reached(record.highestPosition ?? 0);
     const before = this.#advice.obstacle;
     for (const [id, fitness] of this.#advice.judge(self, hosts))

@@ -3,8 +3,8 @@ import type { ProcessMetrics, Sample } from "../../../protocol/metrics.ts";
 import type { KnownHost } from "./host-registry.ts";
 
 /**
- * `answers`: by the name of each host that sent its metrics. A silent host keeps its series, with the value 0, because no
- * alert fires for a series that has vanished.
+ * `answers` contains the metrics of each responding host, keyed by its name. A silent host keeps its series, with the
+ * value 0, because no alert fires for a series that has vanished.
  */
 export function hostMetrics(
   self: string,

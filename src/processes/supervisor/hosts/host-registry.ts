@@ -1,6 +1,6 @@
 /**
  * Announces this host to the others once a second, and follows their announcements. Whether a host runs is judged by
- * changes of its record, never by comparing wall clocks, which may be wrong. If its record stands still, the host is asked
+ * changes of its record, never by comparing wall clocks, which may be wrong. If its record stops changing, the host is asked
  * directly, because the engine may be at fault.
  */
 import type { Engine } from "../../../replication/external/port/engine.ts";
@@ -15,12 +15,12 @@ const abandonedAfterMs = 24 * 60 * 60_000;
 
 export interface KnownHost {
   readonly record: HostRecord;
-  /** Whether it has recently announced itself, or answered. */
+  /** Whether the host has recently updated its record, or answered a direct request. */
   readonly isUp: boolean;
-  /** Whether its record was seen to change just now, so that its contents are true. */
+  /** Whether the host's record has changed recently, so that its contents are up to date. */
   readonly isCurrent: boolean;
   readonly isAbandoned: boolean;
-  /** How far its wall clock is ahead of this host's; `undefined`: unknown. */
+  /** How far that host's wall clock is ahead of this host's, or `undefined` if unknown. */
   readonly clockOffsetMs: number | undefined;
 }
 
@@ -33,7 +33,7 @@ interface Observed {
 }
 
 export interface HostRegistryOptions {
-  /** Closed together with the registry. Its failures must be reported elsewhere. */
+  /** The engine connection, which is closed together with the registry. The registry does not report its failures. */
   readonly engine: Engine;
   readonly self: () => Promise<Omit<HostRecord, "beat">>;
   /** Resolves to whether the host answers a direct request. */
@@ -62,19 +62,19 @@ export class HostRegistry {
     return Array.from(this.#observed.values(), ({ record, changedAt, heardAt, clockOffsetMs }) => {
       const isUp = now - heardAt < silentAfterMs;
       const isCurrent = now - changedAt < currentForMs;
-      // A host that was seen to run is judged by this host's monotonic clock.
+      // If the host was ever seen running, its silence is measured with this host's monotonic clock.
       const isAbandoned = heardAt === never ? isOld(record) : now - heardAt > abandonedAfterMs;
       return { record, isUp, isCurrent, isAbandoned, clockOffsetMs: isCurrent ? clockOffsetMs : undefined };
     });
   }
 
-  /** Resolves after the first sync. Then repeats it. */
+  /** Starts the periodic sync, and resolves after the first round. */
   async start(): Promise<void> {
     await this.#sync();
     if (!this.#closed) this.#timer = setTimeout(() => void this.start(), renewMs);
   }
 
-  /** Removes the record of a host that is gone. Rejects if the engine does. */
+  /** Removes the record of a host that is gone. Rejects if the engine's request fails. */
   async remove(name: string): Promise<void> {
     await this.#options.engine.removeRecord(hostKey(name));
     this.#observed.delete(name);
@@ -116,7 +116,7 @@ export class HostRegistry {
     const now = performance.now();
     const observed = this.#observed.get(record.name);
     if (observed === undefined) {
-      // At first sight a record may be old. Its host counts as up until the record has stood still.
+      // A record that is seen for the first time may be stale. Its host counts as up until the record is seen not to change.
       const heardAt = isOld(record) ? never : now;
       this.#observed.set(record.name, {
         record,
@@ -126,7 +126,7 @@ export class HostRegistry {
         isAsked: false,
       });
     } else if (observed.record.beat !== record.beat) {
-      // It was written between the previous read and now.
+      // The record was written between the previous read and now.
       const sinceMs = now - this.#readAt;
       const clockOffsetMs = sinceMs < currentForMs ? record.beat + sinceMs / 2 - Date.now() : undefined;
       Object.assign(observed, { record, changedAt: now, heardAt: now, clockOffsetMs });

@@ -24,7 +24,7 @@ interface Creator {
   readonly name: string;
   /** Called once, when this host begins to wait. */
   readonly onWait: () => void;
-  /** Ends the wait. */
+  /** The wait ends when this returns true. */
   readonly isStopping: () => boolean;
 }
 
@@ -37,9 +37,9 @@ export interface HostFlags {
   readonly joins: boolean;
   /** If the engine has no market to join, the host with this name creates it, and every other host waits. */
   readonly creator?: Creator | undefined;
-  /** Default: the machine's name. */
+  /** The host's name. The default is the machine's hostname. */
   readonly name: string | undefined;
-  /** Default: the address that this machine uses towards the engine. */
+  /** The address at which other hosts reach this one. The default is the local address of a connection to the engine. */
   readonly address: string | undefined;
   /** The secret of the market that is joined or created. It comes from the environment. */
   readonly secret: string | undefined;
@@ -47,7 +47,7 @@ export interface HostFlags {
 
 export interface FirstStart {
   readonly host: HostIdentity;
-  /** Unset: this host creates the market. */
+  /** The cluster file of the market to join. Absent if this host creates the market. */
   readonly shared?: ClusterFile;
   readonly secret?: string;
   /** The hash of the token with which other hosts protect the market. */
@@ -94,7 +94,7 @@ export class HostSetup {
     return claimLog(this.#flags.url, file, secret);
   }
 
-  /** Hosts that join later are protected like this one. */
+  /** Stores the token's hash on the engine, so that hosts that join later require the same token. */
   async shareToken(tokenHash: string | undefined): Promise<void> {
     const { url } = this.#flags;
     try {
@@ -105,7 +105,10 @@ export class HostSetup {
     }
   }
 
-  /** Whether this host is to create the market that it was told to join. If another host is, waits for that. */
+  /**
+   * Returns true if this host must create the market that it was told to join. If another host is the creator, waits
+   * for that host.
+   */
   async #createsOrWaits(): Promise<boolean> {
     const { url, creator } = this.#flags;
     if (creator === undefined) return false;

@@ -22,7 +22,7 @@ function verdicts(...others: readonly KnownHost[]): readonly unknown[] {
   return others.map((host) => advice.judge(record(1, draining), [host]).get(1));
 }
 
-test("a draining host announces that, then hands over, and remains a last resort", () => {
+test("a draining host announces the drain, hands over leadership, and then leads only as a last resort", () => {
   assert.deepEqual(verdicts(other(), other(), other(), other()), [
     "fit",
     "unfit",

@@ -5,31 +5,31 @@ import type { HostRecord } from "../data-directory/host-record.ts";
 import { hasSuccessor, isClockContradicted, isPoorlyReached } from "./fitness.ts";
 import { currentForMs, type KnownHost } from "./host-registry.ts";
 
-/** Connections of a process that has just started take a moment. */
+/** A replica counts as poorly reachable only after this many syncs, because a new process needs a moment to connect. */
 const poorRoundsMin = 3;
 
 /**
- * The sync, of those in a row with a successor, in which a draining host hands over. It waits for one, so that hosts
- * which begin to drain together learn of each other first. Its replicas are `unfit` for this one round, because a last resort
- * that has recently given way would not resign. Afterwards they are a last resort, in case the successor does not take over.
+ * A draining host hands over in this sync round, counting consecutive rounds with a successor. Waiting one round lets hosts that
+ * drain together learn of each other. Its replicas are `unfit` during this round, because a `last-resort` replica that recently
+ * gave way would not resign. Afterwards they are `last-resort`, in case the successor does not take over.
  */
 const handOverRound = 2;
 
 const obstacles = {
   wrongClock: "most hosts contradict this host's clock: its replicas do not lead until the clock is set",
-  // This host may have continued on that log while the other one was away, and be past the highest position.
+  // This host may have appended to the truncated log while the other host was away, so its own position check may pass.
   lostLog: "another host has found that the log lacks entries: no replica leads; see `bazaar status`",
   newHost:
     "a new host cannot tell whether the log is complete, so it leads only after it has met another host. " +
     "Start one; if all are gone for good, remove each with `bazaar member remove HOST`",
 } as const;
 
-/** Whether the host knows how far the market had come. */
+/** Whether the host knows the market's highest position, unlike a host that has just joined. */
 const isOlder = ({ record }: KnownHost): boolean => record.highestPosition !== newHostPosition;
 
 export class LeaderAdvice {
   readonly #startedAt = performance.now();
-  /** For each replica, the number of syncs in a row in which another one was reached better. */
+  /** For each replica, the number of consecutive syncs in which more hosts could reach another replica. */
   readonly #poorRounds = new Map<number, number>();
   /** The number of syncs in a row in which this host was draining and had a successor. */
   #drainRounds = 0;
@@ -39,7 +39,7 @@ export class LeaderAdvice {
   #hasMetOlderHost = false;
   #obstacle: string | undefined;
 
-  /** Why no replica of this host should lead, for the operator; `undefined`: they may, or soon will. */
+  /** Explains to the operator why no replica of this host should lead. Undefined if they may lead now or soon. */
   get obstacle(): string | undefined {
     return this.#obstacle;
   }

@@ -25,7 +25,7 @@ export class OtherHosts {
   #hosts: readonly KnownHost[] = [];
   #level: WatchLevel = "off";
 
-  /** `key`: of the connections between hosts. `publish`: called with their events while somebody watches. */
+  /** `key` encrypts the connections between hosts. `publish` receives the other hosts' events while a watcher is connected. */
   constructor(key: string, publish: (event: TimelineEvent) => void) {
     this.#key = key;
     this.#publish = publish;
@@ -39,13 +39,13 @@ export class OtherHosts {
   setWatching(level: WatchLevel): void {
     if (level === this.#level) return;
     this.#level = level;
-    // A connection keeps the level with which it began.
+    // Reconnect, because the watch level of an open connection cannot be changed.
     for (const stop of this.#watched.values()) stop();
     this.#watched.clear();
     this.#followEvents();
   }
 
-  /** The last known processes of a host that is down are left out: nobody knows anything about them. */
+  /** Fetches each host's status. The processes of a host that is down are omitted, because their state is unknown. */
   async statuses(): Promise<readonly HostStatus[]> {
     return await Promise.all(
       this.#hosts.map(async ({ record, isUp }) => {
@@ -80,7 +80,7 @@ export class OtherHosts {
     return replies.filter((reply) => reply !== undefined);
   }
 
-  /** `undefined`: the host is unknown or did not answer. */
+  /** Sends a request to the named host. Returns `undefined` if the host is unknown or does not answer. */
   async askNamed(host: string, request: ControlRequest): Promise<ControlReply | undefined> {
     const known = this.#hosts.find(({ record }) => record.name === host);
     return known && (await this.#ask(known.record, request, 10 * answerWithinMs));
@@ -125,7 +125,7 @@ export class OtherHosts {
       const ended = (): void => {
         if (this.#watched.get(name) === stop) this.#watched.delete(name);
       };
-      // If it ends early, the next change of the hosts begins it again.
+      // If the watch ends early, the next update of the host list restarts it.
       watchSupervisor(socket, receive, { level: this.#level }).then(ended, ended);
     }
   }

@@ -8,7 +8,7 @@ import { type EngineAddress, parseEngineUrl } from "../../../replication/externa
 const connectWithinMs = 1_000;
 const attempts = 10;
 
-/** The own address on the way to a machine; `undefined`: it cannot be reached. */
+/** Returns the local address of a connection to the given machine, or `undefined` if the machine is unreachable. */
 async function addressTowards({
   host,
   port,
@@ -26,8 +26,8 @@ async function addressTowards({
 }
 
 /**
- * The address that this host uses towards the engine. It is on the loopback only if the whole engine is there. Throws
- * `CommandFailure` if no machine of the engine can be reached: a wrong address would keep the other hosts away.
+ * The address that this host uses towards the engine. It is a loopback address only if all of the engine's nodes are on loopback.
+ * Throws `CommandFailure` if no machine of the engine can be reached: a wrong address would keep the other hosts away.
  */
 export async function ownAddress(url: string): Promise<string> {
   const parsed = parseEngineUrl(url);

@@ -20,7 +20,7 @@ import type { OtherHosts } from "./other-hosts.ts";
 
 type Handled = ControlRequest<Exclude<ControlKind, "watch">>;
 
-/** The processes that a name stands for, on any host; a text says why there are none. */
+/** Resolves a name to processes on any host. Returns an error message if there are none. */
 const rowsNamed = ({ processes, leader }: ClusterStatus, name: string) =>
   processesNamed(name, processes, leader);
 
@@ -90,7 +90,7 @@ export async function routeRequest(
       await handleControlRequest(market, request);
       return done("this host has stopped; the market runs while another one does");
     default:
-      // These concern the host where the subcommand is used.
+      // These requests apply only to the host on which the subcommand runs.
       return await handleControlRequest(market, request);
   }
 }

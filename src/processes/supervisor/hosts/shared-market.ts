@@ -24,7 +24,7 @@ const restoreIt =
   "If the engine had the market and lost it, do not create it anew: `bazaar status` on one of its hosts says how to restore it.";
 
 interface SharedRecord {
-  /** cluster.json, without what concerns one host. */
+  /** The content of cluster.json, without the host-specific fields. */
   readonly file: string;
   /** Shows whether a host has the right secret. */
   readonly secretHash: string;
@@ -36,7 +36,7 @@ const hashOf = (secret: string): string => createHash("sha256").update(`bazaar $
 const attempts = 6;
 const retryMs = 250;
 
-/** Errors of the engine become `CommandFailure`. `act` may run several times. */
+/** Runs `act` with a connection to the engine, and retries on failure. Engine errors become `CommandFailure`. */
 export async function withEngine<T>(url: string, act: (engine: Engine) => Promise<T>): Promise<T> {
   let engine: Engine | undefined;
   try {
@@ -105,7 +105,7 @@ export function isBootstrapped(url: string): Promise<boolean> {
 export function requireUnused(url: string): Promise<void> {
   return withEngine(url, async (engine) => {
     const found = await readShared(engine);
-    // Hosts that run announce themselves again in an engine that has lost its data.
+    // If the engine has lost its data, running hosts will have announced themselves there again.
     if (found === undefined && (await engine.records(hostsPrefix)).size > 0)
       throw usageFailure(
         "Hosts of a market use this address, but the engine has lost that market.",

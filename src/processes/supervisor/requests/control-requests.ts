@@ -20,7 +20,7 @@ import type { StoreRepair } from "./store-repair.ts";
 export interface ControlledMarket {
   readonly supervisor: Supervisor;
   readonly repairs: StoreRepair;
-  /** `undefined`: the market is still starting, or runs with --log course. */
+  /** Adds and removes replicas. Undefined while the market is starting, and with `--log course`. */
   readonly replicas: ReplicaChanges | undefined;
   /** Stops all processes. */
   readonly stop: () => Promise<void>;
@@ -83,7 +83,7 @@ const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
   }),
   pause: forEach(async (process) => {
     const { name } = process;
-    // `status` shows this last status while the process is paused.
+    // Fetch the status now, so that `status` can show it while the process is paused.
     await process.ask("ask-status", {});
     if (process.pause()) return done(`${name} is paused until \`resume ${name}\``);
     return refused(`${name} is ${process.life}; only a ready process can be paused.`);
@@ -138,7 +138,7 @@ const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
   },
 };
 
-/** These need roles that can be stopped, started or disconnected one by one. */
+/** These requests need separate processes, which can be stopped, started or disconnected individually. */
 const needsProcesses: ReadonlySet<HandledKind> = new Set([
   "kill",
   "start",
@@ -164,7 +164,7 @@ export function handleControlRequest<Kind extends HandledKind>(
   return handle(market, request);
 }
 
-/** Cut the links between each process of the first group and each of the second, all at once. `apply`: the new rules. */
+/** Cut the links between each process of the first group and each of the second, all at once. `apply` installs the new rules. */
 export async function cutLinks(
   supervisor: Supervisor,
   ones: readonly NamedProcess[],

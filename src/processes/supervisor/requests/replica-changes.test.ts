@@ -84,7 +84,7 @@ test("a group of seven refuses another member", async () => {
   assert.match(reply.message, /There are 7 order replicas, and a group has at most 7/);
 });
 
-test("a change of an earlier supervisor continues when it can be recorded, and the market runs meanwhile", async (t) => {
+test("an interrupted membership change resumes once cluster.json can be written, and the market runs meanwhile", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const directory = mkdtempSync(join(tmpdir(), "bazaar-leaving-"));
   t.after(() => rmSync(directory, { recursive: true, force: true }));

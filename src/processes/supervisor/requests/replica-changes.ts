@@ -41,7 +41,7 @@ const pollMs = 100;
 const retryRecordMs = 5_000;
 /** How long a subcommand waits for the change. After that the change continues in the background. */
 const answerWithinMs = 60_000;
-/** A change is refused if no majority would respond after it, for at least this long. */
+/** A change is refused once the resulting group has lacked a responding majority for this long. */
 const noMajorityMs = 2_000;
 
 export interface ReplicaChangesHost {
@@ -205,7 +205,7 @@ export class ReplicaChanges {
     if (!this.#closed) this.#write(id, "member");
   }
 
-  /** Returns why the replica was not removed; `undefined`: it was. */
+  /** Removes a replica. Returns the reason if that fails, and otherwise `undefined`. */
   async #leave(id: number): Promise<string | undefined> {
     const refusal = await this.#drive({ kind: "remove", id }, ({ members = [] }) =>
       members.some((member) => member.id === id) ? "ask" : "done",
@@ -227,10 +227,7 @@ export class ReplicaChanges {
     return undefined;
   }
 
-  /**
-   * Ask the current leader for a change until its log shows it as done. Returns why it is impossible; `undefined`: it
-   * is done.
-   */
+  /** Ask the current leader for a change until its log shows it as done. Returns the reason if the change is impossible. */
   async #drive(
     change: MemberChange,
     look: (leader: Row) => "done" | "wait" | "ask",

@@ -1,6 +1,6 @@
 /**
  * `repair NAME`: rebuilds the database of an order replica. The log stays, so the replica keeps every entry that it
- * has acknowledged. The database is set aside and rebuilt from the log or, if the log was compacted, from a copy of
+ * has acknowledged. The database is quarantined and rebuilt from the log or, if the log was compacted, from a copy of
  * another replica's state.
  */
 import type { ClusterStatus } from "../../../protocol/process.ts";
@@ -9,7 +9,7 @@ import { type ControlReply, done, refused } from "../control/control.ts";
 
 type Row = ClusterStatus["processes"][number];
 
-/** With fewer replicas, the others are no majority while one is repaired. */
+/** The minimum group size for a repair. In a smaller group, the remaining replicas would not form a majority. */
 export const repairedFromReplicas = 3;
 
 function isWhole({ up, state }: Row): boolean {
@@ -21,7 +21,7 @@ function stateText({ name, life, up, state }: Row): string {
 }
 
 /**
- * Why this replica cannot be repaired now; `undefined`: it can. The other replicas must be able to continue without
+ * Returns why this replica cannot be repaired now, or `undefined` if it can. The other replicas must be able to continue without
  * it, and to provide the state from which it rebuilds its database.
  */
 export function repairRefusal({ processes }: ClusterStatus, name: string): string | undefined {
