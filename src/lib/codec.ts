@@ -82,7 +82,7 @@ export function choice<const T extends string | boolean>(values: readonly T[]): 
   };
 }
 
-/** A boolean in a byte of its own. `flag` takes only a bit. */
+/** A boolean that is stored in its own byte. To store it in a single bit, use `flag`. */
 export const boolean: Codec<boolean> = choice([false, true]);
 
 /** Adds validation to a codec: reading fails if `problem` returns a message for the value. */

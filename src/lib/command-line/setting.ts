@@ -24,7 +24,7 @@ export function settingsOf<Own extends Settings>(settings: Own, config: object):
   return Object.fromEntries(values);
 }
 
-/** The environment variable for a flag of `up`. */
+/** The name of the environment variable that corresponds to a flag of `up`. */
 export const variableOf = (flag: string): string => `BAZAAR_${flag.toUpperCase().replaceAll("-", "_")}`;
 
 /** Environment variables that hold secrets, and have no flag. `NAME_FILE` may name a file with the value instead. */

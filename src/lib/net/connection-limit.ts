@@ -10,7 +10,7 @@ const connectionsMin = 16;
 /**
  * @param openFilesMax The limit on the process's open files; `undefined`: none is known.
  * @param reserved File descriptors for everything but these connections.
- * @param most Never more connections than this.
+ * @param most The upper limit on the result.
  */
 export function connectionsWithin(openFilesMax: number | undefined, reserved: number, most: number): number {
   if (openFilesMax === undefined) return most;

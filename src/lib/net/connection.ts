@@ -69,7 +69,7 @@ export class Connection {
   /** The socket was closed, but a cut link hides that from the owner of the connection. */
   #endHidden = false;
 
-  /** `peer`: the name of the process at the other end, if already known. */
+  /** `peer` is the name of the process at the other end, if that is already known. */
   constructor(socket: ByteStream, events: ConnectionEvents, peer?: string) {
     this.#socket = socket;
     this.#events = events;

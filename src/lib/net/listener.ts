@@ -34,8 +34,8 @@ export class Listener {
   }
 
   /**
-   * Rejects with the operating system's error, such as EADDRINUSE. `openFilesMax`: the process's limit on open files,
-   * if known.
+   * Starts listening. Rejects with the operating system's error, such as EADDRINUSE. `openFilesMax` is the process's
+   * limit on open files, if known.
    */
   static async open(
     address: Address,

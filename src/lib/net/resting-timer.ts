@@ -19,7 +19,7 @@ export class RestingTimer {
   #isResting = false;
   #closed = false;
 
-  /** `everyMs`: the interval while the owner is busy. */
+  /** `everyMs` is the interval between ticks while the owner is busy. */
   constructor(everyMs: number, owner: RestingTimerOwner) {
     this.#everyMs = everyMs;
     this.#owner = owner;

@@ -2,8 +2,8 @@
 import type { ListenOptions, Server } from "node:net";
 
 /**
- * Rejects with the operating system's error, such as EADDRINUSE. Later errors are ignored: if a connection cannot be
- * accepted, for example without a free file descriptor, the peer retries.
+ * Starts listening. Rejects with the operating system's error, such as EADDRINUSE. Later errors are ignored: if a
+ * connection cannot be accepted, for example without a free file descriptor, the peer retries.
  */
 export function listen(server: Server, options: ListenOptions): Promise<void> {
   return new Promise((resolve, reject) =>

@@ -27,7 +27,7 @@ export interface EmbeddedLogOptions {
   readonly keptBytes: number;
   readonly segmentBytes: number;
   readonly random: Random;
-  /** See `RaftConfig`. */
+  /** Whether the other replicas are starting at the same time. */
   readonly isCommonStart?: boolean | undefined;
   /** Called when a write or sync has failed: this process must exit. */
   readonly onFatal: (error: unknown) => void;

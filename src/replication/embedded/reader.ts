@@ -37,13 +37,13 @@ export class Reader {
   #reading = false;
   #closed = false;
 
-  /** `next`: the first entry that the store lacks. */
+  /** `next` is the first entry that the store lacks. */
   constructor(host: ReaderHost, next: LogIndex) {
     this.#host = host;
     this.#next = next;
   }
 
-  /** See `ReplicatedLog`. */
+  /** The index that a snapshot must include, if this member needs one (see `ReplicatedLog`). */
   get behind(): LogIndex | undefined {
     return this.#behind;
   }
@@ -90,7 +90,7 @@ export class Reader {
     }
   }
 
-  /** See `OperatedLog`. */
+  /** Reads delivered entries again (see `OperatedLog`). */
   async read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
     const {
       raft: { delivered, log },
@@ -131,7 +131,7 @@ export class Reader {
     await this.#fallingBehind;
   }
 
-  /** The store now includes the entry at `index`. */
+  /** Records that the store has installed a snapshot that includes the entry at `index`. */
   restored(index: LogIndex): void {
     this.#host.pendingAppends.forgetThrough(index);
     this.#next = logIndex(index + 1);

@@ -48,8 +48,8 @@ export interface Started {
 }
 
 /**
- * Throws `OperatingFailure("wrong-data")` if the directory belongs to another replica, and `LostLog` if the log is lost
- * and there are no peers.
+ * Opens the log. Throws `OperatingFailure("wrong-data")` if the directory belongs to another replica, and `LostLog` if
+ * the log is lost and there are no peers.
  */
 export async function startLog(options: StartOptions): Promise<Started> {
   let reported = true;

@@ -28,7 +28,7 @@ export class EngineReader {
   #givenAt: number | undefined;
   #closed = false;
 
-  /** `next`: the first entry that the store lacks. */
+  /** `next` is the first entry that the store lacks. */
   constructor(engine: Engine, writer: RecordWriter, pendingAppends: PendingAppends, next: LogIndex) {
     this.#engine = engine;
     this.#writer = writer;
@@ -41,7 +41,7 @@ export class EngineReader {
     return this.#released;
   }
 
-  /** See `ReplicatedLog`. */
+  /** The index that a snapshot must include, if this member needs one (see `ReplicatedLog`). */
   get behind(): LogIndex | undefined {
     return this.#behind;
   }
@@ -95,7 +95,7 @@ export class EngineReader {
     }
   }
 
-  /** See `OperatedLog`. */
+  /** Reads delivered entries again (see `OperatedLog`). */
   async read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
     const chunks = await this.#engine.chunks(logIndex(from - 1), Math.min(maxBytes, engineLimits.readBytes));
     const entries = this.#releasedIn(chunks, from);
@@ -104,7 +104,7 @@ export class EngineReader {
     return from > this.#writer.newest.base.index ? entries : undefined;
   }
 
-  /** The store now includes the entry at `index`. */
+  /** Records that the store has installed a snapshot that includes the entry at `index`. */
   restored(index: LogIndex): void {
     this.#pendingAppends.forgetThrough(index);
     this.#next = logIndex(index + 1);

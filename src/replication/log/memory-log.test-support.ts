@@ -42,7 +42,7 @@ export class MemoryLogGroup {
   /** The number of entries when the term began. */
   #termStart = 0;
 
-  /** `now`: a monotonic clock in milliseconds. */
+  /** `now` is a monotonic clock in milliseconds. */
   constructor(now: () => number = () => performance.now()) {
     this.#now = now;
   }

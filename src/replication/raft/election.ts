@@ -106,7 +106,7 @@ export function startPreVote(raft: Raft): void {
   requestVotes(raft, true, false);
 }
 
-/** Begin an election in a new term. `transfer`: at the request of the current leader. */
+/** Begin an election in a new term. `transfer` says that the current leader has requested it. */
 export function startElection(raft: Raft, transfer: boolean): void {
   adoptTerm(raft, term(raft.term + 1));
   raft.votedFor = raft.config.id;

@@ -71,7 +71,7 @@ test("after any appends, truncations and trims the log matches a plain list of e
   assert.ok(compactedSome, "some run compacted the log");
 });
 
-/** `base`: how many entries of the model are compacted. */
+/** Asserts that the log matches the model, whose first `base` entries are compacted. */
 function agree(log: LogView, model: readonly Entry[], tailFrom: number, base: number): void {
   assert.equal(log.lastIndex, model.length);
   assert.equal(log.lastTerm, model.at(-1)?.term ?? 0);

@@ -65,8 +65,8 @@ function membersOf({ log }: Raft): Membership {
 }
 
 /**
- * `needsState`: count only voters with a complete state. Before a removal this matters, because the removed member
- * may have the only other copy.
+ * Whether a majority of the voters is responsive. With `needsState`, only voters with a complete state count. Before a
+ * removal this matters, because the removed member may have the only other copy.
  */
 function majorityAnswers(
   raft: Raft,

@@ -5,7 +5,7 @@
 import { type LogIndex, logIndex } from "../../lib/units.ts";
 import { type Membership, sameMembers } from "./membership.ts";
 
-/** `from`: the index of the membership entry. It may also be at or before the base of the log. */
+/** A membership, and the index `from` of the entry that introduced it. That entry may already be compacted. */
 export interface MembershipRun {
   readonly from: LogIndex;
   readonly members: Membership;

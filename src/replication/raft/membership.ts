@@ -16,7 +16,7 @@ export interface Member {
   readonly address: string;
 }
 
-/** Sorted by id, without duplicates, and with at least one voter. */
+/** The list of members. It is sorted by id, has no duplicates, and includes at least one voter. */
 export type Membership = readonly Member[];
 
 export type MembershipChange =

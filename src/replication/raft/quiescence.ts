@@ -32,7 +32,7 @@ function isIdle(raft: Raft, leaderState: LeaderState): boolean {
   );
 }
 
-/** Called at the end of every step. */
+/** Lets the leader quiesce if the group is idle. It is called at the end of every step. */
 export function quiesceIfIdle(raft: Raft): void {
   const { leaderState } = raft;
   if (!leaderState?.mayQuiesce || !isIdle(raft, leaderState)) return;

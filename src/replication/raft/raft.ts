@@ -183,7 +183,7 @@ export interface Raft {
 export interface InitialState {
   readonly hardState: HardState;
   readonly log: LogView;
-  /** The last entry that the store has applied, which was therefore committed. Not used for a doubtful log. */
+  /** The last entry that the store has applied, which was therefore committed. Not used for a log whose torn tail was cut. */
   readonly commit: LogIndex;
   /** A torn tail was cut, now or at an earlier start, and the replica has not caught up since. */
   readonly doubtful: boolean;

@@ -48,7 +48,7 @@ import {
   rejectStaleLeader,
 } from "./replication.ts";
 
-/** `now`: the driver's monotonic clock in milliseconds, never less than at the previous step. */
+/** Processes one input. `now` is the driver's monotonic clock in milliseconds, which must never go back. */
 export function step(raft: Raft, now: number, input: Input): readonly Effect[] {
   assert(now >= raft.now, () => `the clock went back from ${raft.now} to ${now}`);
   raft.now = now;

@@ -35,7 +35,7 @@ export class Compactor {
   #tasks = 0;
   #last: Promise<unknown> = Promise.resolve();
 
-  /** `log`: the compactor updates its base, its entries and its segments. */
+  /** The compactor updates the base, the entries and the segments of `log`. */
   constructor(directory: LogDirectory, log: LogState, space: DiskSpaceWaiter, keptBytes: number) {
     this.#directory = directory;
     this.#log = log;

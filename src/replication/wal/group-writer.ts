@@ -125,7 +125,7 @@ export class GroupWriter {
     await Promise.race([this.#running, this.#failure.promise]);
   }
 
-  /** Call this after `finish`. */
+  /** Closes the files. Call it after `finish`. */
   async close(): Promise<void> {
     await this.#supply.close();
     // After a failure the process is about to exit, and the file may already be closed.

@@ -16,7 +16,7 @@ export class LogState {
   readonly index: EntryIndex;
   readonly terms: TermRun[] = [];
   readonly memberships: MembershipHistory;
-  /** See `Recovered`. */
+  /** The newest membership entry that is visible on disk, even if it was replaced since. */
   newestMembership: EntryId = { index: logIndex(0), term: term(0) };
   readonly segments = new SegmentList();
   hardState: HardState;

@@ -74,7 +74,7 @@ export class SegmentList {
     return this.#bytes;
   }
 
-  /** A group is durable. `first`: the index of its first entry, if it has valid entries. */
+  /** Records that a group is durable. `first` is the index of its first entry, if it has valid entries. */
   add(number: number, bytes: number, first: LogIndex | undefined): void {
     let segment = this.#list.at(-1);
     if (segment?.number !== number) {

@@ -119,9 +119,9 @@ export class WriteAheadLog {
   }
 
   /**
-   * Throws `OperatingFailure("wrong-data")` if the directory belongs to another replica, and `WalDamaged` if
-   * there is damage other than a torn tail. In both cases nothing was changed. The caller must ensure that
-   * only one process has the log open.
+   * Opens and recovers the log. Throws `OperatingFailure("wrong-data")` if the directory belongs to another replica,
+   * and `WalDamaged` if there is damage other than a torn tail. In both cases nothing was changed. The caller must
+   * ensure that only one process has the log open.
    */
   static async open(
     directory: LogDirectory,

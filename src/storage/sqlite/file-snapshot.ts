@@ -9,7 +9,10 @@ import { readFailure } from "./file/file-failure.ts";
 import { prepareQueries } from "./queries.ts";
 import { collectState } from "./snapshots.ts";
 
-/** Rejects with `OperatingFailure` if the file is missing, damaged or another replica's, or has no complete state. */
+/**
+ * Opens the snapshot. Rejects with `OperatingFailure` if the file is missing, damaged or another replica's, or has no
+ * complete state.
+ */
 export async function openFileSnapshot(dir: string, identity: Identity): Promise<Snapshot> {
   const file = storeFile(dir);
   if (!existsSync(file)) throw new OperatingFailure("unavailable", `${file} does not exist`);

@@ -34,7 +34,7 @@ export class ListReader {
   #count = 0;
   #closed = false;
 
-  /** `shared`: the store's running reader, which the caller closes. */
+  /** `shared` is the store's running reader thread, which the caller closes. */
   constructor(shared: ReadThread, start: StartThread, now: () => number = () => performance.now()) {
     this.#shared = shared;
     this.#start = start;

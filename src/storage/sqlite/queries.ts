@@ -95,7 +95,7 @@ export function prepareQueries(database: Database.Database) {
     /** The next rows of the snapshot's described tables; `undefined` if there are no more. */
     snapshotPart: (): SnapshotPart | undefined => unsent?.next().value,
 
-    /** See `Snapshot` in port.ts. */
+    /** Reads a range of the snapshot's rows (see `Snapshot` in port.ts). */
     snapshotRows<Table extends AppendOnlyTable>(table: Table, cursor: number, maxBytes: number): Uint8Array {
       const rows = rowsFrom(database, table, cursor, present(snapshot, "a snapshot"));
       const range = encodeRange(rows, rowFormats[table].write, maxBytes);

@@ -36,7 +36,7 @@ export class SnapshotPool {
   readonly #snapshots = new Set<PooledSnapshot>();
   #closed = false;
 
-  /** `idleMs`: a snapshot that has not been read for this long may be closed in favour of another. */
+  /** A snapshot that has not been read for `idleMs` may be closed in favour of another. */
   constructor(startThread: () => ReadThread, idleMs: number) {
     this.#startThread = startThread;
     this.#idleMs = idleMs;

@@ -315,7 +315,7 @@ export class SqliteStore implements Store {
     return this.#lists.changes(filter, deadlineMs);
   }
 
-  /** Like `changes`, this reads only the file. */
+  /** Reads only the file, so buffered entries are written first. */
   async revenue(bounds: PeriodBounds, deadlineMs = Number.POSITIVE_INFINITY): Promise<RevenueReport> {
     if (this.#full) throw unavailable("the disk is full");
     await this.flush();
@@ -327,7 +327,7 @@ export class SqliteStore implements Store {
     return readOrdersNumbered(this.#buffer, read, numbers);
   }
 
-  /** Like `changes`, this reads only the file. */
+  /** Reads only the file, so buffered entries are written first. */
   async journalRows(positions: readonly Position[]): Promise<readonly (JournalRow | undefined)[]> {
     await this.flush();
     return this.#applyingReader().call("journalRows", positions);

@@ -66,7 +66,7 @@ export interface CopyWriter {
   progress(): CopyProgress;
 }
 
-/** Prepares all statements once. */
+/** Creates the writer for state copies, and prepares all its statements once. */
 export function copyWriter(database: Database.Database, orderIndex: OrderIndexWriter): CopyWriter {
   const tables = appendOnlyWriters(database, orderIndex);
   const inTransaction = <Args extends unknown[]>(step: (...args: Args) => void) =>

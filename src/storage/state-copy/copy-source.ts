@@ -19,7 +19,7 @@ import type { Snapshot, Store } from "../store/port.ts";
 import type { AppendOnlyTable } from "../store/row-ranges.ts";
 
 export const copySourceLimits = {
-  /** Concurrent copies from one replica. Further ones are refused. */
+  /** The maximum number of concurrent copies from one replica. Further ones are refused. */
   copies: 2,
   /** Approximate size of one part of the state. The market's definition is never split. */
   partBytes: 1024 * 1024,

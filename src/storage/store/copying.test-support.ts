@@ -24,7 +24,7 @@ import {
 } from "./row-ranges.ts";
 import { sampleEntries, sampleKey } from "./sample-entries.test-support.ts";
 
-/** Small, so that a state takes many ranges. */
+/** Ranges are small here, so that copying a state takes many of them. */
 const rangeBytes = 2_000;
 
 const tables = ["orders", "cancellations", "journal", "answers"] as const;
@@ -198,7 +198,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
       for (const table of tables) {
         const range = await snapshot.rows(table, 0, rangeBytes);
         await assert.rejects(copy.add(table, range.subarray(0, -1)), wrong);
-        // A count of 2^32, but no rows.
+        // This range announces 2^32 rows, but contains none.
         await assert.rejects(copy.add(table, Uint8Array.from([0x80, 0x80, 0x80, 0x80, 0x10])), wrong);
         await copy.add(table, range);
         await assert.rejects(copy.add(table, range), wrong);

@@ -34,7 +34,10 @@ const refusals = {
   compacted: { words: /required revision has been compacted/, advice: undefined },
 } as const;
 
-/** `silent`: the member did not answer in time. `other`: it cannot be reached, or refuses for another reason. */
+/**
+ * The kind of an etcd error. `silent` means that the member did not answer in time. `other` means that it is
+ * unreachable, or refuses for another reason.
+ */
 export type EtcdErrorKind = keyof typeof refusals | "silent" | "other";
 
 export class EtcdError extends Error {

@@ -31,7 +31,7 @@ export const engineLimits = {
   /** The maximum size of the payloads in one write. etcd accepts requests of at most 1.5 MiB. */
   chunkBytes: 1024 * 1024,
   chunkEntries: 1_000,
-  /** Entries that are appended and not yet delivered. Beyond this the leader refuses new ones. */
+  /** The maximum size of the entries that are appended and not yet delivered. Beyond this the leader refuses new ones. */
   pendingBytes: 64 * 1024 * 1024,
   /** How many bytes of entries a member reads in one request. */
   readBytes: 1024 * 1024,

@@ -87,7 +87,7 @@ export class PostgresSession {
       });
   }
 
-  /** Throws `PostgresError` if the server cannot be used. */
+  /** Connects and checks the server's settings. Throws `PostgresError` if the server cannot be used. */
   static async connect(endpoint: PostgresEndpoint, options: PostgresOptions): Promise<PostgresSession> {
     const { timeoutMs, replicatedExternally } = options;
     const session = new PostgresSession(await connectPostgres(endpoint, options), endpoint, timeoutMs);

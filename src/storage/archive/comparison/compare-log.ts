@@ -15,7 +15,7 @@ export type ReadStoredLog = (from: number, each: (entry: LogEntry) => boolean) =
  * - `contained`: the log has the archive's last entry, and therefore continues its history.
  * - `ahead`: the log ends before the archive.
  * - `forked`: they have different entries with the same index.
- * - `unknown`: the entry is compacted, or is empty and proves nothing, or the archive ends with a full copy.
+ * - `unknown`: the entry is compacted, or is empty and so cannot be compared, or the archive ends with a full copy.
  */
 export type LogComparison = "contained" | "ahead" | "forked" | "unknown";
 

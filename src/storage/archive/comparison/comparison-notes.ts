@@ -21,7 +21,7 @@ export interface Place {
 }
 
 export interface FolderNote {
-  /** The data lacks no sale of the folder up to this log index. */
+  /** The log index up to which the local data is known to have all of the folder's sales. */
   readonly clearThrough: number;
   /** Whether the operator was warned that the folder could not be compared. */
   readonly isUnchecked: boolean;

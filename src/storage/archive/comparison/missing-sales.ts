@@ -33,7 +33,7 @@ export interface KnownSales {
   readonly hasOriginal: HasChange;
   /** The changes to orders that restores of the local data have carried over, or undone on request. */
   readonly carried: Branches;
-  /** Entries up to this index do not count. */
+  /** Log entries up to this index are ignored, because the operator has accepted their loss. */
   readonly acceptedIndex: number;
 }
 

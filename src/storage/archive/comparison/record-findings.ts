@@ -62,7 +62,7 @@ export function warningOf({ id, location, of, verdict, end }: Finding): ArchiveW
   };
 }
 
-/** Rejects with `ArchiveFailure` if a note cannot be written. */
+/** Records one finding in the host's notes. Rejects with `ArchiveFailure` if a note cannot be written. */
 export async function recordFinding(
   { notes, location }: Pick<Comparison, "notes" | "location">,
   finding: Finding,

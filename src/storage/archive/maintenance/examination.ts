@@ -36,7 +36,8 @@ export async function examine(
   const byKeys = surveyOf(inventory, Math.max(through, damagedIndex));
   findings.survey = {
     ...byKeys,
-    // Another segment may have the same entries, but a restore may choose the damaged one.
+    // A damaged segment matters even if another segment has the same entries, because a restore may choose the damaged
+    // one.
     isRestorable: byKeys.isRestorable && damagedIndex <= (copies.findLast(hasAllParts)?.index ?? 0),
     surveyedAtMs: nowMs,
     ...(newestDamage !== undefined && { damaged: newestDamage }),

@@ -17,7 +17,7 @@ interface MarkerNote {
   readonly vanished?: string;
 }
 
-/** `folder`: the path or URL of `objects`. Raises a standing warning if this host's marker is gone. */
+/** Raises a standing warning if this host's marker has vanished from the archive. `folder` is the path or URL of `objects`. */
 export async function checkMarker(
   objects: MarketObjects,
   notes: MarketObjects,

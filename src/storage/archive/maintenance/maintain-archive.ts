@@ -73,7 +73,7 @@ export async function maintainArchive(maintenance: MaintenanceOptions): Promise<
   }
 }
 
-/** A verification that fails has skipped objects, so its progress is not stored. */
+/** Verifies a part of the archive. If that fails, its progress is not stored, because objects were skipped. */
 async function verify(
   { objects, through, now }: MaintenanceOptions,
   findings: Findings,

@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import type { TestContext } from "node:test";
 import { ArchiveFailure, keysOf, type Objects } from "./objects.ts";
 
-/** `objects` must be empty. `many`: the number of keys in the longest list. */
+/** Runs the conformance tests on `objects`, which must be empty. `many` is the number of keys in the longest listing. */
 export async function testObjects(t: TestContext, objects: Objects, many: number): Promise<void> {
   const none = new Uint8Array(0);
   await t.test("an empty storage lists nothing", async () => {

@@ -130,7 +130,10 @@ export const isIntact = (segment: Segment, bytes: Uint8Array): Promise<boolean> 
     () => false,
   );
 
-/** Rejects with `OperatingFailure("wrong-data")` if the bytes are damaged, or are those of another segment. */
+/**
+ * Decodes a segment. Rejects with `OperatingFailure("wrong-data")` if the bytes are damaged, or are those of another
+ * segment.
+ */
 export async function decodeSegment(segment: Segment, bytes: Uint8Array): Promise<SegmentContents> {
   try {
     const reader = new ByteReader(await promisify(gunzip)(bytes, { maxOutputLength: segmentBytesMax }));

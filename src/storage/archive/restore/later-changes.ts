@@ -36,7 +36,7 @@ export interface LaterChange {
   readonly request?: KeyedRequest | undefined;
 }
 
-/** A change of an order that the restored market lacks, wholly or in part, or that the operator must check. */
+/** A change to an order that the restore could not fully carry over, or that the operator must check. */
 export interface UncarriedChange {
   readonly order: OrderNumber;
   readonly atMs: number;

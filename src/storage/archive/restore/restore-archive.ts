@@ -152,7 +152,7 @@ async function correct(
   };
 }
 
-/** Reads the histories that the restored market does not continue. `accepted`: see `Restoration`. */
+/** Reads the histories that the restored market does not continue. For `accepted`, see `Restoration`. */
 async function readHistories(restore: ArchiveRestore, copy: SoundCopy, moment: Replayed) {
   const { archive, untilMs, relatives = [] } = restore;
   const { cluster, restorations } = copy.backup.origin;

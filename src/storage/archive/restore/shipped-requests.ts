@@ -9,7 +9,8 @@ export async function refuseShippedRequests(
   restored: Replayed,
   parcels: readonly DroppedParcel[],
 ): Promise<void> {
-  // A batch's first answer must be stored first, because it has only the hash of the whole batch.
+  // Go in order of number: a batch's first answer must be stored first, because it has only the hash of the whole
+  // batch.
   for (const { order: number, hold, request } of parcels.toSorted((a, b) => a.order - b.order)) {
     if (hold !== undefined) await runAsRestorer(restored, { kind: "keep-shipped-hold", hold, number });
     else if (request !== undefined) {

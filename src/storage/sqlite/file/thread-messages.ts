@@ -16,7 +16,7 @@ export interface Call {
 /** Messages from a thread. Nothing follows `failed`. */
 export type ThreadReport =
   | { readonly kind: "result"; readonly id: number; readonly result: unknown }
-  /** Only this call has failed. */
+  /** One call has failed, and the thread keeps running. */
   | { readonly kind: "rejected"; readonly id: number; readonly code: FailureCode; readonly message: string }
   /** The disk has become full, or has space again. The thread retries the current call by itself. */
   | { readonly kind: "full"; readonly full: boolean }

@@ -90,7 +90,7 @@ describe("merged runs of the order index", () => {
     }
     runs.check();
     assert.ok(underWay > 0, "some merges took several groups");
-    // Five levels with two runs each, and on each level the runs that were added during a merge.
+    // The bound allows for five levels with two runs each, plus the runs added to each level during a merge.
     assert.ok(runs.count("live = 1") <= 20, `${runs.count("live = 1")} runs`);
     assert.ok(runs.count("level >= 4") > 0);
   });

@@ -142,7 +142,7 @@ export function runMerger(
     for (const level of [...byLevel.keys()].sort((a, b) => a - b)) {
       const runs = (byLevel.get(level) ?? []).slice(0, fanIn);
       let merge = merges.get(level);
-      // A copy into the store may have removed orders since.
+      // A state copy into this store may have removed orders since the merge began.
       if (merge !== undefined && !hasInputs(merge, runs)) merges.delete(level);
       merge = merges.get(level);
       if (left <= 0 || runs.length < fanIn) continue;

@@ -70,7 +70,7 @@ export function inChunks<Value>(read: Chunk<Value>): FindOrders<Value> {
   };
 }
 
-/** See `earlierOrders` in sql-schema.ts. */
+/** Finds orders that are in the older indexes instead of the runs (see sql-schema.ts). */
 function earlierOrders(database: Database.Database, column: "customer" | "reference"): FindOrders<string> {
   const select = database
     .prepare(
@@ -81,7 +81,10 @@ function earlierOrders(database: Database.Database, column: "customer" | "refere
   return inChunks((value, after, before) => select.all(value, after, before) as OrderNumber[]);
 }
 
-/** See customer-spellings.ts. The join skips orders that an abandoned copy had added. */
+/**
+ * Finds a customer's orders under other spellings (customer-spellings.ts). The join skips orders that an abandoned copy
+ * had added.
+ */
 function otherSpellings(database: Database.Database): FindOrders<string> {
   const select = database
     .prepare(

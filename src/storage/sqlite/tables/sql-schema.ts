@@ -127,7 +127,7 @@ CREATE TABLE IF NOT EXISTS journal_keys (
 ) STRICT, WITHOUT ROWID;
 `;
 
-/** See customer-spellings.ts, clock-steps.ts and fulfillment-index.ts. */
+/** Further indexes of orders (see customer-spellings.ts, clock-steps.ts and fulfillment-index.ts). */
 const orderIndexes = `
 CREATE TABLE IF NOT EXISTS order_fulfillment (
   number INTEGER PRIMARY KEY,
@@ -146,7 +146,7 @@ CREATE TABLE IF NOT EXISTS customer_spellings (
 ) STRICT, WITHOUT ROWID;
 `;
 
-/** See search-tables.ts. */
+/** The tables of the search index (see search-tables.ts). */
 const searchIndex = `
 CREATE TABLE IF NOT EXISTS order_texts (
   first INTEGER PRIMARY KEY,
@@ -169,7 +169,7 @@ CREATE TABLE IF NOT EXISTS search_mark (
 ) STRICT;
 `;
 
-/** See revenue-tables.ts. */
+/** The tables of the stored revenue sums (see revenue-tables.ts). */
 const revenueSums = `
 CREATE TABLE IF NOT EXISTS sales_mark (
   one INTEGER PRIMARY KEY CHECK (one = 1),
