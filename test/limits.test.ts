@@ -1,4 +1,4 @@
-/** The limits of different folders fit together. Each limit is defined beside its rule. */
+/** Checks that limits from different folders are consistent. Each limit is defined beside its rule. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { wireLimits } from "../src/lib/net/frame-limits.ts";

@@ -7,7 +7,7 @@ import { test } from "node:test";
 /** Node's private fields begin with one underscore. No field of ours does, so every such name counts. */
 const underscoreField =
   /(?<!\.\.)\.(_[a-z]\w*)|["'`](_[a-z]\w*)["'`]\s*(?:\]|in\b)|(?:[{;]|readonly)\s*(_[a-z]\w*)\s*[?:,}]|,\s*(_[a-z]\w*)\s*(?:\}|\?:)/g;
-/** Undocumented, although they have no underscore. */
+/** These fields are undocumented, although they have no underscore. */
 const undocumented = /\b(httpAllowHalfOpen|shouldKeepAlive|assignSocket|detachSocket)\b/g;
 
 function privateNames(source: string): readonly (string | undefined)[] {

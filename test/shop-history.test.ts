@@ -1,4 +1,4 @@
-/** What a shop records of a service is a history that the checker can judge. */
+/** Tests that the histories which `shop` records can be verified by the checker. */
 import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

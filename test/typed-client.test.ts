@@ -1,4 +1,4 @@
-/** The typed client and a front-end, each as it is: what one says the other understands. */
+/** Tests the typed client against a real front-end, to check that they agree on the API. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { BazaarClient } from "../src/client/client.ts";

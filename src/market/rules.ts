@@ -24,7 +24,7 @@ export interface RuleSet<T extends object = object> {
   readonly first: T;
   /** What each later version has changed. */
   readonly changes: Readonly<Record<number, Partial<T>>>;
-  /** These rules as they are in force. */
+  /** Returns this set's values under the market's current rules version. */
   of(market: { readonly rules: { readonly version: number } }): Readonly<T>;
 }
 
@@ -39,16 +39,16 @@ export const kernelRules = ruleSet(
   {
     /** How long answers are remembered. */
     answerLifetimeTicks: keyLifetimeTicks,
-    /** When it is reached, the session that has been idle longest is closed; among equals, the oldest. */
+    /** At this limit, the session that has been idle longest is closed; among equals, the oldest. */
     sessionsMax: 10_000,
-    /** When it is exceeded, the oldest quarter of the session's answers is forgotten, as if acknowledged. */
+    /** Above this limit, the oldest quarter of the session's answers is forgotten, as if acknowledged. */
     sessionAnswersMax: 1_000_000,
     /** Ticks between two checks for idle sessions. */
     idleCheckTicks: 3_600,
     itemsMax: 100_000,
     /** The maximum stock of one item, unless the market's definition sets a lower one. */
     stockMax: 1_000_000_000_000,
-    /** The state hash is published every so many commands. The last `hashesKept` are kept. */
+    /** The state hash is published at this interval, in commands. The last `hashesKept` are kept. */
     hashEveryCommands: 1_024,
     hashesKept: 16,
     /** Whether an item is also found by its name without superfluous white space. */
@@ -65,15 +65,18 @@ export const kernelRules = ruleSet(
      * open or close twice when leaders' clocks differ a little. A larger step means that a clock was wrong, and is followed.
      */
     clockStepMsMax: Number.POSITIVE_INFINITY,
-    /** Whether an order that is refused for lack of units learns how many are held. */
+    /** Whether a refusal for insufficient stock reports how many units are held. */
     reportsHeldUnits: false,
     /** Whether a note is erased with the customer that its command names. */
     erasesNotesOfCommands: false,
     /** Whether items count the units that were written off. */
     countsWriteOffs: false,
-    /** Whether a variant is counted like its siblings if it joins while their limit per customer is removed. */
+    /**
+     * Whether purchases of a new variant are counted like its siblings' even while the product's per-customer limit is
+     * removed.
+     */
     countsAllVariants: false,
-    /** Whether an even exchange may take units after their `availableUntil`. */
+    /** Whether a like-for-like exchange may take units after their `availableUntil`. */
     allowsLateExchanges: false,
   },
   {

@@ -5,13 +5,19 @@
  * Version 1 has items, orders, cancellations, sessions and idempotency keys.
  */
 
-/** A batch has one idempotency key. Item names are normalised. A cancellation may exceed an item's maximum stock. */
+/**
+ * From this version, a batch has one idempotency key. Item names are normalised. A cancellation may exceed an item's
+ * maximum stock.
+ */
 export const batchKeysSince = 2;
 
-/** A market may have 1,000,000 items. */
+/** From this version, a market may have 1,000,000 items. */
 export const largeMarketsSince = 3;
 
-/** The journal of changes, holds, returns, terms of sale, stocktakes, imports, erasure of customers, and webhooks. */
+/**
+ * This version adds the journal of changes, holds, returns, terms of sale, stocktakes, imports, erasure of customers,
+ * and webhooks.
+ */
 export const journalSince = 4;
 
 /**
@@ -20,13 +26,13 @@ export const journalSince = 4;
  */
 export const customerKeysSince = 5;
 
-/** API keys, buyers and their limits, the actor of a command, and rotation of webhook secrets. */
+/** This version adds API keys, buyers and their limits, the actor of a command, and rotation of webhook secrets. */
 export const accessSince = 6;
 
-/** Products, items that use other items, locations, and changes of a hold's lines. */
+/** This version adds products, items that use other items, locations, and changes of a hold's lines. */
 export const stockSince = 7;
 
-/** Sales with a waiting room, waiting lists, late payments, and holds of more than a day. */
+/** This version adds sales with a waiting room, waiting lists, late payments, and holds of more than a day. */
 export const salesSince = 8;
 
 /**

@@ -5,7 +5,7 @@ import { BazaarClient } from "../client/client.ts";
 import type { NewItem, NewItemWithoutQuantity } from "../client/types.ts";
 import { MarketProcess } from "./market-process.ts";
 
-/** Longer than a market keeps anything by time. Every skipped second is a command in the log. */
+/** No timer of a market runs longer than this. There is a limit because every skipped second is a command in the log. */
 const advanceDaysMax = 40;
 const dayMs = 86_400_000;
 

@@ -31,7 +31,7 @@ async function serve(skipTicks: SkipTicks): Promise<void> {
       const seconds = Number(line);
       const step = Math.min(Math.ceil(seconds / stepsPerAdvance), ticksPerStepMax);
       for (let left = seconds; left > 0; left -= step) await skip(Math.min(left, step));
-      // A hold does not count the second in which it was made.
+      // Skip one more second, because a hold does not count the second in which it was made.
       await skip(1);
       process.stdout.write('\n{"event":"advanced"}\n');
     }

@@ -76,7 +76,7 @@ export class MarketProcess {
   async close(): Promise<void> {
     this.#child.stdin.end();
     const status = await this.#ended;
-    // The test's requests have only timed out, so nothing else tells why.
+    // Report the crash here, because the test has seen only timeouts.
     if (status !== 0) throw this.#exitError(status);
   }
 

@@ -1,4 +1,4 @@
-/** The alert rules in Prometheus' own evaluator. Tests with real processes show that a market has the series of the cases. */
+/** Tests the alert rules with Prometheus' own evaluator. The process tests check that a market exports the series used here. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-/** The archive in S3, and on three hosts. test/processes/archive.test.ts has it in a directory. */
+/** Tests the archive in S3 and on three hosts. test/processes/archive.test.ts tests an archive in a directory. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
@@ -35,7 +35,7 @@ test("an archive in S3", { skip: skipWithoutS3 }, async (t) => {
     environment,
     words: ["--archive", location, ...more],
   });
-  // A page has 1,000 keys.
+  // S3 lists at most 1,000 keys per page.
   await testObjects(t, openArchive("s3://shop/some/objects", environment), 2_100);
 
   await t.test("errors identify a wrong access key and a missing bucket", async () => {

@@ -13,7 +13,7 @@ import { cleanUp, temporaryDirectory } from "../processes/market.test-support.ts
 const weed = provideCondaProgram("weed");
 export const skipWithoutS3 = weed === undefined && missingCondaProgram("weed");
 
-/** Starts a server with the empty bucket `shop`, and names it in this process's environment. */
+/** Starts a server with the empty bucket `shop`, and points this process's environment variables at it. */
 export async function startS3(t: TestContext) {
   const directory = temporaryDirectory(t);
   const [accessKey, secretKey] = ["test-key", "test-secret"];

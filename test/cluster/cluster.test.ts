@@ -50,7 +50,7 @@ test("the same seed gives the same history", () => {
     assert.deepEqual(runHistory({ seed: i }), runHistory({ seed: i }));
 });
 
-/** What the invariants must say of each broken rule, and of each broken rule of membership changes. */
+/** The violation that the invariants must report for each deliberately broken rule, including membership rules. */
 const violations = {
   "forgets votes": /voted for|both led|elected twice|committed|delivered|lacks|promised/,
   "counts from the answer": /holder/,
@@ -65,17 +65,17 @@ const changeViolations = {
   "changes at once": /./,
   "learners count": /durable on/,
   "counts by the old members": /durable on/,
-  // Hundreds of histories pass before one shows this.
+  // This violation appears only after hundreds of histories.
   ...byDepth({}, {}, { "believes the bootstrap members": /./ }),
 } as const satisfies Partial<Record<Broken, RegExp>>;
 
-/** Far more histories than any of these rules needs. */
+/** This is far more histories than it takes to detect any of the broken rules. */
 const searched = 2_000;
 
 function testBroken(table: Readonly<Record<string, RegExp>>, changes: { readonly changes?: true }): void {
   for (const [broken, violation] of Object.entries(table)) {
     longTest(`the invariants catch a broken rule: ${broken}`, () => {
-      // A broken rule may first show in another way.
+      // A broken rule may cause a different violation first, so keep searching.
       for (let seed = 1; seed <= searched; seed++) {
         try {
           runHistory({ seed, broken: broken as Broken, ...changes });

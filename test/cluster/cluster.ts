@@ -23,7 +23,7 @@ export interface LogClusterOptions {
   readonly seed: number;
   readonly trace?: ((line: string) => void) | undefined;
   readonly coverage: Coverage;
-  /** The number of first members; drawn from the seed if not given. */
+  /** The number of initial members; drawn from the seed if not given. */
   readonly size?: number | undefined;
   /** The number of replicas that may join later. */
   readonly spare: number;
@@ -36,7 +36,7 @@ export class LogCluster implements SimulatedSystem {
   readonly coverage: Coverage;
   readonly invariants: Invariants;
   readonly broken: Broken | undefined;
-  /** The first members of the group. */
+  /** The initial members of the group. */
   readonly bootstrapIds: readonly ReplicaId[];
   /** All replicas that exist or may join later, by id. */
   readonly replicas: readonly SimReplica[];
@@ -53,7 +53,7 @@ export class LogCluster implements SimulatedSystem {
   /** The channels from each replica to each other one. */
   readonly #channels: readonly (readonly Channel[])[];
   #sessions = 0;
-  /** What crashes may lose. */
+  /** The probabilities of each kind of data loss in a crash. */
   losses: LossProfile = { cut: 0, loss: 0 };
   /** Called for each effect, and when a snapshot was installed and the log has not been told yet. */
   onEffect: (replica: SimReplica, effect: Effect) => void = () => {};

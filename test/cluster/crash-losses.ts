@@ -27,8 +27,7 @@ export function drawLosses(cluster: LogCluster, replica: SimReplica, profile: Lo
     const isLearner = members.some(({ id, role }) => id === replica.id && role === "learner");
     return isLearner ? [voters, [...voters, replica]] : [voters];
   });
-  // By every replica's idea of the members, the voters that still have everything they acknowledged must be a
-  // majority without this one.
+  // In every replica's view of the membership, the other voters that have lost no acknowledged data must form a majority.
   const minority = groups.every((voters) => {
     const able = voters.filter((voter) => voter !== replica && isWhole(voter));
     return able.length > voters.length / 2;

@@ -37,8 +37,8 @@ export interface CrashRules {
 }
 
 /**
- * A wiped log as it was. The other replicas may rely on what it acknowledged, although its own replica no
- * longer knows.
+ * The content of a log before it was wiped. The other replicas may rely on what it acknowledged, although its own
+ * replica no longer knows.
  */
 interface Forgotten {
   readonly base: LogBase;
@@ -60,8 +60,8 @@ export class LogDisk {
   members: Membership | undefined;
   entries: Entry[] = [];
   /**
-   * Marks on disk: a torn tail was cut; the log was lost; a snapshot is being copied, or the log does not
-   * continue after it yet.
+   * Three durable markers: a torn tail was truncated; the log was lost; a snapshot is being copied, or the log has not
+   * yet been reset to follow it.
    */
   doubtful = false;
   recovering = false;
@@ -142,7 +142,7 @@ export class LogDisk {
     return present(this.entries[index - this.base.index - 1], `entry ${index} on disk`);
   }
 
-  /** Whether it once acknowledged the entry and has lost it. */
+  /** Whether the replica once acknowledged the entry and has lost it. */
   hasLost(index: number, ofTerm: number): boolean {
     const { lost, forgotten } = this;
     if (lost.some((entry) => entry.index === index && entry.term === ofTerm)) return true;
@@ -184,7 +184,7 @@ export class LogDisk {
       const kept = schedule.between(0, torn.entries.length);
       const entries = torn.entries.slice(0, kept);
       this.#apply({ ...torn, entries });
-      // The last write is invalid. A start cannot know that it was never acknowledged.
+      // The last write is torn. A restarting replica cannot know that it was never acknowledged.
       if (entries.length < torn.entries.length) this.doubtful = true;
     } else if (rules.cutAcknowledged) {
       this.#cutLast(rules);
@@ -192,7 +192,7 @@ export class LogDisk {
     this.#undo = undefined;
   }
 
-  /** The log is lost. `base`: the last entry in the store. */
+  /** Erases the log. `base` is the last entry that the store includes. */
   wipe(base: LogBase): void {
     // Acknowledgements made while recovering from an earlier loss do not count.
     this.forgotten ??= { base: this.base, entries: this.entries };
@@ -202,7 +202,7 @@ export class LogDisk {
     this.#reset(base, { term: base.term, votedFor: undefined });
   }
 
-  /** At a start, the log does not yet continue after the installed snapshot. */
+  /** Resets the log at startup if it does not yet continue after the installed snapshot. */
   beginBehind(base: LogBase): void {
     const { hardState } = this;
     this.behind = false;

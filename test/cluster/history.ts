@@ -16,7 +16,7 @@ import type { Broken } from "./rule-breaker.ts";
 
 export interface HistoryOptions {
   readonly seed: number;
-  /** Drawn from the seed if not given. */
+  /** The number of members; drawn from the seed if not given. */
   readonly members?: number;
   readonly faults?: boolean;
   /** Whether members are added and removed; drawn from the seed if not given. */

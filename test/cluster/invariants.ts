@@ -42,7 +42,7 @@ export class Invariants {
   readonly #holders: readonly SimHolder[];
   /** `${index}:${term}` → the entry, and the term of the entry before it. */
   readonly #entries = new Map<string, { readonly entry: Entry; readonly prevTerm: number }>();
-  /** The last tick after a pause. */
+  /** When each replica first ticked after its latest pause. */
   readonly #wokeAt = new Map<ReplicaId, number>();
   /** Term → its leader. */
   readonly #leaders = new Map<number, ReplicaId>();
@@ -93,7 +93,7 @@ export class Invariants {
 
   /** A replica has restarted: its commit index must be one that was really committed. */
   started(raft: Raft): void {
-    // The clock of each process begins anew.
+    // A restarted process has a new clock, so its old timestamps are invalid.
     this.#wokeAt.delete(raft.config.id);
     this.#changes.delete(raft.config.id);
     this.#barriers.started(raft);
@@ -211,7 +211,7 @@ export class Invariants {
    */
   #checkMatches(raft: Raft): void {
     for (const [peer, { match, readiness }] of raft.leaderState?.progress ?? []) {
-      // It is not counted in any majority.
+      // A recovering follower is not counted in any majority.
       if (readiness === "recovering") continue;
       const replica = this.#replicas[peer - 1];
       // In a newer term the entry may have been replaced.
@@ -225,7 +225,7 @@ export class Invariants {
     }
   }
 
-  /** Whether its disk has the entry, or had it before compaction. */
+  /** Whether the replica's disk has the entry, or had it before compaction. */
   #has({ disk }: SimReplica, index: number, term: number): boolean {
     if (index === 0) return true;
     if (index < disk.base.index) return this.#committed[index - 1]?.term === term;
@@ -260,7 +260,7 @@ export class Invariants {
     }
   }
 
-  /** No client may have been told of anything newer than what a holder could still answer from its cache. */
+  /** No client may have seen a state that is newer than what a lease holder could still serve from its cache. */
   mayAnswer(holder: SimHolder): void {
     const { floor, machine } = holder;
     const delivered = this.#lastCommand(this.deliveredMax);

@@ -19,7 +19,7 @@ export class SimHolder {
   readonly #cluster: LogCluster;
   /** The session with the presumed leader. */
   #requested: LeaseSession | undefined;
-  /** The session that lets it answer from its cache. Until it expires, its replica may have been replaced as leader. */
+  /** The session that lets the holder answer from its cache. Until it expires, its replica may have been replaced as leader. */
   #live: LeaseSession | undefined;
   #answeredAt = 0;
   #requests = 0;
@@ -29,12 +29,12 @@ export class SimHolder {
     this.#cluster = cluster;
   }
 
-  /** Whether it would answer from its cache now, or when it resumes. */
+  /** Whether the holder would answer from its cache now, or when it resumes. */
   get wouldAnswer(): boolean {
     return this.#live !== undefined && this.machine.clock < this.#live.until;
   }
 
-  /** Its cache reflects all entries up to here. */
+  /** The holder's cache reflects all entries up to this index. */
   get floor(): number {
     return present(this.#live, "a session").acknowledged;
   }
@@ -51,7 +51,7 @@ export class SimHolder {
     this.#requested = undefined;
   }
 
-  /** Reset its connections. */
+  /** Reset the holder's connections. */
   disconnect(): void {
     this.#live?.close();
     this.#requested?.close();
@@ -126,7 +126,7 @@ export class SimHolder {
     session.tellLeader((server) => server.end(session));
   }
 
-  /** Usually with a replica that believes it leads. */
+  /** Opens a session, usually with a replica that believes it leads. */
   #connect(): LeaseSession | undefined {
     const { schedule, network, replicas } = this.#cluster;
     const leaders = replicas.filter(({ leads }) => leads);

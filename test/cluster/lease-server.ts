@@ -45,7 +45,7 @@ export class LeaseServer {
     return this.#granted;
   }
 
-  /** The core grants the lease that it was asked for. */
+  /** Called when the Raft core grants the requested lease. */
   granted(remainingMs: number): void {
     this.#granted = remainingMs;
   }

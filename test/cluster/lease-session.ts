@@ -10,13 +10,13 @@ import type { LeaseServer } from "./lease-server.ts";
 import type { SimReplica } from "./replica.ts";
 
 export class LeaseSession {
-  /** The core's name for the holder; never used again. */
+  /** The id by which the Raft core knows the holder. It is never reused. */
   readonly id: number;
   readonly holder: SimHolder;
   readonly replica: SimReplica;
-  /** The leader has granted it once. */
+  /** Whether the leader has ever granted this session a lease. */
   wasGranted = false;
-  /** The holder has no older state than that after this entry. */
+  /** The holder caches no state older than the entry with this index. */
   acknowledged = 0;
   /** The end of the lease by the holder's clock. */
   until = 0;
@@ -39,7 +39,7 @@ export class LeaseSession {
     this.#toHolder = new Channel(replica.machine, holder.machine);
   }
 
-  /** Let the leader do this when it has received the message. */
+  /** Sends a message to the leader, which runs `act` when it arrives. */
   tellLeader(act: (server: LeaseServer) => void): void {
     if (this.#closed !== undefined) return;
     const { replica } = this;

@@ -1,7 +1,8 @@
 /**
- * The faults of the log alone: those of every system (common-faults.ts in lab/sim/faults), with losses of data at crashes, and faults at
- * moments where they do the most harm. Every history draws a profile in which most kinds are turned off. A history with
- * one or two kinds of fault explores their effects more deeply than one with a little of everything (swarm testing).
+ * Injects faults into the replicated log: the common faults (common-faults.ts in lab/sim/faults), with losses of data
+ * at crashes, and faults at moments where they do the most harm. Every history draws a profile in which most kinds are
+ * turned off. A history with one or two kinds of fault explores their effects more deeply than one with a little of
+ * everything (swarm testing).
  */
 import { commonFaults } from "../../lab/sim/faults/common-faults.ts";
 import { type Fault, Nemesis } from "../../lab/sim/faults/nemesis.ts";
@@ -114,7 +115,7 @@ export class LogFaults {
     this.nemesis.pause(machine, schedule.pick([50, 300, 1_000]) * schedule.random());
   }
 
-  /** Sometimes pause a lease holder that is about to hear that its lease ends, so that it ends it late. */
+  /** Sometimes pause a lease holder just before its lease is recalled, so that it gives the lease up late. */
   #pauseHolder(): void {
     const { schedule, holders } = this.#cluster;
     if (schedule.chance(0.3)) this.nemesis.pause(schedule.pick(holders).machine, 400 * schedule.random());

@@ -82,7 +82,7 @@ export class Operator {
     return { kind: "remove", id };
   }
 
-  /** Start the replica's process, before or after it becomes a member. */
+  /** Start the replica's process, before or after the replica becomes a member. */
   #begin(fresh: SimReplica): void {
     const { schedule } = this.#cluster;
     if (fresh.shouldRun) return;
@@ -103,7 +103,7 @@ export class Operator {
   }
 }
 
-/** The members according to every replica that should run, or to its disk, and the committed members. */
+/** Returns the membership as each expected replica knows it, in memory or on disk, and the committed membership. */
 export function configurations({ replicas, invariants }: LogCluster): readonly Membership[] {
   const all = replicas.filter(({ shouldRun }) => shouldRun).map((replica) => membersBy(replica));
   return [...all, invariants.members].filter((members) => members !== undefined);
@@ -115,12 +115,12 @@ function membersBy(replica: SimReplica): Membership | undefined {
     : replica.disk.membersAt(logIndex(replica.disk.lastIndex));
 }
 
-/** Whether it still has everything that it ever acknowledged, and knows the members. */
+/** Whether the replica still has everything that it ever acknowledged, and knows the members. */
 export function isWhole({ disk }: SimReplica): boolean {
   return !disk.recovering && disk.lost.length === 0 && disk.membersAt(disk.lastIndex) !== undefined;
 }
 
-/** Whether its vote is fully counted whenever it runs. */
+/** Whether the replica's vote is fully counted whenever it runs. */
 function hasFullVote({ disk }: SimReplica): boolean {
   return !disk.doubtful && !disk.recovering && disk.membersAt(disk.lastIndex) !== undefined;
 }

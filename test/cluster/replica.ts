@@ -127,12 +127,12 @@ export class SimReplica implements SimulatedReplica {
     this.handle({ kind: "read", id });
   }
 
-  /** `source`: what the input came through. By default nothing else comes through it. */
+  /** `source` is the channel through which the input arrived. By default each input has its own. */
   handle(input: Input, source: object = input): void {
     this.machine.deliver(() => this.step(input), source);
   }
 
-  /** Let the core handle this at once, as part of the process's current event. */
+  /** Let the core handle the input at once, as part of the process's current event. */
   step(input: Input): void {
     const { schedule, invariants, broken } = this.#cluster;
     const raft = this.running;
@@ -208,7 +208,7 @@ export class SimReplica implements SimulatedReplica {
     this.#cluster.onEffect(this, effect);
   }
 
-  /** Runs in this process, unless that has ended by then. */
+  /** Schedules `run` in the replica's current process. It does not run if that process ends first. */
   later(ms: number, run: () => void): void {
     this.#cluster.schedule.runOn(this.machine, ms, "timer", run);
   }

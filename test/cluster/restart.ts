@@ -17,7 +17,7 @@ export function loseData(
   coverage: Coverage,
 ): void {
   if (what === "nothing") return;
-  // A store into which a snapshot was being copied is useless without it.
+  // A store is useless while a snapshot has been only partly copied into it.
   if (what !== "log" || store.copying) store.lose();
   if (what === "store") coverage.reached("only a store was lost");
   else disk.wipe(store.index > 0 ? store.included : zeroBase);

@@ -34,8 +34,8 @@ export class SimStore {
 }
 
 /**
- * The store includes delivered entries with some delay. The log is occasionally compacted up to what the
- * store includes. Returns the new base if it was.
+ * The store includes delivered entries with some delay. The log is occasionally compacted up to what the store
+ * includes. Returns the new base if the log was compacted.
  */
 export function applyAndCompact(
   cluster: LogCluster,

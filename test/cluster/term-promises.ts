@@ -26,7 +26,7 @@ export class TermPromises {
     const { term, votedFor } = replica.disk.hardState;
     if (message.kind === "vote-reply" && message.ballot === "abstained") {
       check(term >= message.term, () => `an abstention in term ${message.term} left before it was durable`);
-      // If it loses its disk again, it may abstain in older terms, but must not recover in one.
+      // If the replica loses its disk again, it may abstain in older terms, but must not recover in one.
       this.#promised.set(replica.id, Math.max(message.term, this.#promised.get(replica.id) ?? 0));
       return;
     }

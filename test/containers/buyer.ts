@@ -9,7 +9,7 @@ import { type Container, withinMs } from "./container.ts";
 export class Buyer {
   readonly #ca: string;
   readonly #secret: string;
-  /** The id of its key. */
+  /** The id of the buyer's API key. */
   readonly keyId: number;
   /** How many orders were acknowledged. */
   placed = 0;
@@ -41,7 +41,7 @@ export class Buyer {
     assert.equal(JSON.parse(body).data.number, this.placed++);
   }
 
-  /** Orders before, during and after `act`, which may replace elements of `hosts`. */
+  /** Places orders before, during and after `act`, which may replace elements of `hosts`. */
   async orderDuring(hosts: readonly Container[], act: () => Promise<void>): Promise<void> {
     let isActing = true;
     const ordering = async (): Promise<void> => {

@@ -1,4 +1,4 @@
-/** The Helm chart of deploy/, in the steps of docs/containers.md. */
+/** Tests the Helm chart in deploy/ by following docs/containers.md. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";

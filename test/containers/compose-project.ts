@@ -32,7 +32,7 @@ interface Model {
 }
 
 export class ComposeProject {
-  /** Has a copy of the file. */
+  /** A directory with a copy of the compose file. */
   readonly directory: string;
   readonly #model: Model;
   readonly #prefix = uniqueName("");
@@ -42,7 +42,7 @@ export class ComposeProject {
     this.#model = model;
   }
 
-  /** `compose`: the program. `name`: of a file in deploy/. Its volumes are removed after the test. */
+  /** `compose` is the executable, and `name` a file in deploy/. The project's volumes are removed after the test. */
   static async read(
     t: TestContext,
     compose: string,
@@ -73,7 +73,7 @@ export class ComposeProject {
     return Number.parseInt(this.#service(name).stop_grace_period, 10);
   }
 
-  /** `engine`: takes the place of the address of the file's etcd. */
+  /** `engine` replaces the etcd address in the compose file. */
   spec(name: string, engine = ""): ContainerSpec {
     const { command, environment = {}, read_only, tmpfs, volumes, secrets = [] } = this.#service(name);
     const volume = ({ type, source, target, read_only }: Mount): string =>

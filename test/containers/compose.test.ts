@@ -1,4 +1,4 @@
-/** The compose files of deploy/, in the steps of docs/containers.md. */
+/** Tests the compose files in deploy/ by following docs/containers.md. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";

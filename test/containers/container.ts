@@ -1,4 +1,4 @@
-/** A container of the image. All share this machine's network, so each has a public port of its own. */
+/** A container of the image. All containers share this machine's network, so each has a public port of its own. */
 import { randomBytes } from "node:crypto";
 import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
@@ -20,7 +20,7 @@ export interface ContainerSpec {
   /** The flags for `podman run`. */
   readonly flags: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
-  /** What follows the image's name. */
+  /** The arguments after the image's name. */
   readonly words: readonly string[];
 }
 
@@ -44,7 +44,7 @@ export function writeCertificate(t: TestContext, certPath: string, keyPath: stri
 
 function runWords({ flags, environment, words }: ContainerSpec): readonly string[] {
   const variables = Object.entries(environment).map(([name, value]) => `--env=${name}=${value}`);
-  // Podman alone would make /run, /tmp and /var/tmp writable.
+  // By default Podman would make /run, /tmp and /var/tmp writable.
   const common = ["--network=host", "--pull=never", "--read-only-tmpfs=false", ...limits];
   return [...common, ...flags, ...variables, image, ...words];
 }
@@ -60,7 +60,7 @@ export class Container {
     this.port = port;
   }
 
-  /** Resolves when it runs. It is removed after the test, and shows its output if that failed. */
+  /** Resolves when the container runs. It is removed after the test, and its output is shown if the test failed. */
   static async start(t: TestContext, spec: ContainerSpec): Promise<Container> {
     const container = new Container(await choosePort());
     const environment = { ...spec.environment, BAZAAR_PORT: `${container.port}` };
@@ -104,13 +104,13 @@ export class Container {
     return Number(await podman("wait", this.name));
   }
 
-  /** SIGTERM, and SIGKILL after `seconds`. Resolves to the exit code. */
+  /** Sends SIGTERM, and SIGKILL after `seconds`. Resolves to the exit code. */
   async stop(seconds: number): Promise<number> {
     await podman("stop", `--time=${seconds}`, this.name);
     return await this.exitCode();
   }
 
-  /** Kills it if it runs. Named volumes stay. */
+  /** Removes the container, killing it if necessary. Named volumes stay. */
   async remove(): Promise<void> {
     await podman("rm", "--force", "--time=0", "--volumes", this.name);
   }

@@ -1,4 +1,4 @@
-/** What goes into the image, and the image without any configuration. */
+/** Tests the image's build context, and that the image runs without configuration. */
 import assert from "node:assert/strict";
 import { cpSync, globSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -14,7 +14,7 @@ import { root } from "../../scripts/check.ts";
 import { present } from "../../src/lib/assert.ts";
 import { limits, output, podman, providePodman, succeeds } from "./podman.ts";
 
-/** It stays in Podman's store, because making it takes a minute or two. */
+/** The base image stays in Podman's store, because making it takes a minute or two. */
 const base = `localhost/bazaar-base:${process.versions.node}`;
 
 async function inScratch(use: (directory: string) => Promise<unknown>): Promise<void> {

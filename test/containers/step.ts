@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 
-/** A subtest on which the following ones build: if it fails, the test ends, instead of waiting for each of them in vain. */
+/** Runs a subtest that later subtests depend on. If it fails, the whole test ends instead of letting each of them time out. */
 export async function step(t: TestContext, name: string, act: () => Promise<void>): Promise<void> {
   let hasPassed = false;
   await t.test(name, async () => {

@@ -81,7 +81,7 @@ export function readRaftFrame(kind: number, body: ByteReader): void {
 
 function applied(reader: ByteReader): void {
   const { commands } = decodeBatch(reader.raw(reader.remaining));
-  // `found` is left out: a market is created only once.
+  // The bootstrap command `found` is left out, because a market is created only once.
   openShop().run(commands.filter(({ kind }) => kind !== "found"));
 }
 

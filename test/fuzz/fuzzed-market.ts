@@ -58,7 +58,7 @@ export class FuzzedMarket {
   }
 }
 
-/** Name, pid and restart count of each process: must be the same before and after. */
+/** Returns each process's name, pid and restart count, which fuzzing must not change. */
 export async function incarnationsOf({ market }: FuzzedMarket): Promise<readonly unknown[]> {
   const { processes } = await market.untilHealthy();
   return processes.map(({ name, pid, restarts }) => ({ name, pid, restarts }));
@@ -66,7 +66,7 @@ export async function incarnationsOf({ market }: FuzzedMarket): Promise<readonly
 
 const mebibyte = 2 ** 20;
 
-/** MiB of each process. */
+/** Returns each process's resident memory in MiB. */
 export async function residentOf({ market }: FuzzedMarket): Promise<ReadonlyMap<string, number>> {
   const { processes } = await market.status();
   const size = ({ rssBytes = 0 }: ProcessRow): number => Math.round(rssBytes / mebibyte);

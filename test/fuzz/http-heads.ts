@@ -20,7 +20,7 @@ export const segments: fc.Arbitrary<string> = mostly(
   ),
 );
 
-/** Escaped. Half a surrogate pair cannot be escaped, so it is sent as the invalid UTF-8 that it would be. */
+/** Percent-encodes a text. Half a surrogate pair cannot be escaped, so it is sent as the invalid UTF-8 that it would be. */
 function safely(text: string): string {
   return text.isWellFormed() ? encodeURIComponent(text) : "%ED%A0%80";
 }
@@ -32,7 +32,7 @@ export const oddPaths: readonly string[] = [
   ...[`/${"a".repeat(9_000)}`, `/wares/${"%61".repeat(2_000)}`, `/wares?q=${"a".repeat(9_000)}`],
 ];
 
-/** Invalid in a request line, so nothing after them on the connection can be trusted. */
+/** These paths are invalid in a request line, so nothing after them on the connection can be trusted. */
 export const brokenPaths = ["/a b", "/a\tb", "/\0", "/\x7f", "", "orders", "/\xff\xfe", "/a\nb"];
 
 const awkwardValues = [

@@ -14,7 +14,7 @@ import { type Budget, type Result, runCases } from "./target.ts";
 
 const answerWithinMs = 40_000;
 const lanes = 16;
-/** Average number of requests. */
+/** The average number of requests on one connection. */
 const requestsPerConversation = 6;
 /** Maximum growth of each process after the first tenth of the run: caches and heaps fill up early, leaks continue. */
 const grownMiBMax = 192;

@@ -95,7 +95,7 @@ async function makeDisk(writes: number, compacted: boolean): Promise<Disk> {
 }
 
 const damages = ["flip", "set", "zero", "truncate", "swap", "misdirect", "stale", "gone", "copy"] as const;
-/** After any other kind of damage the log may seem to end cleanly. */
+/** The kinds of damage that must be detected. After any other kind, the log may seem to end cleanly. */
 const noticed: readonly string[] = ["flip", "set"];
 
 interface Damage {
@@ -122,7 +122,7 @@ function harm(image: Map<string, Uint8Array>, stale: Image, { kind, file, at, va
   const name = names[file % names.length] ?? "";
   const bytes = image.get(name) ?? new Uint8Array(0);
   const other = image.get(names[value % names.length] ?? "") ?? bytes;
-  // Usually within the used part: segments are preallocated.
+  // Damage is usually placed within the used part, because segments are preallocated.
   const used = Math.max(1, bytes.findLastIndex((byte) => byte !== 0) + 1);
   const place = value % 8 === 0 ? at % Math.max(1, bytes.length) : at % used;
   if (kind === "flip") bytes[place] = (bytes[place] ?? 0) ^ (1 << (value & 7));

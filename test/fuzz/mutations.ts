@@ -4,12 +4,12 @@
  */
 import fc from "fast-check";
 
-/** `usual` so many times as often as `odd`. */
+/** Generates mostly `usual` values, and occasionally an `odd` value. */
 export function mostly<T>(usual: fc.Arbitrary<T>, weight: number, odd: fc.Arbitrary<T>): fc.Arbitrary<T> {
   return fc.oneof({ weight, arbitrary: usual }, { weight: 1, arbitrary: odd });
 }
 
-/** A list of texts without white space. */
+/** Splits a text at white space. */
 export const words = (text: string): readonly string[] => text.trim().split(/\s+/);
 
 interface Mutation {
@@ -88,7 +88,7 @@ export const cuts: fc.Arbitrary<readonly number[]> = mostly<readonly number[]>(
   fc.array(fc.nat(999), { maxLength: 6 }),
 );
 
-/** `bytes` in pieces. */
+/** Splits `bytes` at the given points. */
 export function cutUp(bytes: Uint8Array, at: readonly number[]): Uint8Array[] {
   const places = at.map((share) => Math.floor((bytes.length * share) / 1_000)).sort((a, b) => a - b);
   const bounds = [0, ...places, bytes.length];

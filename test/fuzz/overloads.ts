@@ -62,13 +62,13 @@ function slow(name: string, says: string): Overload {
       const greet = (socket: Socket): void => {
         socket.write(says);
         if (says === "") return;
-        // Each on its own clock, as separate clients would: all at once is a burst of requests, not a slow client.
+        // Each socket has its own timer, like a separate client. Writing to all at once would be a burst instead.
         const drip = setInterval(() => socket.write("x"), 1_000);
         socket.once("close", () => clearInterval(drip));
       };
       try {
         while (!signal.aborted) {
-          // Gradually: opening all at once is a different pattern.
+          // Open the sockets gradually, because opening all at once is a different load pattern.
           for (let i = 0; i < 100 && open.size < slowSockets; i++) {
             count();
             void dial(port, open, greet);

@@ -86,7 +86,7 @@ export async function runPlan(plan: Plan, tell: (report: Report) => void): Promi
   const reports: Report[] = [];
   try {
     for (const target of chosen) {
-      // Its orders must succeed, and fuzzed requests may have put their items into a sale.
+      // This target's orders must succeed, and fuzzed requests may have put their items into a sale.
       if (target.name === "crowding") {
         await (await fuzzed)?.close();
         fuzzed = undefined;
@@ -118,7 +118,7 @@ export function formatReport({ target, unit, count, seconds, figures, failures, 
   ].join("\n");
 }
 
-/** The summary. */
+/** Formats the summary of all reports. */
 export function formatTotals(reports: readonly Report[]): string {
   const sum = (of: (report: Report) => number, some = reports): number =>
     some.reduce((total, report) => total + of(report), 0);

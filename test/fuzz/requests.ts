@@ -35,7 +35,7 @@ export interface FuzzRequest {
   readonly bytes: Buffer;
   readonly framed: boolean;
   readonly body: Buffer | undefined;
-  /** Maximum number of orders or items that it may add. */
+  /** Maximum number of orders or items that the request may add. */
   readonly changes: number;
   /** Documented statuses of 500 and above. */
   readonly failures: readonly number[];
@@ -74,8 +74,8 @@ function whole(schema: unknown, { components }: Description): unknown {
 }
 
 /**
- * All operations in `GET /openapi.json`, except the one after which the market would connect to a generated URL, and
- * the one whose reply never ends.
+ * All operations in `GET /openapi.json`, except adding a webhook, which would make the market connect to a generated
+ * URL, and the endless live stream.
  */
 export function readCalls(openapi: unknown): Call[] {
   const description = openapi as Description;

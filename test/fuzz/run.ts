@@ -1,9 +1,9 @@
 /**
- * Fuzzing of all that reads what others have written: requests, frames, files.
+ * Fuzzes all code that reads external input: requests, frames and files.
  *
  *     npm run fuzz                              # a million cases and more, about ten minutes on two idle cores
- *     npm run fuzz -- --count 100000 --seed 7   # fewer, of another seed
- *     npm run fuzz -- --seconds 60              # until then
+ *     npm run fuzz -- --count 100000 --seed 7   # fewer cases, with another seed
+ *     npm run fuzz -- --seconds 60              # with a time limit
  *     npm run fuzz -- --only http               # one target
  *     npm run fuzz -- --only wire/frames --seed 7 --path 12:0    # a case that failed
  *

@@ -8,7 +8,7 @@ import { DecodeError } from "../../src/lib/bytes.ts";
 export interface Failure {
   /** Description of the failure and its input. */
   readonly what: string;
-  /** The command that replays it; empty if only the whole run can. */
+  /** The command that replays the failure; empty if only the whole run reproduces it. */
   readonly replay: string;
 }
 
@@ -32,7 +32,7 @@ export interface Result {
 
 export interface Target {
   readonly name: string;
-  /** What is counted. */
+  /** The unit in which this target's cases are counted. */
   readonly unit: "frames" | "texts" | "disks" | "rows" | "requests";
   /** Number of cases in a full run. */
   readonly count: number;
@@ -41,14 +41,17 @@ export interface Target {
   readonly run: (budget: Budget) => Promise<Result>;
 }
 
-/** Processor time of one case: far above the slowest valid one, far below a loop whose length comes from the input. */
+/**
+ * Maximum processor time for one case. It is far above any valid case, and far below a loop whose length the input
+ * controls.
+ */
 const caseCpuMsMax = 1_000;
 /** Maximum growth of the process's peak memory during one target. */
 const grownMiBMax = 512;
 /** Parallel lanes usually find the same failures. */
 const failuresShown = 3;
 
-/** Runs cases in parallel lanes, each with a seed of its own. Returns how many there were. */
+/** Runs cases in parallel lanes, each with a seed of its own. Returns the number of cases. */
 export async function runCases<T>(
   target: string,
   { seed, count, ms, path }: Budget,
@@ -115,7 +118,7 @@ export function caseTarget<T>(
   return { name, unit, count, timeShare: unit === "disks" ? 0.1 : 0.01, run };
 }
 
-/** What `read` decoded, or `undefined` if it rejected its bytes; only a `DecodeError` may do that. */
+/** Returns the result of `read`, or `undefined` if it throws `DecodeError`. Any other error is a failure. */
 export function decoded<T>(read: () => T): { readonly value: T } | undefined {
   try {
     return { value: read() };

@@ -71,7 +71,7 @@ export async function runWireTarget({ market }: FuzzedMarket, budget: Budget): P
   const ports = processes.filter(({ role }) => role !== "frontend").map(({ port }) => port);
   let count = 0;
   const visit = async (given: Visit): Promise<void> => {
-    // Only that the server closes its side too is promised.
+    // The only requirement is that the server closes its side too.
     await sendAndReceive(given.port, cutUp(bytesOfVisit(given, market.cluster), given.cuts), true);
     count += given.frames.length + 1;
   };

@@ -1,4 +1,4 @@
-/** The goods as the shopkeeper means them. Terms and sales belong to an item or a product, whatever its name. */
+/** Models the catalog as the shopkeeper intends it. Terms and sales belong to an item or a product, whatever its name. */
 import type { ImportRow } from "../../src/features/imports/import-rows.ts";
 import type { ItemEdit } from "../../src/features/items/edit-fields.ts";
 import { present } from "../../src/lib/assert.ts";
@@ -10,11 +10,11 @@ import type { TermsChange } from "../../src/market/items/item-terms.ts";
 export interface Goods {
   name: string;
   terms: TermsChange;
-  /** The position at which it first had a limit per customer. Earlier purchases need not count. */
+  /** The position at which the item or product first had a limit per customer. Earlier purchases need not count. */
   limitedAt?: number;
-  /** A variant has left this product since `limitedAt`. What was taken of it stays counted (docs/stock.md). */
+  /** A variant has left this product since `limitedAt`. Purchases of that variant stay counted (docs/stock.md). */
   hasLostVariant?: true;
-  /** The ids of the sales that it has entered. No edit removes one. */
+  /** The ids of the sales that these goods have entered. No edit removes a sale from this set. */
   readonly sales: Set<number>;
 }
 
@@ -23,7 +23,7 @@ export interface Item extends Goods {
   priceMinor: number;
   onHand: number;
   product: Goods | undefined;
-  /** The position at which it joined its product. Undefined until the import that moves it has finished. */
+  /** The position at which the item joined its product. Undefined until the import that moves it has finished. */
   joinedAt: number | undefined;
   uses: readonly { readonly id: ItemId; readonly units: number }[];
 }
@@ -47,7 +47,7 @@ export const productNamed = (catalog: Catalog, name: string): Goods | undefined 
 
 export const withProduct = (item: Item): readonly Goods[] => (item.product ? [item, item.product] : [item]);
 
-/** The item's uses whose dates and limits apply to it. */
+/** Returns the components whose sale dates and limits apply to this bundle. */
 export const coveredUses = (catalog: Catalog, { uses }: Item): Item["uses"] =>
   uses.filter(({ id }) => withProduct(itemOf(catalog, id)).some(({ terms }) => terms.coversBundles));
 
@@ -57,7 +57,7 @@ export const limitingGoods = (catalog: Catalog, item: Item): readonly Goods[] =>
 
 const newGoods = (name: string): Goods => ({ name, terms: {}, sales: new Set() });
 
-/** A sale of a product includes its variants, and a sale of a quota includes its users. */
+/** A sale of a product includes its variants, and a sale of a quota includes the items that use the quota. */
 export function spreadSales(catalog: Catalog): void {
   for (const item of catalog)
     for (const { sales } of [item, ...item.uses.map(({ id }) => itemOf(catalog, id))].flatMap(withProduct))
@@ -72,7 +72,10 @@ export function markInForce(catalog: Catalog, position: number): void {
   }
 }
 
-/** Moving all variants to one unused name renames their product. If two products move there, one with something to keep wins. */
+/**
+ * Moving all variants to one unused name renames their product. If two products move there, the one with terms or a
+ * sale wins.
+ */
 function renameProducts(catalog: Catalog, edits: ReadonlyMap<Item, ItemEdit>): void {
   const taken = catalog.map(({ product }) => product?.name);
   for (const [{ product }, { product: target }] of edits) {

@@ -1,4 +1,7 @@
-/** How each command is drawn, or why it is not. A new command fails the type check until it is listed here. */
+/**
+ * The random generator of each command, or the reason why it has none. A new command fails the type check until it is
+ * listed.
+ */
 import { importPart } from "../../lab/features/imports/generator.test-support.ts";
 import { underKey } from "../../src/app/fixture.test-support.ts";
 import type { Command, CommandOf } from "../../src/app/schema.ts";

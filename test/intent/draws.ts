@@ -12,7 +12,7 @@ import { itemWithId, type Market } from "../../src/market/state/market.ts";
 import type { Item } from "./catalog.ts";
 import type { Hold, Model } from "./model.ts";
 
-/** A draw for each field, so that a new field fails the type check until it has one. */
+/** A generator for each field, so that a new field fails the type check until it has one. */
 type FieldDraws<T> = { readonly [Name in keyof T]-?: () => Exclude<T[Name], undefined> };
 
 /** `server`: a key that may sell, but is no administrator. */
@@ -25,7 +25,7 @@ export function createDraws(random: Random, model: Model, market: Market, server
   const unique = (): Hash128 => [++serial, 0, 0, serial];
   const orNull = <T>(share: number, value: T): T | null => (chance(share) ? null : value);
 
-  /** One or two of the fields. `favoured` ones are drawn more often. */
+  /** Generates one or two of the fields, preferring those in `favoured`. */
   function someFields<T>(draws: FieldDraws<T>, ...favoured: readonly (keyof T)[]): T {
     const names = Array.from({ length: between(1, 2) }, () =>
       oneOf(...(Object.keys(draws) as (keyof T)[]), ...favoured),
@@ -113,7 +113,7 @@ export function createDraws(random: Random, model: Model, market: Market, server
     };
   }
 
-  /** Mostly an admitted one. Others are missing, early, expired, spent, or another customer's. */
+  /** Usually returns an admitted ticket. Other tickets are missing, early, expired, spent, or another customer's. */
   function ticket(holder = "ann"): { readonly admission?: Admission } {
     const sale = pick([...model.sales.values()]);
     if (sale === undefined || chance(0.25)) return {};
@@ -123,7 +123,7 @@ export function createDraws(random: Random, model: Model, market: Market, server
     return { admission: { sale: sale.nonce, customer, arrival, lot: lotOf(customer) } };
   }
 
-  /** Mostly an active one, and otherwise a recent one. */
+  /** Usually returns an active hold, and otherwise a recent hold. */
   function hold(activeShare = 0.9): Hold | undefined {
     const all = [...model.holds.values()];
     return pick(chance(activeShare) ? all.filter(({ row }) => !row.end) : all.slice(-6));
@@ -133,7 +133,7 @@ export function createDraws(random: Random, model: Model, market: Market, server
     ...{ model, between, chance, pick, oneOf, unique, item, reference, stock, productName, soon, lotOf },
     ...{ terms, edit, newItem, importRow, ticket, hold },
     customer: (): string => oneOf("ann@example.com", "Ann@example.com", "bob", "cy", "di"),
-    /** The shop's server, or the customer with a token. */
+    /** Picks the caller: the shop's server, or the customer with a token. */
     caller: (buyer?: string): Actor => (buyer && chance(0.5) ? { key: server, buyer } : { key: server }),
     lines: () =>
       Array.from({ length: oneOf(1, 1, 1, 2) }, () => ({ item: reference(), quantity: oneOf(1, 1, 2) })),

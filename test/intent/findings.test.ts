@@ -1,4 +1,4 @@
-/** Sequences that random histories reach too seldom to guard. */
+/** Regression tests for command sequences that random histories reach too rarely. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { importPart } from "../../lab/features/imports/generator.test-support.ts";

@@ -1,4 +1,4 @@
-/** Plays one seeded history of a small shop on the market's rules, until its first fault. */
+/** Plays one seeded history of a small shop on the market's rules, until its first violation. */
 import { at, underKey } from "../../src/app/fixture.test-support.ts";
 import {
   apply,
@@ -48,11 +48,14 @@ const definition: MarketDefinition = {
 
 export interface History {
   readonly outcomes: readonly Outcome[];
-  /** The faults of the last command. */
+  /** The violations that the last command caused. */
   readonly faults: readonly string[];
 }
 
-/** Each kind as often as its weight. Every history scales the weights anew, so that rare combinations occur in some. Imports always finish soon. */
+/**
+ * Lists each command kind as often as its weight. Every history scales the weights anew, so that rare combinations
+ * occur in some. Imports always finish soon.
+ */
 function weightedKinds(random: Random): readonly Command["kind"][] {
   return Object.entries(commands).flatMap(([kind, entry]) =>
     typeof entry === "string"

@@ -111,7 +111,7 @@ function* judgeHold(model: Model, command: Command, row: HoldRow): Iterable<stri
   yield* takingFaults(model, { how: isOffer ? "an offer" : "a request", command, purchase: hold, added });
 }
 
-/** What the shop does with the money after this reply. Undefined: the reply does not say. */
+/** Returns what the shop must do with the payment after this reply, or undefined if the reply does not decide it. */
 function paymentOutcome(
   { orders, holds }: Model,
   { command, reply }: Outcome,

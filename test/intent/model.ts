@@ -25,28 +25,28 @@ export interface Sale {
   opensAt: number;
   isPaused: boolean;
   hasQueue: boolean;
-  /** For each admitted arrival, the last tick of its admission. */
+  /** For each admitted arrival second, the last tick at which its admission is valid. */
   readonly admittedUntil: number[];
-  /** The same for each issued admission that is unused, by the customer's lot. */
+  /** The last valid tick of each unused presale admission, keyed by the customer's lottery number. */
   readonly issuedUntil: Map<number, number>;
-  /** The tickets that were used, by lot and arrival. */
+  /** The used tickets, identified by lottery number and arrival second. */
   readonly spent: Set<string>;
 }
 
 /** A hold or an order. */
 export interface Purchase {
-  /** Undefined after an erasure. */
+  /** The customer is undefined after an erasure. */
   customer: string | undefined;
-  /** What the customer still has of it. */
+  /** The lines that the customer has not returned. */
   lines: readonly OrderLine[];
   takenAt: number;
-  /** The sales that have let it take units. */
+  /** The sales that have admitted this purchase. */
   readonly sales: Set<number>;
 }
 
 export interface Hold extends Purchase {
   row: HoldRow;
-  /** The entry for which it was offered. */
+  /** The waiting-list entry for which this hold was offered. */
   entry?: Entry;
 }
 
@@ -64,7 +64,7 @@ export interface Model {
   tick: number;
   time: number;
   catalog: Catalog;
-  /** The catalog before the accepted import, until that has finished. Meanwhile a purchase may follow either. */
+  /** The previous catalog, while an accepted import is being applied. Meanwhile a purchase may follow either catalog. */
   former: Catalog | undefined;
   staged: (readonly ImportRow[])[];
   /** The sales that have not ended, by name. */

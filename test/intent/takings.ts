@@ -1,4 +1,4 @@
-/** Judges whether a customer was meant to get the units that they took, or to be refused them. */
+/** Checks that each accepted or refused purchase matches the shopkeeper's intent. */
 import type { Command } from "../../src/app/schema.ts";
 import { arrivalMax } from "../../src/features/orders/admission.ts";
 import type { OrderLine } from "../../src/market/tables/order-line.ts";
@@ -20,7 +20,7 @@ export interface Taking {
   readonly command: Command;
   /** The purchase, including the new units. */
   readonly purchase: Purchase;
-  /** The lines of the items of which it has gained units. */
+  /** The lines in which the purchase has gained units. */
   readonly added: readonly OrderLine[];
 }
 
@@ -61,7 +61,7 @@ function unitsOwned(model: Model, catalog: Catalog, goods: Goods, customer: stri
   return owned;
 }
 
-/** Spends the admission that the taking needs, if it has one. */
+/** Uses up the admission that the purchase needs, if the customer has one. */
 function admit({ tick }: Model, sale: Sale, { how, command, purchase }: Taking): boolean {
   if (how !== "a request") return purchase.sales.has(sale.id) || !(sale.hasQueue || sale.isPaused);
   const ticket = "admission" in command ? command.admission : undefined;

@@ -1,4 +1,4 @@
-/** Runs a mutant of the core in the seeded cluster until a history breaks one of its invariants, or there are no more. */
+/** Runs a mutant of the core in the seeded cluster until a history breaks one of its invariants, or the seeds run out. */
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -6,14 +6,14 @@ import type { Hunt } from "../../lab/sim/mutant-hunt.test-support.ts";
 
 const hooks = new URL("../../lab/sim/hooks.ts", import.meta.url).href;
 const cluster = fileURLToPath(new URL("../cluster/run.ts", import.meta.url));
-/** Some bugs never come to an end. */
+/** Some mutants never terminate, so each run has a time limit. */
 const limitMs = 300_000;
 
 interface Ended {
   readonly stdout: string;
 }
 
-/** What it printed, however it ended. */
+/** Returns the run's output, however it exited. */
 async function run(mutant: string, from: number, histories: number): Promise<string> {
   const words = ["--seeds", `${histories}`, "--from", `${from}`, "--first"];
   const flags = ["--disable-warning=ExperimentalWarning", "--import", hooks, cluster, ...words];
@@ -28,7 +28,7 @@ async function run(mutant: string, from: number, histories: number): Promise<str
 export async function huntInCluster(mutant: string, from: number, histories: number): Promise<Hunt> {
   const began = performance.now();
   const said = await run(mutant, from, histories);
-  // One process at a time, that does nothing but compute.
+  // Wall time approximates processor time, because one CPU-bound process runs at a time.
   const cpuSeconds = (performance.now() - began) / 1_000;
   const [, seed, by = ""] = /--seed (\d+) .*# (.*)$/m.exec(said) ?? [];
   if (seed === undefined) return { seeds: histories, caught: undefined, cpuSeconds };

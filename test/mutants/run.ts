@@ -1,13 +1,13 @@
 /**
- * Whether the simulator finds bugs: deliberate ones, one after the other, until a history breaks a promise:
+ * Checks that the simulator finds deliberate bugs. Each bug is simulated until a history violates a guarantee:
  *
  *     npm run mutants [-- --only NAME … --part 1/4 --from 1 --seeds 1000 --seconds 30 --histories 2000 --control 200 --workers 2 --json]
  *
  * Bugs of the core are looked for in the seeded cluster first (test/cluster), where thousands of histories take a minute,
  * and in the whole system if they are not found there.
  *
- * Before them, or before the first part, the code as it is lives through `--control` seeds, which must break nothing.
- * Exits with 3 if anything was not as it must be.
+ * First, the unmodified code must pass `--control` seeds. With `--part`, only the first part does this.
+ * Exits with 3 if any check fails.
  */
 import { parseArgs } from "node:util";
 import { type Hunt, type HuntOptions, hunt } from "../../lab/sim/mutant-hunt.test-support.ts";

@@ -109,7 +109,7 @@ export class BoxOffice {
     return replies.at(-1)?.kind !== "refused";
   }
 
-  /** Like `commit`, on a copy of the market. */
+  /** Tries the commands on a copy of the market, and returns whether the last was accepted. */
   async wouldAccept(...commands: Command[]): Promise<boolean> {
     const batch = { at: Date.now(), commands };
     const copy = restoreMarket(marketState(this.#state.market));
@@ -129,7 +129,7 @@ export class BoxOffice {
     );
   }
 
-  /** Connects the market to its folder, as a replica does when it starts. */
+  /** Connects the market to its archive folder, as a replica does when it starts. */
   async connect(location: string, objects: MarketObjects): Promise<void> {
     const state = this.#state;
     const log = {

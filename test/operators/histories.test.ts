@@ -1,4 +1,7 @@
-/** Operators' histories. Unless the operator chooses so, nothing in a readable archive is sold, shipped or refunded twice. */
+/**
+ * Random sequences of operator actions. Nothing in a readable archive may be sold, shipped or refunded twice, unless
+ * the operator chooses so.
+ */
 // Needs its own process, because it reuses the threads of stores at every depth.
 
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-/** Draws what an operator does from a seed. */
+/** Generates a random sequence of operator actions from a seed. */
 import { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
 import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
 import { orderActions } from "./ledger.ts";
@@ -32,7 +32,7 @@ function drawSteps(random: Random): readonly Step[] {
   return random() < 0.85 ? [...steps, "archive"] : steps;
 }
 
-/** Throws at the first start that breaks the rule. */
+/** Throws at the first start that would repeat a sale or refuses current data. */
 export async function runHistory(world: World, seed: number): Promise<void> {
   const random = seededRandom(seed);
   let current = world.emptyVolume();
@@ -66,14 +66,14 @@ async function drawDirectory(world: World, random: Random): Promise<Directory | 
   if (draw < 0.56) return folder && (await world.restore(folder));
   if (draw >= 0.7 || folder === undefined) return undefined;
   return await world.restore(folder, pick(random, folder.moments)).catch((error: unknown) => {
-    // The moment lies at a gap. The operator discards the unfinished directory.
+    // The restore point falls into a gap of the archive. The operator discards the unfinished directory.
     if (!(error instanceof CommandFailure && /cannot be restored beyond/.test(error.message))) throw error;
     world.discardLast();
     return undefined;
   });
 }
 
-/** After a refusal, the operator gives up or follows one of its two printed ways. Returns the directory that has run. */
+/** After a refusal, the operator gives up or follows one of the two suggested remedies. Returns the directory that has run. */
 async function start(world: World, random: Random, directory: Directory): Promise<Directory | undefined> {
   const steps = drawSteps(random);
   const refusal = await world.run(directory, steps);

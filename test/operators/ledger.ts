@@ -19,9 +19,9 @@ export interface Fact {
 }
 
 export interface Audit {
-  /** The facts that the market does not know. */
+  /** The real-world events that the market has no record of. */
   readonly lacking: ReadonlySet<Fact>;
-  /** The facts that the market would carry out again. */
+  /** The real-world events that the market would carry out again. */
   readonly repeatable: ReadonlySet<Fact>;
 }
 
@@ -45,7 +45,7 @@ const holdOf = (seat: string) => ({
 });
 const releaseOf = (seat: string) => ({ kind: "release-hold", ...holdOf(seat) }) as Command;
 
-/** A market accepts this command only if it would repeat the fact. For money, it asks for one cent too much. */
+/** A market accepts this command only if it would repeat the event. For a refund, the command asks for one cent too much. */
 function repetitionOf({ action, seat }: Fact, number: number | undefined): Command {
   // Without its order, a seat is shipped again as soon as it is sold again.
   if (number === undefined) return commandOf("sold", seat);
@@ -88,7 +88,7 @@ export class Ledger {
       this.facts.push({ action: "sold", seat, atMs: Date.now() });
   }
 
-  /** Changes the oldest order to which that has not happened in any market. */
+  /** Applies the action to the oldest order that has not had it in any market. */
   async change(office: BoxOffice, action: Action): Promise<void> {
     // A cancellation or a return would hide from later audits what the order lacks.
     const lacking =
@@ -118,7 +118,7 @@ export class Ledger {
       const number = orders.get(seat);
       const isWrong =
         action === "sold" ? !this.#has(seat, "cancelled") : action === "shipped" || number !== undefined;
-      // A hold only delays a second sale.
+      // A hold only delays selling the seat twice, so it does not count as protection.
       if (isWrong && (await office.wouldAccept(releaseOf(seat), repetitionOf(fact, number))))
         repeatable.add(fact);
       if (number === undefined || repeatable.has(fact)) lacking.add(fact);

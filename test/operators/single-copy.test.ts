@@ -1,4 +1,4 @@
-/** The steps that rescue a market with one copy. test/processes/printed-recovery.test.ts runs them as commands. */
+/** The steps that rescue a market with a single replica. test/processes/printed-recovery.test.ts runs them as commands. */
 import assert from "node:assert/strict";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

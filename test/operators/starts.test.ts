@@ -1,4 +1,4 @@
-/** Starts whose messages or outcomes the seeded histories do not judge. `World` also judges each start here. */
+/** Tests startup messages and outcomes that the seeded histories do not check. `World` also checks each start here. */
 import assert from "node:assert/strict";
 import { globSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";

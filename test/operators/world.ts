@@ -1,4 +1,4 @@
-/** An operator's data directories, backup files and archive. One market runs at a time, and each start is judged. */
+/** An operator's data directories, backup files and archive. One market runs at a time, and each start is checked. */
 import assert from "node:assert/strict";
 import { cpSync, globSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -18,12 +18,12 @@ import { type Action, type Fact, Ledger } from "./ledger.ts";
 /** A data directory, a backup file, or a market's folder in the archive. */
 export interface Source {
   readonly path: string;
-  /** The facts that the operator has chosen to go without. All copies of one market share this set. */
+  /** The events whose loss the operator has accepted. All copies of one market share this set. */
   readonly excused: Set<Fact>;
 }
 
 export interface Directory extends Source {
-  /** For each folder, the facts of which `up` must remember that choice. */
+  /** For each archive folder, the events whose accepted loss `up` must remember. */
   readonly chosen: Map<Folder, readonly Fact[]>;
 }
 
@@ -48,7 +48,7 @@ export type Step =
   | "crash"
   | "lose-writes";
 
-/** Copies the files whose writes these steps lose. The result puts them back. */
+/** Saves the files whose writes these steps will lose. Returns a function that restores the saved files. */
 function prepareDamage(data: string, steps: readonly Step[]): (() => void) | undefined {
   if (!steps.includes("crash") && !steps.includes("lose-writes")) return undefined;
   const [replica, saved] = [join(data, "order-1"), `${data}.saved`];
@@ -103,7 +103,7 @@ export class World {
     return copy;
   }
 
-  /** A rewind excuses the later sales, but no parcel and no payment. */
+  /** A point-in-time restore may lose later sales, but no shipment and no refund. */
   async restore(source: Source | Folder, untilMs?: number): Promise<Directory> {
     const dropped = this.#ledger.facts.filter(
       ({ action, atMs }) => action === "sold" && atMs > (untilMs ?? atMs),
@@ -117,7 +117,7 @@ export class World {
     return directory;
   }
 
-  /** A hidden folder is listed, but each read fails. Links to themselves do that even for root. */
+  /** A hidden folder is listed, but each read fails. Self-referencing symlinks achieve that even for root. */
   setHidden(folder: Folder, isHidden: boolean): void {
     const { path } = folder;
     this.trace.push(`${basename(path)} becomes ${isHidden ? "unreadable" : "readable"}`);
@@ -182,7 +182,7 @@ export class World {
     const own = holdsCluster(directory.path) && readOrigin(directory.path).cluster;
     for (const folder of this.folders.filter(({ path }) => refusal.includes(path))) {
       for (const fact of folder.facts) directory.excused.add(fact);
-      // The choice about the own folder ends when another copy of the market writes there.
+      // The operator's override for the market's own folder expires when another copy of the market writes there.
       if (basename(folder.path) !== own) directory.chosen.set(folder, folder.facts);
     }
     assert.equal(await this.run(directory, steps, overridesIn(refusal)), undefined, "the printed flags work");

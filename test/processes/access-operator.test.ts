@@ -1,4 +1,4 @@
-/** What the operator of a closed market sees and does on its machine, without `BAZAAR_TOKEN`. */
+/** Tests local administration of a market that requires keys, without `BAZAAR_TOKEN`. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { renameSync, writeFileSync } from "node:fs";

@@ -1,6 +1,6 @@
 /**
- * A front-end of the second release knows no kinds of access, and would serve a closed market to everybody. Its sources
- * come from this repository's history, and run with the packages of this checkout.
+ * A front-end of the second release knows no kinds of access, and would serve a protected market to everybody. Its
+ * sources come from this repository's history, and run with the packages of this checkout.
  */
 import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";

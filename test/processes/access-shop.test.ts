@@ -1,4 +1,7 @@
-/** A `shop` market refuses strangers, hoarders and invalid tokens while honest buyers buy. One market serves all tests. */
+/**
+ * A `shop` market refuses anonymous callers, hoarders and invalid tokens while honest buyers buy. One market serves all
+ * tests.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
@@ -95,7 +98,8 @@ test("invalid tokens are refused, even by a front-end paused during the revocati
 
   await market().pause("frontend-2");
   dataOf(await call(`${awake}/keys/${revoked.id}`, { method: "DELETE", token: operator }));
-  // These wait in its socket, so it may see them before any news. Only the front-end checks who reads.
+  // These requests queue at the paused front-end, which may read them before it learns of the revocation. Only
+  // front-ends authorise reads.
   const waiting = soonInvalid.map((token) => call(`${asleep}/orders?customer=trudy`, { token }));
   assert.equal(await holdOutcome(awake, revoked.secret), "401 invalid-token");
   await market().resume("frontend-2");

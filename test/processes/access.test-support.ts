@@ -9,7 +9,7 @@ export interface Key {
   readonly secret: string;
 }
 
-/** A subcommand that must succeed. Returns its standard output. */
+/** Runs a subcommand that must succeed. Returns its standard output. */
 export async function printed(
   market: Market,
   subcommand: string,
@@ -36,12 +36,12 @@ export function outcome({ status, body }: Answer): string {
   return status < 400 ? `${status}` : `${status} ${JSON.parse(body).error.reason}`;
 }
 
-/** The outcome of a hold of one FishCo. */
+/** Tries to hold one unit of the item FishCo, and returns the outcome. */
 export function holdOutcome(url: string, token: string): Promise<string> {
   return call(`${url}/holds`, { body: { name: "FishCo", quantity: 1 }, token }).then(outcome);
 }
 
-/** Credentials that no front-end may accept, by what is wrong with them. `revoked` is a key that the caller revokes. */
+/** Credentials that no front-end may accept, keyed by what is wrong with them. `revoked` is a key that the caller revokes. */
 export async function invalidTokens(valid: Key, revoked: Key): Promise<Readonly<Record<string, string>>> {
   const unsigned = new UnsecuredJWT({ sub: "trudy" }).setExpirationTime("10m").encode();
   const naming = Buffer.from(JSON.stringify({ alg: "none", kid: `${valid.id}` })).toString("base64url");

@@ -6,10 +6,10 @@ import { fromMinor } from "../../src/market/definition/currency.ts";
 import type { ItemDefinition, MarketDefinition } from "../../src/market/definition/definition.ts";
 
 interface Given {
-  /** JSON, or a text as it is. */
+  /** A string is sent unchanged, and anything else as JSON. */
   readonly body?: unknown;
   readonly type?: string;
-  /** The key of a change; default: a new one. */
+  /** The idempotency key of a write. The default is a new key. */
   readonly key?: string;
   /** Sent instead of the right token. */
   readonly token?: string;
@@ -17,7 +17,7 @@ interface Given {
 
 interface Expected {
   readonly status: number;
-  /** A part of the whole body. */
+  /** The fields that the reply's body must contain. */
   readonly reply: object;
 }
 
@@ -32,11 +32,11 @@ export interface Row extends Given, Expected {
   readonly what: string;
   /** The call's name in the API's description. */
   readonly call: string;
-  /** It may depend on the reply to the previous row. */
+  /** The path may depend on the reply to the previous row. */
   readonly path: Path;
 }
 
-/** Rows of one call. */
+/** Returns a builder for the table rows of one API operation. */
 const rowsOf =
   (call: string) =>
   (what: string, path: Path, expected: Expected, given: Given = {}): Row => ({
@@ -418,7 +418,7 @@ export function apiTable(definition: MarketDefinition, isStandalone = false): re
     changeProduct("a missing product", "/product-groups/Nothing", noProduct, { body: { retired: true } }),
     lookUpProduct("a product", "/product-groups/air", product),
     lookUpProduct("a missing product", "/product-groups/Nothing", noProduct),
-    // A stream never ends, so live-stock.test.ts reads those.
+    // A stream never ends, so successful streams are tested in live-stock.test.ts.
     rowsOf("GET /live")("the live stock of a missing product", "/live?product=Nothing", noProduct),
     rowsOf("GET /live")("the live stock of nothing", "/live", malformed),
     transfer("a transfer", "/transfers", shows(moved(1)), { body: moved(1) }),

@@ -1,6 +1,6 @@
 /**
- * Every call of the API and every refusal, over real HTTP, in every built-in market. What is answered once is asked again
- * under `/api`: a read shows the same, a change is not made twice.
+ * Every call of the API and every refusal, over real HTTP, in every built-in market. Each request is repeated under
+ * `/api`, where a read must return the same data and a write must not apply twice.
  */
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
@@ -23,7 +23,7 @@ interface Body {
 
 const bodyOf = ({ body }: Answer): Body => JSON.parse(body) as Body;
 
-/** Asks the rows of a table, and knows what was asked and refused. */
+/** Sends the table's requests, and records which operations and refusals were covered. */
 class Asker {
   readonly #market: Market;
   readonly calls = new Set<string>();
@@ -67,7 +67,7 @@ class Asker {
     this.#last = body;
   }
 
-  /** Only what came to the market has a position. */
+  /** Only a request that reached the market has a position header. */
   #checkHeaders({ call: what, status }: Row, { headers }: Answer, key: string | undefined): void {
     const decided = status === 200 || status === 404 || status === 409;
     const market = !/leader|caller|cluster|livez|readyz|metrics|openapi|forget|import|queue/.test(what);
@@ -81,7 +81,7 @@ class Asker {
   async #askAgain(row: Row, path: string, key: string | undefined, first: Answer): Promise<void> {
     const again = await this.#send(row, `/api${path}`, key);
     assert.equal(again.status, first.status);
-    // What runs, and how large it is, is another thing each time. So is the second at which somebody joins a queue.
+    // Some replies differ each time: the cluster's status, and a buyer's arrival time in a queue.
     if (path !== "/cluster" && !path.endsWith("/queue")) assert.equal(again.body, first.body);
     const isRemembered = first.headers.has("idempotency-key") && first.status !== 422;
     if (isRemembered) assert.equal(again.headers.get("idempotent-replayed"), "true");
@@ -103,10 +103,10 @@ async function waitForPosition(market: Market, { resource, items }: MarketDefini
   for (const answer of await Promise.all(reading)) assert.equal(answer.status, 200, answer.body);
 }
 
-/** More large batches at a time than wait for their turn. */
+/** This is more concurrent large batches than the front-end will queue. */
 const batchesRefused = 24;
 
-/** What is said when the service cannot: unknown, too many, unavailable. The one replica does not live through it. */
+/** Provokes the errors for an unknown outcome, overload and unavailability. The only replica is killed in the process. */
 async function refuseForWantOfService(market: Market, { items }: MarketDefinition): Promise<string[]> {
   const url = `${market.url}/orders`;
   const order = { name: items[0]?.name, quantity: 1 };
@@ -172,7 +172,7 @@ const refusals = [
 /** The short form tries one market that takes orders of both types, and one that only sells. */
 const markets = [...builtinMarkets].filter(([name]) => isFullDepth || name === "stocks" || name === "toys");
 
-// Most of their time they wait for deadlines: together they take as long as one.
+// These tests mostly wait for deadlines, so running them concurrently takes no longer than running one.
 describe("the API", { concurrency: true }, () => {
   for (const [name, definition] of markets) {
     const isStandalone = name === "toys";
@@ -210,7 +210,7 @@ describe("the API", { concurrency: true }, () => {
       assert.equal(await market.differences("--deep"), "");
       // The replica of a standalone market cannot be paused.
       if (isStandalone || (name !== "stocks" && !isFullDepth)) return;
-      await t.test("says whether a request may have taken effect when the market is unavailable or overloaded", async () => {
+      await t.test("an unavailable or overloaded market says whether a request may have taken effect", async () => {
         for (const reason of await refuseForWantOfService(market, definition)) asker.refusals.add(reason);
       });
       const possible = refusals.filter(

@@ -1,4 +1,4 @@
-/** What an operator sees and types when the archive is harmed. src/storage/archive/restore tests the cases. */
+/** Tests the messages and commands for a damaged archive. src/storage/archive/restore tests the individual kinds of damage. */
 import assert from "node:assert/strict";
 import { globSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** What crosses processes when S3 misbehaves. src/storage/archive/shipping tests the single faults. */
+/** End-to-end tests with a misbehaving S3. src/storage/archive/shipping tests the individual faults. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";

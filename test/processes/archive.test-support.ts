@@ -1,4 +1,4 @@
-/** What every kind of archive must survive. */
+/** Failure scenarios that every kind of archive must survive. */
 
 import assert from "node:assert/strict";
 import { globSync, renameSync, rmSync } from "node:fs";
@@ -31,7 +31,10 @@ export function archiveOf(
 export const caughtUp = (market: Market): Promise<ArchiveStatus> =>
   archiveOf(market, ({ isRestorable, lagMs, problem }) => isRestorable && lagMs === 0 && !problem);
 
-/** Dates the objects back, which shortens the 75 s that `--auto-restore` waits for the market's silence. */
+/**
+ * Backdates the archive's files, which shortens the 75 s that `--auto-restore` waits to be sure that the market has
+ * stopped.
+ */
 export function backdateArchive(archive: string, byMs = 100_000): void {
   for (const path of globSync([`${archive}/*/log/*/*/*.gz`, `${archive}/*/copies/*/done-*`]))
     renameSync(
@@ -53,7 +56,7 @@ export async function startRestored(t: TestContext, words: readonly string[], op
   return { market, said: stdout + stderr };
 }
 
-/** Eight buyers. They repeat an order until it is acknowledged. */
+/** Starts eight buyers, who retry an order until it is acknowledged. */
 function buy(hosts: readonly Market[]) {
   const acknowledged: { number: unknown; reference: string; atMs: number }[] = [];
   let isOver = false;
@@ -80,7 +83,8 @@ function buy(hosts: readonly Market[]) {
 /**
  * Kills leaders under load, and then every process at once. Deletes the data, and restores from `location`. The result
  * must have every order that `status` said was archived. The promised five seconds hold only on a machine that is not
- * overloaded, so they are checked at full depth, where this runs alone. `host`: whose archive it is, if each has one.
+ * overloaded, so they are checked at full depth, where this runs alone. `host` selects the archive if each host has its
+ * own.
  */
 export async function loseEverything(
   t: TestContext,
@@ -106,7 +110,7 @@ export async function loseEverything(
     await archiveOf(first, ({ isRestorable, lagMs }) => isRestorable && lagMs < Date.now() - sinceMs, host);
     archivedMs = Date.now();
     archivedMs -= (await archiveOf(first, () => true, host)).lagMs;
-    // The worst moment: what the leader had not shipped is left to the others.
+    // This is the worst moment to kill the leader: the other replicas must archive the entries that it had not.
     await first.strikeLeader("kill");
     await more();
     const { processes } = await first.status();

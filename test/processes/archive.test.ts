@@ -1,4 +1,4 @@
-/** The archive in a directory. test/archive has it in S3, and on several hosts. */
+/** Tests an archive in a directory. test/archive tests archives in S3 and on several hosts. */
 import assert from "node:assert/strict";
 import { existsSync, globSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -47,7 +47,7 @@ async function exported(market: Market, name: string, position: number | string)
 test("exports are equal, and a backup under load has every order acknowledged before it", async (t) => {
   const market = await startMarket(t, { catalogs: 0 });
   const early = await order(market, "early");
-  // Only ticks lead to this position, and an idle replica does not write them by itself in time.
+  // Only ticks precede this position, and an idle replica would not flush them to its database in time.
   assert.match(await exported(market, "order-1", positionOf(early) + 4), /FishCo/);
   const ordersMin = isFullDepth ? 400 : 100;
   const shopping = market.run("shop", "--iterations", `${isFullDepth ? 150 : 40}`, "--clients", "8");
@@ -120,12 +120,12 @@ test("exports are equal, and a backup under load has every order acknowledged be
   assert.equal(dataOf(first).number, Number(orders));
   const known = await call(`${next.url}/orders?customer=Ada&atLeast=${positionOf(first)}`);
   assert.match(known.body, new RegExp(`^{"data":\\[{"number":${orders},`));
-  // Their databases were not made from the log.
+  // The restored replicas' databases come from the backup, and not from the log.
   await next.untilHealthy();
   assert.equal(await next.differences("--deep"), "");
   await next.kill("order-1", "order-2", "order-3");
   await next.untilHealthy();
-  // Its log begins behind what no log has any more.
+  // This replica cannot rebuild from the log, because no log has the entries from before the restore.
   await next.hold("order-1");
   rmSync(next.replicaDirectory("order-1"), { recursive: true });
   await next.start("order-1");

@@ -8,11 +8,11 @@ export interface BadRequest {
   readonly path?: string;
   readonly headers?: readonly string[];
   readonly body?: string | Buffer;
-  /** Sent as it is, instead of all the above. */
+  /** A raw request, which is sent instead of the fields above. */
   readonly raw?: string;
 }
 
-/** Send it and return all that came back until the server hung up. */
+/** Sends the request, and returns all received data once the server closes the connection. */
 export async function sendBadRequest(port: number, request: BadRequest): Promise<string> {
   if (request.raw !== undefined) return await sendRaw(port, Buffer.from(request.raw, "latin1"));
   const { body } = request;

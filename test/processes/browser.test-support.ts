@@ -43,13 +43,13 @@ export function watchPage(
   const note = (what: string): void => void wrong.push(`${page.url()}: ${what}`);
   page.on("pageerror", (error) => note(error.stack ?? error.message));
   page.on("console", (message) => {
-    // The browser reports here every reply with an error's status, too.
+    // The browser also logs a console message for every reply with an error status.
     const isOfRequest = message.text().startsWith("Failed to load resource");
     if (message.type() === "error" && !(isOfRequest && expectsRefusals))
       note(`${message.text()} (${message.location().url})`);
   });
   page.on("dialog", (dialog) => {
-    // A test that expects a question answers it itself.
+    // A test that expects a confirmation dialog answers the dialog itself.
     if (dialog.type() === "confirm") return;
     note(`a dialog: ${dialog.message()}`);
     void dialog.dismiss();

@@ -1,4 +1,4 @@
-/** The client library in a `shop` market whose word for items it cannot guess: with keys, as a buyer, over TLS, and in a browser. */
+/** The client library in a `shop` market with a custom item path: with keys, as a buyer, over TLS, and in a browser. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -181,7 +181,7 @@ test("in a browser, a buyer can create, read and release holds, but cannot order
     platform: "browser",
     write: false,
   });
-  // The market refuses the first one, as it does an expired one.
+  // The market rejects the first token, as it would reject an expired token.
   const tokens = [
     await signBuyerToken({ secret: `${secret}x`, customer: "bob" }),
     await signBuyerToken({ secret, customer: "bob" }),

@@ -9,7 +9,7 @@ test("the typed client manages webhooks, ships orders and imports items", async 
   const market = await startMarket(t, { standalone: true, words: ["--allow-private-webhooks"] });
   const client = new BazaarClient({ url: market.url });
   cleanUp(t, () => client.close());
-  // Nobody listens there.
+  // Nothing listens on this port.
   const url = `http://127.0.0.1:${await choosePort()}/`;
   const added = await client.addWebhook(url);
   assert.ok(added.kind === "changed" && added.webhook.secret?.startsWith("whsec_"));

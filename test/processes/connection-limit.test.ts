@@ -50,10 +50,11 @@ async function occupy(
   throw new Error(`${busy.length} connections were served, and ${most} are the most`);
 }
 
-/** The given number of buyers ask once and keep their connections. Then the shop orders. */
+/** The given number of buyers poll once and keep their connections. Then the shop orders. */
 async function orderBehindCrowd({ url, port }: { url: string; port: number }, buyers: number): Promise<void> {
   dataOf(await call(`${url}/stocks`, { body: { name: "LP", priceMinor: 1, quantity: 300 } }));
-  // Before an opening buyers are told to wait long. In a short queue they are not, so their connections must be evicted.
+  // Before a sale opens, buyers get long polling intervals. In a short queue they do not, so their idle connections
+  // must be evicted.
   dataOf(
     await call(`${url}/sales`, {
       body: { name: "later", items: ["LP"], opensAt: new Date(Date.now() + 600_000) },
@@ -93,7 +94,7 @@ async function isServed(url: string): Promise<boolean> {
   );
 }
 
-// The test below orders behind a smaller crowd.
+// At the standard depth, the next test covers this with a smaller crowd.
 fullTest(
   "with 4,096 open files, 6,000 waiting buyers are all answered, and so is the shop's next order",
   async (t) => {
@@ -110,7 +111,7 @@ test("two front-ends refuse connections only while all their existing connection
 
   const [full] = await market.processes("frontend");
   const ofOne = await occupy(t, full?.port ?? 0, max / 2);
-  // The other front-end has room.
+  // The other front-end still has free connections.
   await eventually("twenty connections in a row to be served", async () => {
     for (let i = 0; i < 20; i++) if (!(await isServed(url))) return false;
     return true;

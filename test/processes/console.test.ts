@@ -33,7 +33,7 @@ const market = shareMarket({
 let browser: Browser | undefined;
 let opened: Page | undefined;
 const page = (): Page => present(opened, "the page");
-/** What the pages have loaded from elsewhere, and their errors. These tests break the market, so requests may fail. */
+/** The pages' errors and cross-origin requests. These tests break the market, so requests may fail. */
 const wrong: string[] = [];
 
 /** The market runs only once the tests have begun, so the first of them opens the page. */
@@ -193,7 +193,7 @@ test("a violated guarantee is shown with the replies that prove the violation", 
   other.once("dialog", (dialog) => void dialog.accept());
   await click("Let them shop");
   await other.getByText(/^[1-9]\d* orders placed/).waitFor();
-  // Its orders reach no other replica from now on.
+  // The leader's orders reach no other replica from now on.
   await click("Cut");
   await other
     .getByRole("heading", { name: /cut off/ })
@@ -214,7 +214,7 @@ test("a violated guarantee is shown with the replies that prove the violation", 
 });
 
 test("an order's trace shows each step from the client to the disks", { skip }, async () => {
-  // After the faults before, the front-end gets no lease for some seconds.
+  // After the earlier faults, the front-end gets no lease for some seconds.
   await eventually(
     "an order of which a lease holder was told",
     async () => {

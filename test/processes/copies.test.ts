@@ -23,10 +23,10 @@ const scene = shareScene({ catalogs: 0, ...shortLog });
 
 /** The copied state consists of several ranges. */
 const wideOrders = isFullDepth ? 3_000 : 1_500;
-/** How often a kill may come too late: the copy is short, and this process may have to wait for its turn. */
+/** The kill is retried this often, because the state transfer is short and may end before this process is scheduled. */
 const attempts = 5;
 
-/** Stop a follower until only a copy can bring it back. */
+/** Keeps a follower down until it can catch up only by copying another replica's state. */
 async function beLongAway({ market, ledger }: Scene, victim: string): Promise<void> {
   await market.hold(victim);
   await ledger.place(wideOrders, { wide: true });

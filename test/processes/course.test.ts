@@ -1,4 +1,7 @@
-/** `up --log course`: the published protocol's processes, labelled as unsafe, and apart from any data of ours. */
+/**
+ * Tests `up --log course`, which runs the published protocol. It is labelled as unsafe, and keeps its data apart from
+ * Bazaar's.
+ */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -39,7 +42,7 @@ test("--log course starts one front-end, one catalog and three replicas, and is 
     readFileSync(join(market.replicaDirectory(name), "orders.log"), "utf8");
   assert.equal(log("order-3"), log("order-2"));
 
-  // The first of its five faults, with real processes: a confirmed order that never left its leader.
+  // Reproduce the first of the protocol's five flaws with real processes: a confirmed order that never left its leader.
   await succeed(market, "cut", "order-2", "followers");
   assert.deepEqual(await place(), [200, 2]);
   await market.hold("order-2");

@@ -11,7 +11,7 @@ import { agree, type Scene } from "./recovery.test-support.ts";
 export const databaseOf = (market: Market, name: string): string =>
   join(market.replicaDirectory(name), "orders.sqlite");
 
-/** Write everything to one file, without a write-ahead log beside it, after an optional change. */
+/** Applies an optional change, and checkpoints the database into a single file without a write-ahead log. */
 export function alterDatabase(file: string, change?: string): void {
   const database = new Database(file);
   try {
@@ -25,7 +25,7 @@ export function alterDatabase(file: string, change?: string): void {
 interface Damage {
   readonly name: string;
   readonly inflict: (file: string) => void;
-  /** Whether the file looks damaged: then somebody must hear of it. */
+  /** Whether the damage is detectable, in which case it must be reported. */
   readonly isNoticed: boolean;
 }
 
@@ -49,8 +49,8 @@ export const databaseDamages: readonly Damage[] = [
 ];
 
 /**
- * The database of a follower is damaged while it is down. It reports that, builds another, and agrees with the others.
- * `copies`: how many states it copies from another replica.
+ * The database of a follower is damaged while it is down. The follower reports that, rebuilds the database, and agrees
+ * with the others. `copies`: how many states it copies from another replica.
  */
 export async function surviveDatabaseDamage(
   { inflict, isNoticed }: Damage,

@@ -1,4 +1,7 @@
-/** Loaded with `--import`, it plants the bug that its URL's query names. The texts are the same in sources and bundles. */
+/**
+ * When loaded with `--import`, this module injects the bug that its URL's query names. The patterns match sources and
+ * bundles.
+ */
 import fs from "node:fs";
 import { registerHooks, syncBuiltinESMExports } from "node:module";
 

@@ -1,4 +1,7 @@
-/** Each test plays another system, and package.test.ts plays the fourth. At full depth, the first test plays all. */
+/**
+ * Each test runs the demo of a different published system, and package.test.ts runs the fourth. At full depth, the
+ * first test runs all.
+ */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { readdirSync } from "node:fs";

@@ -49,7 +49,7 @@ for (const dialect of dialectNames) {
     const does = hasFailover ? "survives a killed leader" : "places orders";
     await t.test(`\`shop\` in this dialect ${does}, and no outcome is unknown`, async (t) => {
       const before = await ordersOf(market);
-      // Few at a time: of books there are 35 copies.
+      // Buy few units at a time, because the book market has only 35 copies.
       const visitor = new Visitor(t, market, "--dialect", dialect, "--quantity", "1", "--rate", "10");
       await eventually("the first orders", async () => (await ordersOf(market)) > before + 1);
       if (hasFailover) await killLeader(market, 1);
@@ -58,7 +58,7 @@ for (const dialect of dialectNames) {
     });
 
     for (const name of hasFailover ? await market.followers() : ["order-1"]) await market.hold(name);
-    // An order that comes earlier waits for the next leader, as it should.
+    // Wait until the front-end knows that there is no leader. An earlier order would correctly wait for the next leader.
     const isLost = async (): Promise<boolean> => {
       const { headers } = await call(`${url}/api/${resource}?consistency=stale`);
       return Number(headers.get("age")) * 1_000 >= orderTimes.leaderlessMs;

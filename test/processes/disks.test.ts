@@ -20,10 +20,10 @@ import { agree, heard, openScene, preferredReplicaLeads, shortLog } from "./reco
 
 const smallMebibytes = 8;
 const ordersAtOnce = 10;
-/** Rounds of such orders before the disk is looked at again. */
+/** The number of rounds of orders between two checks of the disk. */
 const roundsPerLook = 10;
 
-/** Mounted until the market that uses it has ended. */
+/** Mounts a small file system until the market that uses it has stopped. */
 function smallDisk(t: TestContext): ResizableDisk {
   const disk = new ResizableDisk(smallMebibytes);
   cleanUp(t, () => disk.unmount());
@@ -73,7 +73,7 @@ if (isFullDepth) {
     await ledger.place(500);
     assert.equal((await market.process(victim)).life, "ready");
 
-    // A start needs space too, and waits for it.
+    // A restarting replica needs disk space too, and waits for it.
     const reports = (): number => timeline.of(victim, "disk-full").length;
     const before = reports();
     await market.kill(victim);
@@ -105,8 +105,8 @@ test("while the only disk is full, orders are refused and reads continue; orders
   };
   const first = await eventually("the disk to be full", fillUp, 60_000);
   await reportsFull(market, first);
-  // Nothing that is dropped from a log may make room for another order. Orders under way while the disk fills up, and
-  // its leader hands over, may have no outcome. Later ones are refused, and certainly did not happen.
+  // Log compaction must not free space for another order. Orders under way while the disk fills up, and its leader
+  // hands over, may have an unknown outcome. Later ones are refused, and certainly did not happen.
   disk.fill(0);
   const areRefused = async () => (await together()).every(({ status }) => status === 503);
   await eventually("every order to be refused", areRefused, 60_000);

@@ -1,21 +1,21 @@
 /**
  * Requests of the published systems' clients, with the answers from their documents, in an order that works in a new
- * market. Only stocks, and numbers that count from the start, are our market's own.
+ * market. Only stock levels and counters are adapted to our market.
  */
 import assert from "node:assert/strict";
 import type { DialectName } from "../../src/protocol/dialects.ts";
 
 export interface DocumentedCall {
-  /** `METHOD /path`. */
+  /** The request, as `METHOD /path`. */
   readonly ask: string;
   readonly body?: unknown;
   readonly status: number;
   /**
-   * A text is the whole body. An object has exactly these fields at the top level; what they contain may have more fields
-   * than are listed here.
+   * The expected reply. A string is the whole body. An object has exactly these fields at the top level; what they
+   * contain may have more fields than are listed here.
    */
   readonly reply: unknown;
-  /** A request whose answer must be cached before. It is sent first, and both again if it was not cached. */
+  /** A request that primes the cache. It is sent first, and both requests are repeated if its reply was not cached. */
   readonly kept?: string;
 }
 
@@ -23,7 +23,7 @@ export interface Conversation {
   /** The Content-Type that these clients send; undefined: none. */
   readonly contentType?: string;
   readonly calls: readonly DocumentedCall[];
-  /** When most order replicas are down. */
+  /** The calls to test while a majority of the order replicas is down. */
   readonly leaderless: readonly DocumentedCall[];
 }
 
@@ -164,7 +164,7 @@ export const conversations: Readonly<Record<DialectName, Conversation>> = {
 
 interface Heard {
   readonly status: number;
-  /** Parsed, if it says that it is JSON. */
+  /** The body, which is parsed if its content type is JSON. */
   readonly body: unknown;
 }
 
@@ -180,7 +180,7 @@ async function ask(
       connection: "close",
       ...(body !== undefined && contentType !== undefined && { "content-type": contentType }),
     },
-    // The body is sent as bytes, for which `fetch` does not make up a type.
+    // The body is sent as bytes, so that `fetch` adds no Content-Type.
     ...(body !== undefined && { body: Buffer.from(JSON.stringify(body)) }),
   });
   const text = await reply.text();

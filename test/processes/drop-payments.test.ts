@@ -1,4 +1,7 @@
-/** The server of examples/drop, with the package `stripe` and the stand-in: every payment ends as one order or one refund. */
+/**
+ * The server of examples/drop, with the package `stripe` and a fake Stripe server: every payment ends as one order or
+ * one refund.
+ */
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { test } from "node:test";
@@ -96,7 +99,7 @@ test("the example shop turns every payment into one order or one refund", async 
   };
   type Buyer = Awaited<ReturnType<typeof newBuyer>>;
 
-  /** Presses a button of the stand-in. The buyer does not return to the shop, so only callbacks tell it. */
+  /** Presses a button on the fake Stripe page. The buyer does not return to the shop, so only callbacks notify the shop. */
   const press = (path: string, body: string) =>
     fetch(`${standIn.url}${path}`, { method: "POST", body, redirect: "manual" });
   const delivered = ({ callbacks }: Session) =>
@@ -410,7 +413,7 @@ test("the example shop turns every payment into one order or one refund", async 
       assert.equal(back.headers.get("location"), "/#cancelled");
       await assertEnds(early, cancelled, "refunded", [cancelled]);
 
-      // Without its position, the shop sees the cancellation again before the last order.
+      // Without its saved feed position, the shop sees the cancellation again before the last order.
       await shop.stop("SIGKILL");
       standIn.replies.clear();
       rmSync(market.file("position.txt"), { force: true });

@@ -8,7 +8,7 @@ import { eventually } from "../../lab/harness/wait.ts";
 export interface Program {
   readonly child: ChildProcess;
   readonly output: Output;
-  /** Resolves to the first match in its standard output. Fails if it exits before. */
+  /** Resolves to the first match in the program's standard output. Rejects if the program exits first. */
   says(pattern: RegExp): Promise<RegExpExecArray>;
   stop(signal: NodeJS.Signals): Promise<void>;
 }

@@ -21,7 +21,7 @@ const guide = read("docs/run-a-sale.md");
 const matches = (text: string, pattern: RegExp): string[] =>
   Array.from(text.matchAll(pattern), ([, found = ""]) => found);
 
-/** The labels and headings that the test has met. */
+/** The labels and headings that the test has seen. */
 const met = new Set<string>();
 
 async function press(page: Page, name: string): Promise<void> {
@@ -124,7 +124,7 @@ test("two buyers compete for the last unit, and every payment ends as one order 
   await press(ada, "Join the queue");
   await sees(ada, "You are in the draw");
 
-  // A countdown that is long enough for a busy machine is too long to wait for. The next sale waits by a pause instead.
+  // A countdown that is safe on a busy machine would slow the test, so the next sale is paused instead.
   await operator.endSale("drop");
   assert.equal((await operator.addSale({ name: "drop", products: ["Tern 01"] })).kind, "changed");
   await operator.pauseSale("drop");
@@ -177,7 +177,7 @@ test("two buyers compete for the last unit, and every payment ends as one order 
   await sees(winner, "They are yours");
   await expires(secondTab);
 
-  // Cleo's payment page expires with her basket, and the rest of the stock goes.
+  // Cleo's payment page expires with her basket, and the rest of the stock is sold.
   await choose(cleo, 43);
   await press(cleo, "Put in the basket");
   await press(cleo, "Pay now");
@@ -249,7 +249,7 @@ if (isFullDepth) {
     const today = (): string => new Date().toISOString().slice(0, 10);
     const from = today();
     const [small, large] = ["Tern 01 / 41", "Tern 01 / 42"] as const;
-    /** Each size has the pairs that lie on the shelf, and those of them that are not sold. */
+    /** For each shoe size, asserts the pairs on the shelf and how many of them are unsold. */
     const assertStock = async (...expected: (readonly [shelf: number, unsold: number])[]): Promise<void> => {
       const items = (await operator.allItems()).filter(({ name }) => name === small || name === large);
       assert.deepEqual(
@@ -293,7 +293,7 @@ if (isFullDepth) {
     await office.getByLabel("Your key").fill(token);
     await office.keyboard.press("Enter");
 
-    // Of nine pairs one is missing. Ada's is still on the shelf, and is counted.
+    // One of the nine pairs is missing. Ada's pair is still on the shelf, and is counted.
     await follow("Items", small);
     await submit("Count", { "Units counted": "8" }, "Save");
     await assertStock([8, 7], [12, 12]);

@@ -1,4 +1,4 @@
-/** `evaluate --url`: its guide between two network namespaces, and markets that the guide does not set up. */
+/** Tests `evaluate --url` by following its guide across two network namespaces, and against other kinds of markets. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync, symlinkSync } from "node:fs";

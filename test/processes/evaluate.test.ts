@@ -1,4 +1,4 @@
-/** `bazaar evaluate`: its page, and what remains when it is interrupted. */
+/** Tests the report of `bazaar evaluate`, and its cleanup when it is interrupted. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -12,7 +12,7 @@ import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
 import { cleanUp, temporaryDirectory } from "./market.test-support.ts";
 
-/** Start it with its markets in `directory`, so that whatever it leaves can be found there. */
+/** Starts `evaluate` with its markets in `directory`, so that any leftovers can be found there. */
 function start(directory: string, ...words: readonly string[]) {
   const markets = join(directory, "markets");
   mkdirSync(markets);
@@ -23,7 +23,7 @@ function start(directory: string, ...words: readonly string[]) {
   return { child, markets, ended: exitOf(child) };
 }
 
-/** Files of markets, and processes that name them in their command line. */
+/** Lists leftover market files, and processes whose command line mentions them. */
 function remains(markets: string): readonly string[] {
   const pids = existsSync("/proc") ? readdirSync("/proc").filter((name) => /^\d+$/.test(name)) : [];
   return [...readdirSync(markets), ...pids.filter((pid) => isMarked(Number(pid), markets))];

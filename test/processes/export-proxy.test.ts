@@ -27,7 +27,7 @@ async function exportPartly(
   assert.ok(replica !== undefined);
   replica.holdsLists = true;
   const reply = fetch(`${url}/orders?format=csv`);
-  // The number of orders, then their first page.
+  // Answer the export's first two queries: the order count, and the first page of orders.
   for (let answered = 0; ; answered++) {
     await until("a request for orders", () => replica.heldLists > 0);
     if (answered === 2) return { reply };

@@ -20,7 +20,7 @@ const theMarket = shareMarket({
 });
 
 interface Clients {
-  /** Has no token. */
+  /** A client without a token. */
   readonly buyer: BazaarClient;
   readonly operator: BazaarClient;
 }
@@ -40,7 +40,7 @@ async function holdFor({ buyer }: Clients, wish: HoldWish): Promise<Hold> {
   return result.hold;
 }
 
-/** What can be bought, what is held, and what was traded. */
+/** Returns the item's free units, held units and traded volume. */
 async function stockOf({ buyer }: Clients, name: string): Promise<readonly number[]> {
   const looked = await buyer.item(name);
   assert.ok(looked.kind === "found");

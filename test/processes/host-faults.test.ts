@@ -1,4 +1,4 @@
-/** Three hosts on etcd: what they make of a wrong clock, an unreachable leader, a silent engine and a dead host. */
+/** Tests how three hosts on etcd handle a wrong clock, an unreachable leader, an unresponsive etcd and a dead host. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -8,7 +8,7 @@ import { startMarket } from "./market.test-support.ts";
 export const secretOf = ({ data }: Pick<Market, "data">): string =>
   readFileSync(join(data, "secret"), "utf8").trim();
 
-/** The host `a`, with the replica order-1. */
+/** Starts the host `a`, with the replica order-1. */
 export function firstHost(t: TestContext, url: string, options: MarketOptions = {}): Promise<Market> {
   const words = ["--log", url, "--host-name", "a", ...(options.words ?? [])];
   return startMarket(t, { orders: 1, catalogs: 0, ...options, words });

@@ -18,7 +18,7 @@ import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-suppor
 
 const skip = hasEtcd ? false : "etcd is not installed";
 
-/** A data directory with the market of this backup, for `startMarket`. */
+/** Restores the backup into a new data directory for `startMarket`. */
 async function restored(backup: string, ...words: readonly string[]) {
   const directory = `${backup}.restored`;
   const { code, stderr } = await bazaar("restore", backup, "--data", directory, ...words);
@@ -100,7 +100,7 @@ test("a market moves from one machine to three hosts, survives the loss of one w
   assert.match(shopped.stdout, /verified: every order placed is there/);
   await eventually("the others to miss the host", async () => (await c.status()).silentHosts?.includes("a"));
 
-  // Its replacement has an empty disk, and the same name.
+  // The lost host's replacement has an empty disk, and the same name.
   const replaced = await joinMarket(t, "a", url, secret, { catalogs: 1 });
   await eventually("all hosts to run", async () => {
     const { processes: all, silentHosts } = await replaced.status();

@@ -17,7 +17,7 @@ export interface SecureAnswer {
   readonly body: string;
 }
 
-/** Uses a connection of its own. */
+/** Sends an HTTPS request on a new connection. */
 export async function callSecurely(url: string, { body, ...options }: SecureRequest): Promise<SecureAnswer> {
   const method = body === undefined ? "GET" : "POST";
   const sent = request(url, { method, agent: false, servername: shopName, ...options });

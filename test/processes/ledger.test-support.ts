@@ -88,8 +88,8 @@ export class Ledger {
   }
 
   /**
-   * Repeat the orders with an unknown outcome, and then check that every acknowledged order exists with its facts, and
-   * that there are no others: of the newest orders, or of all.
+   * Repeat the orders with an unknown outcome, and then check that every acknowledged order exists unchanged, and that
+   * there are no others. Unless `all` is set, only the newest orders are checked.
    */
   async verify({ all = isFullDepth }: { readonly all?: boolean } = {}): Promise<void> {
     for (const [key, order] of this.#unknown)
@@ -135,7 +135,7 @@ export class Ledger {
   }
 
   #remember(data: Facts | undefined): void {
-    // What a query does not show.
+    // Remove the fields that an order query does not return.
     const {
       number,
       order_number: _order,

@@ -1,7 +1,8 @@
 /**
- * The lessons of docs/course to the letter, one after the other on one market: every command is taken from its page and typed as
- * it stands there, and every line that a page shows must really appear, in `watch` or under a command, before the next command is
- * typed. A lesson's check must fail before, and succeed after. Only the port is another, so that it is free.
+ * Runs the lessons of docs/course exactly as written, one after the other on one market: every command is taken from
+ * its page and typed as it stands there, and every line that a page shows must really appear, in `watch` or under a
+ * command, before the next command is typed. A lesson's check must fail before, and succeed after. Only the port is
+ * replaced, by a free one.
  */
 
 import assert from "node:assert/strict";
@@ -19,7 +20,7 @@ const course = join(root, "docs/course");
 const shownWithinMs = 30_000;
 const documentedPort = "127.0.0.1:8000";
 
-/** What a page has typed, and what it has seen, in its order. */
+/** A code block of a lesson's page: commands to type, or output to expect. */
 interface Block {
   readonly kind: "sh" | "text";
   readonly lines: readonly string[];
@@ -33,12 +34,12 @@ function readPage(name: string): { readonly title: string; readonly blocks: read
   return { title: /^# \d\. (.*)/.exec(page)?.[1] ?? "", blocks };
 }
 
-/** What two lines have in common that tell the same of different replicas, orders and times. */
+/** Normalises a line by masking replica names, order numbers and times. */
 function shapeOf(line: string): string {
   return (
     line
       .replace(/\((session|key) [^)]*\)/, "")
-      // In a log, an entry's numbers stand only before the first of its commands.
+      // `log show` prints an entry's numbers only before its first command.
       .replace(/^[ \d]+(?=buy|sell)/, "")
       .replace(/\b[0-9a-f]{32}\b/g, "hash")
       .replace(/\d+/g, "0")
@@ -88,7 +89,7 @@ for (const page of pages) {
       return code;
     };
 
-    // lab/lessons/progress.test.ts shows that no lesson is done by a part of its story.
+    // lab/lessons/progress.test.ts shows that no lesson's check passes after only some of its steps.
     if (isFullDepth || page === pages[0]) {
       assert.equal(await type(check), 3, "nothing was done yet");
       await eventually("why", () => /No order names this lesson/.test(heard()));

@@ -10,7 +10,7 @@ import { Ledger } from "./ledger.test-support.ts";
 import { isFullDepth, leaseWithinMs, shareMarket, succeed } from "./market.test-support.ts";
 import { agree, preferredReplicaLeads } from "./recovery.test-support.ts";
 
-/** P6 promises "a second or so"; the rest is what a busy machine adds. */
+/** Guarantee P6 promises failover in about a second. The rest allows for a busy machine. */
 const failoverMsMax = 5_000;
 const leader = "order-3";
 const followers = ["order-1", "order-2"] as const;
@@ -20,14 +20,14 @@ const readsMax = 15;
 
 const theMarket = shareMarket({ frontends: 2, catalogs: 1 });
 let ledger: Ledger | undefined;
-/** The ledger of all orders, until the first test that orders without it. */
+/** Tracks all orders. It is valid only until a test orders without it. */
 const theLedger = (): Ledger => {
   ledger ??= new Ledger(theMarket());
   return ledger;
 };
 afterEach(() => succeed(theMarket(), "heal"));
 
-/** The market, led by the replica with the highest id, to which leadership would be transferred otherwise. */
+/** Returns the market once the replica with the highest id leads, so that no leadership transfer disturbs the test. */
 async function undisturbed(): Promise<Market> {
   await preferredReplicaLeads(theMarket());
   return theMarket();
@@ -69,7 +69,7 @@ test("a slow follower does not delay orders, but a slow leader delays every orde
   const leaderMs = await orderMs();
   t.diagnostic(`orders took ${[calmMs, followerMs, leaderMs].map(Math.round).join(", ")} ms`);
   assert.ok(followerMs < 400, `${followerMs} ms`);
-  // There and back, from the front-end and to a follower.
+  // An order crosses the slow links four times: a round trip from the front-end, and another to a follower.
   assert.ok(leaderMs >= 4 * 50, `${leaderMs} ms`);
   await healed(market);
 });
@@ -83,7 +83,7 @@ fullTest("a follower that can send but not receive does not depose the leader", 
   await succeed(market, "cut", leader, deaf, "--one-way");
   await eventually("it to look for a leader", async () => (await market.process(deaf)).state === "candidate");
   await theLedger().place(2_000);
-  // It asks whether it could win an election, and begins none.
+  // The follower sends pre-votes, but starts no election.
   const states = timeline
     .of(deaf, "state-changed")
     .slice(before)
@@ -121,7 +121,7 @@ test("a leader that is cut off from both followers steps down, another one leads
   assert.ok((behind.position ?? 0) < (ahead.position ?? 0), "nothing reaches it");
   assert.match((await market.run("status")).stdout, /order-3 and order-1 are cut off from each other/);
 
-  // The rules survive a restart of the process, and no peer notices its exit.
+  // The link faults survive a restart of the process, and no peer notices its exit.
   await market.kill(leader);
   const again = await eventually("it to be back", async () => {
     const row = await market.process(leader);

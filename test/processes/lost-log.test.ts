@@ -32,7 +32,7 @@ async function sellEverything({ url }: Market): Promise<void> {
   assert.equal(dataOf(await call(`${url}/orders`, { ...allFish, key: "all" })).number, 0);
 }
 
-/** Resolves to the message of a replica of this host that has failed. */
+/** Resolves to the error message of a failed replica on this host. */
 function failureOf(market: Market, name: string): Promise<string> {
   return eventually(`${name} to fail`, async () => (await market.process(name)).failure, 30_000);
 }

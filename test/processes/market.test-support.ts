@@ -21,7 +21,10 @@ const freshStatusWithinMs = 3_000;
 
 const cleanups = new WeakMap<TestContext, (() => unknown)[]>();
 
-/** Runs after the test, the newest first: a market ends before the directory that it was given is removed. */
+/**
+ * Registers a cleanup for the end of the test. Cleanups run in reverse order, so a market stops before its directory is
+ * removed.
+ */
 export function cleanUp(t: TestContext, cleanup: () => unknown): void {
   const known = cleanups.get(t);
   if (known !== undefined) {
@@ -41,7 +44,7 @@ export function temporaryDirectory(t: TestContext): string {
   return directory;
 }
 
-/** `context`: of a test, or what its hooks receive. Node's types lack these fields. */
+/** `context` is a test's context, or the argument of its hooks. Node's types lack the fields used here. */
 function describeFailure(context: unknown, market: Market | undefined): void {
   const { name, passed } = context as { readonly name: string; readonly passed: boolean };
   if (!passed) console.error(`${name} failed. Its market's last words:\n${market?.describe()}`);
@@ -75,7 +78,7 @@ export function shareMarket(options: MarketOptions = {}): () => Market {
   return () => present(market, "the market");
 }
 
-/** A subcommand that must succeed. Returns what it wrote to standard error. */
+/** Runs a subcommand that must succeed. Returns what it wrote to standard error. */
 export async function succeed(
   market: Market,
   subcommand: string,

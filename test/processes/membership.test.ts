@@ -12,7 +12,7 @@ const scene = shareScene({ catalogs: 1, frontends: 2 });
 
 const member = (...words: string[]): Promise<string> => succeed(scene().market, "member", ...words);
 
-/** The members by the leader's log, learners in parentheses. */
+/** Formats the members according to the leader's log, with learners in parentheses. */
 async function members(): Promise<string> {
   // Leadership moves to a new replica soon after it has joined, and for a moment nobody leads.
   const said = await eventually("a leader", async () => {
@@ -41,7 +41,7 @@ test("while a replica is down, no other can be removed, and it can be replaced w
   const changes = stdout.match(/the members are .*/g);
   assert.equal(changes?.at(-1), "the members are order-2, order-3, order-4");
   await agree(market, ledger);
-  // The new one counts: with another held down, orders continue.
+  // The new replica counts towards the majority: orders continue while another replica is down.
   await market.hold("order-2");
   await ledger.place(50);
   await market.start("order-2");
@@ -72,7 +72,7 @@ if (isFullDepth) {
   });
 }
 
-// replica-changes.test.ts continues the change of an earlier supervisor.
+// At the standard depth, replica-changes.test.ts covers resuming an earlier supervisor's change.
 fullTest(
   "if the supervisor is killed while adding a replica, the next supervisor finishes the change",
   async () => {

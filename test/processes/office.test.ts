@@ -34,7 +34,7 @@ test("a shopkeeper's daily tasks in the back office", { skip: withoutChromium ||
   const [admin, reader] = await Promise.all([addKey("Marta", "admin"), addKey("auditor", "read")]);
   const browser = await launchChromium();
   cleanUp(t, () => browser.close());
-  // A zone in which it is about noon, so that the day does not end during the test.
+  // Pick a time zone in which it is about noon, so that the day does not end during the test.
   const offset = new Date().getUTCHours() - 12;
   const timezoneId = `Etc/GMT${offset < 0 ? "" : "+"}${offset}`;
   const context = await browser.newContext({ ignoreHTTPSErrors: true, timezoneId, locale: "en-GB" });
@@ -265,7 +265,7 @@ test("a shopkeeper's daily tasks in the back office", { skip: withoutChromium ||
   await t.test("a webhook shows its last error, and a waiting customer can be removed", async () => {
     await show("Webhooks");
     await click("Add a webhook");
-    // The market's own port, whose certificate it does not trust.
+    // The webhook points at the market's own port, so deliveries fail on the untrusted certificate.
     await dialog.getByLabel("Address").fill(`${market.url}/nothing`);
     await click("Add it", dialog);
     await page

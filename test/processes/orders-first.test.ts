@@ -25,12 +25,12 @@ test("orders are accepted while other requests compete, and an export that nobod
       onlyTogether: true,
     };
     await proveOrdersFirst(market, options, findings);
-    // Delays and elections are judged by `npm run proof`: here other tests share the processors.
+    // Delays and elections are checked by `npm run proof`: here other tests share the processors.
     const refusals = findings.faults.filter((fault) => !/ elections$/.test(fault));
     assert.deepEqual(refusals, []);
   });
 
-  // This takes more orders than the others together.
+  // The remaining check needs more orders than all others together, so it runs only at full depth.
   if (!isFullDepth) return;
   await t.test("the database's write-ahead log stays small during an export that nobody reads", async (t) => {
     await fill(market, items, 50_000);

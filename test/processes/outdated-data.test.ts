@@ -33,7 +33,7 @@ function replace(directory: string, by: string): void {
   renameSync(by, directory);
 }
 
-/** Leaves the market stopped with two orders. Its file `snapshot` is the data directory with the first. */
+/** Leaves the market stopped with two orders. Its `snapshot` is a copy of the data directory with only the first order. */
 async function sellAfterSnapshot(market: Market, atSnapshot?: () => void): Promise<void> {
   await buy(market);
   await caughtUp(market);

@@ -125,7 +125,7 @@ export class Operator {
     return bazaar(...words, "--data", this.data);
   }
 
-  /** Resolves when the market has ended, or has printed `until`. */
+  /** Resolves when the market has exited, or has printed `until`. */
   up(flags: string, until = ready): Promise<void> {
     return this.#start(`bazaar up --data ${this.data} ${flags}`, until);
   }
@@ -172,7 +172,7 @@ export class Operator {
     );
   }
 
-  /** The market has its orders and takes another, and all of its databases are intact. */
+  /** Asserts that the market has its orders and takes another, and all of its databases are intact. */
   async assertWorks(): Promise<void> {
     assert.equal(this.#hasEnded, false, this.said);
     const found = await ordersOf(this.url);

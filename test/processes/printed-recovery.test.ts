@@ -1,6 +1,7 @@
 /**
- * Each kind of damage, with one copy and with three. The commands that the messages print must lead to a working market with
- * every acknowledged order, including one that is in no backup and no archive. Most combinations run only at full depth.
+ * Each kind of damage, with one replica and with three. The commands that the messages print must lead to a working
+ * market with every acknowledged order, including one that is in no backup and no archive. Most combinations run only
+ * at full depth.
  */
 import assert from "node:assert/strict";
 import {
@@ -84,7 +85,10 @@ const markets = {
   "all three replicas": { copies: 3, flags: archived, victims: [1, 2, 3] },
 } as const;
 
-/** Where the operator finds the commands, and which they are. Without them the market must recover by itself. */
+/**
+ * Which message prints the recovery commands, and the expected commands. If there are none, the market must recover by
+ * itself.
+ */
 type Row = readonly [
   keyof typeof damages,
   keyof typeof markets,

@@ -1,4 +1,7 @@
-/** Short forms of the proofs under load, of one key, and of a lost majority (`npm run proof`), all on one market. */
+/**
+ * Short forms of three proofs of `npm run proof`, on one market: faults under load, one idempotency key, and a lost
+ * majority.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Market } from "../../lab/harness/market.ts";
@@ -32,7 +35,7 @@ const paced = {
   directReaders,
 };
 
-/** What the short form does in one run, with one history. */
+/** The short form combines these faults in one run, with one history. */
 const together: LoadScenario = {
   ...paced,
   ports: "all",
@@ -84,7 +87,7 @@ for (const [name, scenario] of Object.entries(scenarios)) {
 test("`bazaar shop` succeeds in every mode although leaders are killed", async (t) => {
   const market = theMarket();
   const modes = ["session", "mixed", "search", "lookup", "order", "query"];
-  // Paced, so that verifying every order at the end does not take longer than the test.
+  // The shoppers are rate-limited, so that verifying every order at the end does not take longer than the test.
   const visitors = modes.map(
     (mode) => new Visitor(t, market, "--mode", mode, "--rate", isFullDepth ? "40" : "20"),
   );
@@ -95,7 +98,7 @@ test("`bazaar shop` succeeds in every mode although leaders are killed", async (
   }
 });
 
-// Lesson 2 and session.test.ts repeat a key across a failover and a restart.
+// At the standard depth, lesson 2 and session.test.ts repeat a key across a failover and a restart.
 fullTest(
   "retries with one idempotency key across a leader crash and a restart give one order and one answer",
   async () => {
@@ -103,7 +106,7 @@ fullTest(
   },
 );
 
-// Lesson 7 and recovery.test.ts lose the majority too.
+// At the standard depth, lesson 7 and recovery.test.ts lose the majority too.
 fullTest(
   "without a majority, orders are refused or have an unknown outcome, which a retry with the same key resolves",
   async () => {

@@ -113,7 +113,7 @@ for (const name of ["nginx", "caddy"] as const) {
           assert.equal(parsed(await asStranger(`${base}/${encodeURIComponent(item)}`)).data.name, item);
         assert.equal((await asStranger("/orders", { body: order })).status, 401);
         assert.equal((await asStranger("/cluster")).status, 401);
-        // An empty body without a type is accepted only from the market's own origin.
+        // An empty body without a Content-Type is accepted only from the market's own origin.
         const { number } = parsed(await asShop("/orders", order)).data;
         parsed(await asShop(`/orders/${number}/cancel`, "", { origin }));
       },

@@ -18,7 +18,7 @@ const nginxTemporaries = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].ma
   (use) => `${use}_temp_path ${use};`,
 );
 
-/** Each one's arguments, and the configuration around a site. Caddy gets no admin port, and requests no certificate. */
+/** Each proxy's arguments, and the configuration around a site. Caddy gets no admin port, and requests no certificate. */
 const proxies = {
   nginx: {
     words: ["-p", ".", "-c", "config", "-e", "stderr"],

@@ -1,6 +1,6 @@
 /**
- * What the published systems' own clients do, as far as they depend on how they are answered: which names they know, when
- * they hang up, what they read and what they compare. A session throws where the client would have failed or complained.
+ * Imitates the published systems' own clients: the names that they use, when they disconnect, and which reply fields
+ * they check. A session throws where the real client would have failed or complained.
  */
 import assert from "node:assert/strict";
 import { Agent, type IncomingMessage, request } from "node:http";
@@ -14,8 +14,8 @@ interface Heard {
 }
 
 /**
- * Python's `http.client`, closed by its user between the reply's headers and its body: of a reply that leaves the connection
- * open it has nothing then.
+ * Imitates a Python client that closes its `http.client` connection after the headers. It gets no body if the reply is
+ * keep-alive.
  */
 async function askAndHangUp(url: string, ask: string, sent?: object): Promise<Heard> {
   const { hostname, port } = new URL(url);
@@ -86,7 +86,7 @@ async function pygmy(url: string): Promise<void> {
   }
 }
 
-/** It has one connection for all that it asks. */
+/** This client sends all its requests on one connection. */
 async function asterix(url: string): Promise<void> {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   let asked = 0;

@@ -109,7 +109,7 @@ function withoutErased(body: string): unknown {
     if (!/erased@/i.test(value?.customer ?? "")) return value;
     const { customer: __, reference: ___, ...others } = value;
     if (others.holdReference === undefined) return others;
-    // Without that text the order is a plain one, whose reply leaves out the amounts that have their defaults.
+    // Without its hold's reference the order has no details, so its reply leaves out the amounts that have their defaults.
     const { holdReference: ____, grandTotalMinor, refundedMinor, ...plain } = others;
     return refundedMinor === 0 && grandTotalMinor === plain.totalMinor
       ? plain
@@ -118,12 +118,12 @@ function withoutErased(body: string): unknown {
 }
 
 async function exportsOf(market: Market): Promise<readonly string[]> {
-  // One after another: a front-end refuses a third export at the same time.
+  // Export sequentially, because a front-end refuses a third export at the same time.
   const tables = [];
   for (const table of ["items", "orders", "movements", "order-1"])
     tables.push(await market.run("export", table));
   for (const { code, stderr } of tables) assert.equal(code, 0, stderr);
-  // Exported items name their market, and a restored one is another.
+  // Exported items include their market's id, which a restore changes.
   return tables.map(({ stdout }) => stdout.replaceAll(/,v1:\w+:/g, ",v1:"));
 }
 
@@ -147,7 +147,8 @@ test(`a history with every kind of change (seed ${testSeed})`, async (t) => {
       sent.push({ change, first });
     }
   }
-  // Without a key, so that the front-end acknowledges an answer. This order is returned in part, then cancelled.
+  // Order without an idempotency key, so that the front-end acknowledges an answer. This order is returned in part,
+  // then cancelled.
   const { number } = JSON.parse(
     (await send({ path: "/orders", body: { name: "MenhirCo", quantity: 2 } })).body,
   ).data;

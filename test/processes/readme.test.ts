@@ -68,7 +68,7 @@ test("the README's quick start does what it says", async (t) => {
     recoveredWithinMs,
   );
 
-  // Unpaced, this takes both processors for ten seconds.
+  // Without a rate limit, this command takes both processors for ten seconds.
   const pace = byDepth("", " --rate 50", "");
   if (!isQuick)
     assert.match(

@@ -1,6 +1,7 @@
 /**
- * A record label's drop, from `init` to last month's tax, in a real browser. Only the storefront's requests use the API.
- * The market begins on the 15th of last month. Prices include VAT: 7 % on the book, and 19 % on everything else.
+ * Tests a record label's limited release, from `init` to last month's tax, in a real browser. Only the storefront's
+ * requests use the API. The market begins on the 15th of last month. Prices include VAT: 7 % on the book, and 19 % on
+ * everything else.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -220,7 +221,7 @@ test("a record label's limited release", { skip: withoutChromium || cannotSetClo
     await sees("Refund €13.41");
   });
 
-  await t.test("a correct stocktake of eight records leaves the five unsold ones for sale", async () => {
+  await t.test("a correct stocktake leaves five of the original eight records for sale", async () => {
     await show("Items", "LP");
     // Two records were shipped, and one of them came back in its bundle.
     await enter("Count", { "Units counted": "7" });

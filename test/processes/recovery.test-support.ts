@@ -23,7 +23,7 @@ export async function openScene(t: TestContext, options: MarketOptions = {}): Pr
   return { market, ledger: new Ledger(market) };
 }
 
-/** One scene for all tests of the file. */
+/** Shares one market and client among all tests of the file. */
 export function shareScene(options: MarketOptions): () => Scene {
   const theMarket = shareMarket(options);
   let ledger: Ledger | undefined;
@@ -38,15 +38,15 @@ export function empty(directory: string): void {
   for (const entry of readdirSync(directory)) rmSync(join(directory, entry), { recursive: true });
 }
 
-/** Wait until `up` has printed this about a replica. */
+/** Wait until `up` has printed this message about a replica. */
 export async function heard(market: Market, name: string, words: RegExp): Promise<void> {
   const line = new RegExp(`^${name}: .*(?:${words.source})`, "m");
   await eventually(`${name}: ${words.source}`, () => line.test(market.said), 60_000);
 }
 
 /**
- * Let the replica with the highest id lead, to which leadership would be transferred otherwise. After an election among
- * all, it usually leads.
+ * Makes the replica with the highest id the leader, so that no leadership transfer disturbs the test. It usually wins
+ * an election in which all replicas take part.
  */
 export async function preferredReplicaLeads(market: Market): Promise<void> {
   const preferred = (await market.processes("order")).at(-1)?.name;
@@ -57,7 +57,7 @@ export async function preferredReplicaLeads(market: Market): Promise<void> {
   }
 }
 
-/** Place orders until no other replica's log has what `name` lacks. */
+/** Places orders until all other replicas have compacted away the entries that `name` lacks. */
 export async function outgrowLogs(market: Market, ledger: Ledger, name: string): Promise<void> {
   const timeline = await market.watch();
   const replicas = await market.processes("order");
@@ -87,8 +87,8 @@ export async function whileOrdersFlow(ledger: Ledger, during: () => Promise<void
 }
 
 /**
- * Every replica is back, all have the same state, recomputed from their rows, every acknowledged order exists, and no
- * process has exited unexpectedly.
+ * Asserts that every replica is back, all have the same state, recomputed from their rows, every acknowledged order
+ * exists, and no process has exited unexpectedly.
  */
 export async function agree(market: Market, ledger: Ledger): Promise<void> {
   await market.untilHealthy();

@@ -136,7 +136,7 @@ test("check --deep identifies a replica with an altered order, and repair rebuil
       reader.close();
     }
   };
-  // What is not in the file yet would be written again from the log, as it was.
+  // Wait until the order is in the database file. Otherwise a replay of the log would undo the alteration.
   await eventually("the order to be in the file", isWritten);
   await market.hold(victim);
   alterDatabase(database, "UPDATE orders SET reference = 'order 4 or 5' WHERE number = 42");
@@ -159,7 +159,7 @@ for (const damage of isFullDepth ? databaseDamages : databaseDamages.slice(0, 1)
   });
 }
 
-// refill-note.test.ts restarts a store in this state.
+// At the standard depth, refill-note.test.ts covers restarting a store in this state.
 fullTest(
   "a replica that dies while rebuilding its database still reports the rebuild after the restart",
   async () => {
@@ -175,7 +175,7 @@ fullTest(
     const file = databaseOf(market, victim);
     alterDatabase(file);
     writeFileSync(file, readFileSync(file).fill(0xa5));
-    // Without a leader it does not learn what of its log is committed, so it builds nothing.
+    // Without a leader, the replica cannot learn its commit index, so the rebuild cannot proceed.
     await market.pause(...others);
     const finished = timeline.of(victim, "recovery-finished").length;
     const started = timeline.of(victim, "recovery-started").length;
@@ -217,7 +217,7 @@ test("a replica whose state differs from the majority's rebuilds its database au
   await market.start(victim);
   await market.untilHealthy();
   market.expectExit((await market.process(victim)).pid);
-  // What was altered shows in the state's hash once it is written again, and at the next position that has one.
+  // The altered row affects the state hash once it is rewritten, and is detected at the next published hash.
   const before = timeline.of(victim, "recovery-started").length;
   const isNoticed = async () => {
     await ledger.place(1_000);
@@ -237,8 +237,8 @@ function flipMiddleBit({ path, bytes, end }: Segment): Buffer {
   return bytes;
 }
 
-// What the bit hit may have been promised, so nothing is cut. From here on some logs no longer reach back to the first
-// entry, because a replica that recovers from the others copies a state.
+// The damaged entry may have been acknowledged, so the log is not truncated. From here on some logs no longer reach
+// back to the first entry, because a replica that recovers from the others copies a state.
 for (const [name, index] of [
   ["in the last segment, before its last record", -1],
   ["in an earlier segment", -2],
@@ -274,7 +274,7 @@ for (const [name, index] of [
   });
 }
 
-// What an emptied replica once promised nobody knows, so it counts nowhere until every other one has answered it.
+// An emptied replica has forgotten its votes, so it counts in no quorum until every other replica has answered it.
 for (const [name, directoryOf] of [
   ["whole directory", (market: Market, victim: string) => market.replicaDirectory(victim)],
   ["log alone", (market: Market, victim: string) => join(market.replicaDirectory(victim), "log")],

@@ -1,4 +1,4 @@
-/** What `up` refuses, with the words that say what to do. Nothing is started or changed by it. */
+/** Tests that `up` refuses invalid input with helpful messages, and without starting or changing anything. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";

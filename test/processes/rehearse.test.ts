@@ -115,7 +115,7 @@ test("a stopped market is copied without a change to its files, and Ctrl-C remov
   const { data } = market();
   const contents = (): readonly string[] =>
     globSync("**", { cwd: data, withFileTypes: true })
-      // SQLite's readers create these two.
+      // Ignore the two side files that SQLite's readers create.
       .filter((file) => file.isFile() && !/-(shm|wal)$/.test(file.name))
       .map(({ parentPath, name }) => `${name} ${hash("sha256", readFileSync(join(parentPath, name)))}`);
   const before = contents();

@@ -1,6 +1,6 @@
 /**
- * A data directory of format 1 is opened whole, and answers as that version did: while the market keeps the
- * rules of that version, once it has adopted the newest, and of replicas that lost their database or everything.
+ * A data directory of format 1 must open completely and give its recorded replies: under its own rules, under the
+ * newest rules, and on replicas that lost their database or all data.
  */
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
@@ -38,7 +38,7 @@ async function exportsAsReleased(market: Market, name: string): Promise<void> {
   assert.deepEqual(columnsOf(stdout, columns), columnsOf(expected, columns), stderr);
 }
 
-/** Have the log forget its beginning: with orders that are long and refused, so that nothing else changes. */
+/** Forces log compaction with large orders that are refused, so that nothing else changes. */
 async function outgrow(market: Market): Promise<void> {
   const lines = Array.from({ length: 100 }, (_, i) => ({ name: `${i}`.padEnd(128, "鰯"), quantity: 1 }));
   const others = ["order-1", "order-3"].map((name) => join(market.replicaDirectory(name), "log"));
@@ -50,7 +50,7 @@ async function outgrow(market: Market): Promise<void> {
   }
 }
 
-/** Changes orders and items of the released version in ways that it did not know. */
+/** Applies features of later releases to the released version's orders and items. */
 async function useLaterFeatures(market: Market): Promise<void> {
   const ask = async (method: string, path: string, body?: object): Promise<unknown> => {
     const answer = await call(`${market.url}${path}`, { method, ...(body && { body }) });
@@ -78,7 +78,7 @@ test("data of the first release opens completely and gives its recorded replies"
     catalogs: 1,
     prepare: (data) => {
       unpack(1, data);
-      // One replica cannot start: nobody knows whether it knows newer rules.
+      // Keep one replica from starting. Its supported rules are then unknown, so the market cannot adopt newer rules.
       Object.assign(held, lockDirectory(join(data, "order-1")));
     },
   });

@@ -8,7 +8,7 @@ import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { latestRules } from "../../src/app/schema.ts";
 
-/** The end of a folder's name. */
+/** The suffix of a `format-` folder in test/released. */
 export type Format = number | `${number}-${string}`;
 
 export const releasedFile = (format: Format, name: string): string =>
@@ -41,7 +41,7 @@ function readCalls(format: Format): readonly RecordedCall[] {
     .flat();
 }
 
-/** What is in `given` as `expected` has it: fields may have been added, and messages reworded. */
+/** Reduces `given` to the shape of `expected`, because later versions may add fields and reword messages. */
 function alike(expected: unknown, given: unknown): unknown {
   if (Array.isArray(expected) && Array.isArray(given)) return given.map((one, i) => alike(expected[i], one));
   if (typeof expected !== "object" || typeof given !== "object" || !expected || !given) return given;
@@ -53,7 +53,7 @@ function alike(expected: unknown, given: unknown): unknown {
   );
 }
 
-/** A page of changes ends when its time is up, and its `next` is the market's newest position at the latest. */
+/** A page of changes may end early at its time limit, and its `next` never exceeds the market's newest position. */
 async function assertChanges(url: string, expected: ReleasedPage): Promise<void> {
   const changes: unknown[] = [];
   for (let after = 0; after < Number(expected.next); ) {
@@ -99,7 +99,7 @@ export async function answersAsReleased({ url }: Market, format: Format): Promis
   }
 }
 
-/** The rules that every replica's market keeps. */
+/** Returns the rules version in force on each replica. */
 export async function rulesOf(market: Market): Promise<readonly (number | undefined)[]> {
   const { processes } = await market.status();
   return processes.filter(({ role, up }) => role === "order" && up).map(({ rules }) => rules);

@@ -1,4 +1,7 @@
-/** The data directories, backups and archives of releases are opened whole, and everything that programs could use then is still there. */
+/**
+ * The data directories, backups and archives of releases must open completely, and their public interfaces must still
+ * exist.
+ */
 
 import assert from "node:assert/strict";
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -36,11 +39,11 @@ async function restored(t: TestContext, backup: string): Promise<Market> {
 async function opensWhole(t: TestContext, format: Format, rules: number): Promise<void> {
   const held = { release: (): void => undefined };
   const market = await startMarket(t, {
-    // released-1.test.ts has a catalog at every depth.
+    // released-1.test.ts runs with a catalog process at every depth.
     catalogs: isFullDepth ? 1 : 0,
     prepare: (data) => {
       unpack(format, data);
-      // One replica cannot start: nobody knows whether it knows newer rules.
+      // Keep one replica from starting. Its supported rules are then unknown, so the market cannot adopt newer rules.
       Object.assign(held, lockDirectory(join(data, "order-1")));
     },
   });

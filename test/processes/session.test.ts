@@ -1,4 +1,4 @@
-/** A first session with `curl`, call by call; requests that are refused; and that a restart keeps everything. */
+/** Tests a newcomer's first `curl` session, invalid requests, and that a restart keeps all data. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { test } from "node:test";
@@ -60,7 +60,7 @@ test("lookups, orders and order queries work; an unknown item gives 404, and too
   assert.equal(dataOf(await call(`${url}/stocks/FishCo`)).quantity, 997);
 });
 
-/** Everything that a client could have changed. */
+/** Returns all state that a client could have changed. */
 async function effects(): Promise<unknown> {
   const { url } = theMarket();
   const shown = await Promise.all(

@@ -91,7 +91,7 @@ test("a standalone market speaks TLS, serves subcommands, and is restored from i
   assert.match((await market.run("export", "orders")).stdout, /Mug/);
   await market.stop();
 
-  // Leaves up to 7 s of the wait.
+  // This leaves at most 7 s of the wait before `--auto-restore` begins.
   backdateArchive(archive, 68_000);
   const restored = await startMarket(t, { definition, words: [...archived, "--auto-restore"] });
   assert.equal(dataOf(await call(`${restored.url}/items/Mug`)).quantity, stock - 1);

@@ -1,4 +1,4 @@
-/** The commands of docs/stock.md, typed as they are written there. Only the port is another, so that it is free. */
+/** The commands of docs/stock.md, typed as they are written there. Only the port is replaced, by a free one. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -70,7 +70,7 @@ function leftAfter(sold: Readonly<Record<Ticket, number>>): Readonly<Record<stri
 test("three ticket types sell exactly their shared capacity through two leader crashes, without a stale read", async (t) => {
   const clients = (await market().frontendUrls()).map((url) => connect(t, url));
   const clientOf = (i: number): BazaarClient => present(clients[i % 2], "a front-end");
-  /** Acknowledged orders and holds. No unit returns, so a later read must not show more than they leave. */
+  /** Counts acknowledged orders and holds. No unit is returned, so a later read must not show more than the remainder. */
   const sold = { Early: 0, Regular: 0, Family: 0 };
   const stale: string[] = [];
   let cached = 0;
@@ -110,7 +110,7 @@ test("three ticket types sell exactly their shared capacity through two leader c
 
   /** Three buyers try one by one, then all at once. `fault` strikes after the first reply, and a third of the buyers come right after it. */
   const rush = async (fault: () => Promise<unknown>): Promise<void> => {
-    // In a crowd each ticket's own sales renew its cached reply. A single sale must renew those of the other tickets too.
+    // Under load, each ticket type's own sales refresh its cached reply. A single sale must also refresh the other types.
     await readEverything();
     for (const buyer of tickets.keys()) {
       await buy(buyer);

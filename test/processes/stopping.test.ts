@@ -1,7 +1,7 @@
 /**
- * However it is told to end, a market that `npm start` runs ends in order: by Ctrl-C at a terminal, by `docker stop`, which
- * tells the first process, by systemd, which tells every process, and by a process manager, which tells npm. npm runs scripts
- * by a shell, and shells differ in what they do with signals.
+ * A market run by `npm start` must shut down gracefully however it is signalled: by Ctrl-C at a terminal, by `docker
+ * stop` (the first process), by systemd (every process), or by a process manager (npm). npm runs scripts through a
+ * shell, and shells handle signals differently.
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
@@ -31,7 +31,7 @@ async function started(t: TestContext, start: string): Promise<Started> {
   return { terminal, up: await terminal.start(start) };
 }
 
-/** All processes that a typed command has begun, by their parents, itself first. */
+/** Returns the ids of a command's process and all its descendants, parents first. */
 function descendants({ pid = 0 }: ChildProcess): readonly number[] {
   const parentOf = (child: string): number => {
     try {
@@ -49,7 +49,7 @@ function descendants({ pid = 0 }: ChildProcess): readonly number[] {
   return found;
 }
 
-/** Each process ended because it was asked to, and once. */
+/** Asserts that each process exited exactly once, at the supervisor's request. */
 function endedInOrder({ terminal }: Started): void {
   const ends = readLoggedEvents(join(terminal.data, "logs")).flatMap(({ process, event }) => {
     return event.kind === "process-exited" ? [{ process, ...event }] : [];
@@ -63,7 +63,7 @@ function endedInOrder({ terminal }: Started): void {
   }
 }
 
-/** It was told by now: it ends with 0 in time, in order, and nothing is left of it. */
+/** Asserts that the signalled market shuts down gracefully and in time, exits with 0, and leaves no process. */
 async function endsInOrder(running: Started, all: readonly number[]): Promise<void> {
   const { terminal, up } = running;
   const began = performance.now();
@@ -79,7 +79,7 @@ async function endsInOrder(running: Started, all: readonly number[]): Promise<vo
 const inTerminal = (line: string): string => `exec script -qefc '${line}' /dev/null`;
 const skip = existsSync("/usr/bin/script") ? false : "there is no `script`, which gives a terminal";
 
-/** Who is told to end, by whom, and how. */
+/** The ways to signal the market to stop. */
 const ways: readonly (readonly [name: string, isTerminal: boolean, tell: (started: Started) => unknown])[] = [
   ["one Ctrl-C at a terminal", true, ({ up }) => up.child.stdin?.write("\x03")],
   ["SIGTERM to npm alone", false, ({ up }) => up.child.kill("SIGTERM")],
@@ -88,9 +88,9 @@ const ways: readonly (readonly [name: string, isTerminal: boolean, tell: (starte
     false,
     ({ up }) => {
       const all = descendants(up.child);
-      // The market's processes come first: they have to wait for the supervisor's word.
+      // Signal the market's processes first. They must wait for the supervisor to stop them.
       for (const pid of all.toReversed()) process.kill(pid, "SIGTERM");
-      // Some service managers send SIGHUP too. npm does not know this signal.
+      // Some service managers send SIGHUP too. npm does not handle this signal.
       for (const pid of all.slice(1)) process.kill(pid, "SIGHUP");
     },
   ],
@@ -128,7 +128,7 @@ test("the market stops when its terminal is closed", { skip }, async (t) => {
 test("a second Ctrl-C kills the remaining processes, but a duplicate of the first signal does not", async (t) => {
   const market = await startMarket(t, { catalogs: 0 });
   for (const name of await market.followers()) await market.hold(name);
-  // The front-end waits for its answer, for a limited time.
+  // The front-end waits a limited time for this request's answer.
   const unanswered = assert.rejects(call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1 } }));
   const isPending = async () => (await metric(market.url, "bazaar_orders_pending")) > 0;
   await eventually("the order to be pending", isPending);

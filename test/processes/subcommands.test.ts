@@ -1,4 +1,4 @@
-/** A running market, operated and broken by the subcommands of the command line, and what it shows of itself. */
+/** Tests the subcommands that operate, disrupt and inspect a running market. */
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -83,7 +83,7 @@ test("check compares the replicas", async () => {
   assert.equal(JSON.parse(deep.stdout).deep.sightings.length, 3);
 });
 
-/** The lines about orders of the item, which no tick can change any more. */
+/** Selects the output lines about the item's orders, which later ticks cannot change. */
 const orderLines = (stdout: string): readonly string[] =>
   stdout.split("\n").filter((line) => line.includes("MossAndMoor"));
 let shownLines: readonly string[] = [];
@@ -105,12 +105,12 @@ test("log show prints the outcome of each order, alike for every replica, and fo
   );
 
   const end = await market.run("log", "show", "leader", "--last", "1");
-  // An entry's numbers stand on the first of its lines, and how many commands it has is chance.
+  // An entry's numbers are printed on its first line only, and its number of commands varies.
   const entries = end.stdout.split("\n").filter((line) => /^ *\d+ +\d+ /.test(line.slice(0, 16)));
   assert.equal(entries.length, 1, end.stdout);
 
   await market.hold("order-2");
-  // What the killed one's database did not include yet has no outcome there.
+  // For the killed replica, entries that its database had not stored yet are shown without an outcome.
   const down = await market.run("log", "show", "order-2", "--uncommitted");
   assert.equal(orderLines(down.stdout).length, 2, down.stdout + down.stderr);
   const other = await market.run("log", "show", "order-3", "--uncommitted");
@@ -231,7 +231,7 @@ const manyMs = 1_500;
 
 test("while a front-end is paused, or after it was killed, new connections succeed at once", async () => {
   const market = theMarket();
-  /** Each over a connection of its own. */
+  /** Each request uses a new connection. */
   const connect = async (count: number): Promise<void> => {
     for (let i = 0; i < count; i++) {
       const { status, tookMs } = await call(`${market.url}/livez`);
@@ -293,7 +293,7 @@ test("Ctrl-C gracefully stops all processes, including paused ones and `watch`, 
   const watched = outputOf(watcher);
   const watcherEnded = once(watcher, "close");
   await eventually("the watcher to start", () => watched.stderr.includes("waiting for events"));
-  // It is there once an event has reached it.
+  // The watcher is known to be connected once it has received an event.
   await eventually("an event", async () => {
     // A process that keeps dying before it is ready is not started again.
     if ((await market.process("catalog-1")).life === "ready") await market.kill("catalog-1");

@@ -22,7 +22,7 @@ const readyWithinMs = 60_000;
 
 export interface Typed {
   readonly child: ChildProcess;
-  /** What it has written so far. */
+  /** The command's output so far. */
   readonly said: Output;
 }
 
@@ -57,7 +57,7 @@ export class Terminal {
 
   /** Start a command as a process group of its own. */
   type(line: string): Typed {
-    // What npm sets for its scripts is not for the ones that are started here.
+    // The variables that npm sets for this test must not leak into the commands started here.
     const env = Object.entries(process.env).filter(([name]) => !/^(npm_|BAZAAR_|INIT_CWD$)/i.test(name));
     const child = spawn("/bin/sh", ["-c", line], {
       cwd: this.directory,
@@ -85,7 +85,7 @@ export class Terminal {
     return { ...typed, url };
   }
 
-  /** Type a command that must succeed. Resolves to what it wrote. */
+  /** Type a command that must succeed. Resolves to its output. */
   async run(line: string | undefined, withinMs = commandWithinMs): Promise<string> {
     const { child, said } = this.type(present(line, "a command in the document"));
     const timer = setTimeout(() => signalGroup(child, "SIGKILL"), withinMs);

@@ -36,7 +36,7 @@ test("advanceTime expires all due holds and reaches items' sale dates, and buyer
     return result.kind === "found" && result.item.quantity;
   };
 
-  // These are more lines than several commands expire.
+  // These holds have so many lines that expiring them takes several commands.
   const lines = cups.map(({ name }) => ({ name, quantity: 1 }));
   await Promise.all(Array.from({ length: 100 }, () => client.hold({ lines, expiresIn: 3_600 })));
   await client.hold({ lines, expiresIn: 4_000 });

@@ -1,4 +1,4 @@
-/** A bug that crashes every replica at one entry of the log. Each way back keeps all acknowledged orders. */
+/** A bug that crashes every replica at one entry of the log. Each recovery procedure keeps all acknowledged orders. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -26,7 +26,7 @@ test("up, status and doctor report repeated crashes at one log entry, and every 
     async () => (await market.processes("order")).some((row) => row.archive?.fullCopyAtMs) || undefined,
     60_000,
   );
-  // Neither the databases nor the archive have the last of these when the replicas crash.
+  // Neither the databases nor the archive have the last of these orders when the replicas crash.
   for (let i = 0; i < 5; i++) dataOf(await call(`${market.url}/orders`, { body: fish }));
   const unanswered = call(`${market.url}/orders`, poison).catch(() => undefined);
   const { name, failedEntry } = await eventually(
@@ -75,7 +75,7 @@ test("up, status and doctor report repeated crashes at one log entry, and every 
   const repeated = await call(`${market.url}/orders`, poison);
   assert.deepEqual([dataOf(repeated).number, repeated.headers.get("idempotent-replayed")], [5, "true"]);
 
-  // Now the archive has the entry, and the version with the bug must not pass over it in silence.
+  // Now the archive has the entry, and the version with the bug must not skip it silently.
   await market.stop();
   const restore = `export NODE_OPTIONS='${bug.NODE_OPTIONS}'; ${typed(`bazaar restore ${archive} --data earlier`)}`;
   const refusal = await terminal.run(`(${restore}) 2>&1; test $? = 3`);

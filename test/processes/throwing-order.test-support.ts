@@ -1,7 +1,10 @@
-/** Loaded with `--import`, it plants a bug: an order with the reference `poison` throws after it has taken its units. */
+/**
+ * When loaded with `--import`, this module injects a bug: an order with the reference `poison` throws after it has
+ * taken its units.
+ */
 import { registerHooks } from "node:module";
 
-/** It is the same in the sources and in the bundles. */
+/** This pattern matches in both the sources and the bundles. */
 const place = /if \(side === "buy"\)\s+countLines\(/;
 const bug = 'if (arguments[1].reference === "poison") throw new TypeError("a planted bug"); $&';
 

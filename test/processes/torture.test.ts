@@ -7,7 +7,7 @@ import { allFaultKinds } from "../../lab/torture/fault-kinds.ts";
 import type { TortureReport } from "../../lab/torture/report.ts";
 import { isFullDepth } from "./market.test-support.ts";
 
-/** A busy machine may complete only one round. With this seed, the first has three faults. */
+/** A busy machine may complete only one round. With this seed, the first round has three faults. */
 const short = ["--seed", "3", "--seconds", "15", "--clients", "8", "--rate", "60"];
 const words = isFullDepth ? ["--seconds", "60"] : short;
 
@@ -15,7 +15,7 @@ test("no kind of fault violates a guarantee, and faults that this machine cannot
   const child = spawn(process.execPath, [entry, "torture", ...words, "--faults", "all", "--json"]);
   const ended = exitOf(child);
   t.after(async () => {
-    // It ends its market itself.
+    // `torture` stops its own market when it is signalled.
     if (!hasExited(child)) child.kill("SIGTERM");
     await ended;
   });

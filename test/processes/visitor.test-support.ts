@@ -26,7 +26,7 @@ export class Visitor {
     await eventually("`shop` to begin", () => this.#output.stderr.includes("shopping at"), 60_000);
   }
 
-  /** Ctrl-C, which npm sends twice: `shop` starts nothing new and verifies its orders. All must be well. */
+  /** Sends Ctrl-C twice, as npm does. `shop` then stops ordering and verifies its orders, which must succeed. */
   async leave(): Promise<ShopReport> {
     await this.untilShopping();
     this.#child.kill("SIGINT");

@@ -19,7 +19,7 @@ type Count = (status: number) => void;
 export interface CompetingLoad {
   readonly name: string;
   readonly kind: LoadKind;
-  /** Whether it is part of the combined load. */
+  /** Whether this load is part of the combined load. */
   readonly isLargest: boolean;
   run(port: number, signal: AbortSignal, count: Count): Promise<void>;
 }
@@ -119,7 +119,7 @@ function silent(name: string, clients: number, path: string): CompetingLoad {
   return { name, kind: "silent-readers", isLargest: true, run };
 }
 
-/** A new text each time, so that no cache can answer. */
+/** Searches for a new text each time, so that no cache can answer. */
 const search = (number: number): Asked => ({ path: `/${resource}?q=nowhere-${number}` });
 const listPath = "/orders?limit=1000";
 const wideListPath = `${listPath}&customer=${wideCustomer}`;

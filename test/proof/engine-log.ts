@@ -19,7 +19,7 @@ import {
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { type Findings, rounded } from "./findings.ts";
 
-/** They concern the embedded log, or its choice of a leader. */
+/** These faults concern only the embedded log, or its choice of a leader. */
 const ofEmbeddedLog: ReadonlySet<FaultKind> = new Set([
   "failed-sync",
   "hung-disk",
@@ -33,7 +33,7 @@ const kinds = allFaultKinds.filter((kind) => !ofEmbeddedLog.has(kind));
 
 const [shortestMs, longestMs] = [200, 6_000] as const;
 const restMsMax = 10_000;
-/** A gap belongs to a fault if it ends within this time after it. */
+/** A write outage is attributed to a fault if it ends within this time after the fault. */
 const gapWithinNs = 5e9;
 
 interface Struck {

@@ -11,9 +11,9 @@ type Operations = readonly Operation[];
 
 interface Falsification {
   readonly name: string;
-  /** The checker must report at least one of these. */
+  /** The checker must report at least one of these rules. */
   readonly rules: readonly Rule[];
-  /** `undefined` if this history offers no opportunity. The input is not changed. */
+  /** Returns a falsified copy of the history, or `undefined` if the history has no suitable operation. */
   readonly falsify: (operations: Operations) => Operations | undefined;
 }
 
@@ -44,7 +44,7 @@ function replace(
   return operations.map((operation) => changed.get(operation) ?? operation);
 }
 
-/** Let a read or a list show what an older one showed, if there is one. */
+/** Makes a read or a list return the result of an older read or list, if there is one. */
 function showOlder(
   operations: Operations,
   late: Operation,

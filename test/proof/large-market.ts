@@ -10,7 +10,7 @@ import type { Market, MarketOptions } from "../../lab/harness/market.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
 
 export const resource = "wares";
-/** Has three of ten orders, but none of `rareItem`. */
+/** This customer has 30 % of the orders, but none for `rareItem`. */
 export const busyCustomer = "guest";
 export const rareItem = "B";
 /** All orders of this customer have the maximum number of lines. */
@@ -58,7 +58,7 @@ export function wideLines(): readonly { readonly id: number; readonly quantity: 
 
 /** Order number `i` of the history. */
 function pastOrder(i: number, items: number): Readonly<Record<string, unknown>> {
-  // Deterministic, but neighbours have different items and customers.
+  // The spread is deterministic, but gives consecutive orders different items and customers.
   const spread = (i * 7_919) % 1_000_003;
   const isBusy = i % 10 < 3;
   const isRare = !isBusy && i % 100 === 99;

@@ -1,6 +1,7 @@
 /**
- * The pages of the proof of live stock, in a thread of their own so that they do not delay its orders. It reports when
- * all have their first event, and then answers each number of seconds with the `Watched` of that time.
+ * Simulates the browser pages of the live-stock proof, in a separate thread so that they do not delay its orders. The
+ * thread reports when all pages have their first event. For each duration that it is sent, it then measures and returns
+ * a `Watched`.
  */
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -30,7 +31,7 @@ interface Page {
 
 const { port, pages: count, item } = workerData as PagesOptions;
 const openedAtOnce = 100;
-/** No multiple of the time between two updates. */
+/** This interval is deliberately not a multiple of the update interval. */
 const probeEveryMs = 370;
 
 function open(): Promise<Page> {

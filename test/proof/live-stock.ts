@@ -1,4 +1,7 @@
-/** Many pages watch one item on one front-end while it is ordered: what they cost, how late they are, and what orders feel. */
+/**
+ * Many pages watch one item on one front-end while it is ordered. Measures their cost, their lag, and the effect on
+ * order latency.
+ */
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";

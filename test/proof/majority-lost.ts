@@ -12,7 +12,7 @@ import { sessionLimits } from "../../src/api/http/request/limits.ts";
 import type { Findings } from "./findings.ts";
 
 const body = { lines: [{ id: 1, quantity: 1 }] };
-/** From this time after the loss, every order must be refused at once; promised are a few seconds. */
+/** From this time after the loss, every order must be refused at once. The guarantee allows a few seconds. */
 const refusedFromMs = 3_000;
 const readWithinMs = 3_500;
 const probeEveryMs = 200;

@@ -36,7 +36,7 @@ async function place(market: Market, count: number): Promise<void> {
   await Promise.all(Array.from({ length: batchesAtOnce }, lane));
 }
 
-/** MiB of each order replica. */
+/** Returns each order replica's resident memory in MiB. */
 async function resident(market: Market): Promise<Map<string, number>> {
   await market.untilHealthy();
   await sleep(restMs);

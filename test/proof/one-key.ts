@@ -35,10 +35,10 @@ export async function proveOneKey(
 
   for (let round = 0; round < rounds; round++) {
     const key = `one-key-${round}`;
-    // Even rounds: no copy has reached a replica. Odd rounds: the leader dies after it has answered some copies.
+    // In even rounds, the leader dies before any duplicate reaches a replica. In odd rounds, it dies after answering some.
     if (round % 2 === 0) {
       const names = (await market.processes("order")).map(({ name }) => name);
-      // Pause first, so that it still leads when it is killed.
+      // Pause the leader first, so that it still leads when it is killed.
       const leader = await market.strikeLeader("pause");
       await market.pause(...names);
       const answers = send(key, copies);

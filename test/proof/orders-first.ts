@@ -27,7 +27,7 @@ export interface OrdersFirstOptions {
 const pace = { rate: 100, cancelEvery: 10 } as const;
 /** Maximum p99 of orders, relative to the idle market. */
 const timesMax = 3;
-/** With the default of ten seconds, each of three batches has its turn. */
+/** With the default of ten seconds, this is long enough to process three batches. */
 const togetherTimes = 3;
 /** "A few heartbeats": maximum delay in addition to the slowest order of the idle market. */
 const heartbeatsMax = 4;
@@ -45,7 +45,7 @@ interface Compete {
 }
 
 function compete({ name }: CompetingLoad, port: number): Compete {
-  // In a session of its own, whose priority it lowers.
+  // The load runs in a separate OS session, whose priority it lowers.
   const clients = spawn(process.execPath, [child, name, `${port}`], {
     stdio: ["pipe", "pipe", "inherit"],
     detached: true,

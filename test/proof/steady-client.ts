@@ -34,11 +34,11 @@ export interface Measured {
 }
 
 /**
- * Requests before this are sent, but their times do not count: code that is not compiled yet would decide the 99th
- * percentile of a short measurement.
+ * Requests during this warm-up are sent, but their times do not count: code that is not compiled yet would decide the
+ * 99th percentile of a short measurement.
  */
 const warmUpMs = 2_000;
-/** Longer than a front-end takes to report an unknown outcome. */
+/** This timeout is longer than a front-end takes to report an unknown outcome. */
 const answerWithinMs = 15_000;
 
 interface Reply {

@@ -31,7 +31,7 @@ export function testHistories({ from, seeds, seconds, hasEngine }: Histories): v
     };
     const { failures, missing, replayed, orders } = await simulate(options, () => {});
     const messages = failures.map(({ message, replay }) => `${replay}\n${message}`);
-    // The situations are those of the embedded log.
+    // The required coverage situations apply only to the embedded log.
     assert.deepEqual([...messages, ...(hasEngine ? [] : missing)], []);
     assert.ok(orders > 0);
     assert.ok(replayed > 0, "some were run twice, and went the same way");

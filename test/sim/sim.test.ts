@@ -1,4 +1,4 @@
-/** The whole system in the simulator: the seeds that once found something, and a few others. */
+/** The whole system in the simulator: the seeds that once found a bug, and a few others. */
 import assert from "node:assert/strict";
 import { runTasks } from "../../lab/sim/runner.ts";
 import { byDepth, isQuick, longTest } from "../../src/lib/depth.test-support.ts";
@@ -26,5 +26,5 @@ longTest("seeds that once violated a guarantee now pass", async () => {
   assert.deepEqual(broken, []);
 });
 
-// At the other depths, histories.test.ts runs.
+// At the other depths, histories.test.ts runs these histories.
 if (isQuick) testHistories({ from: 2e6, hasEngine: false, seeds: 1, seconds: 10 });

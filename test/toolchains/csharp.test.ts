@@ -8,7 +8,7 @@ import { startMarket, succeed } from "../processes/market.test-support.ts";
 import { root } from "../processes/terminal.test-support.ts";
 import { installWithinMs, projectWith, writeFiles } from "./project.ts";
 
-/** The client's only library comes with NSwag, so the build needs no source of packages. */
+/** The client's only library comes with NSwag, so the build needs no package registry. */
 const projectFiles = {
   "Shop.csproj": `<Project Sdk="Microsoft.NET.Sdk">
     <PropertyGroup>

@@ -16,7 +16,7 @@ client.close();
 
 for (const [manager, version] of Object.entries({ yarn: "1.22.22", pnpm: "12.31.0" }))
   test(`${manager} installs packages that start a market and place an order`, async (t) => {
-    // Yarn would install a missing node-gyp globally. It finds that of npm only beside the system's Node.
+    // Yarn would install a missing node-gyp globally. It finds npm's copy only beside the system's Node.
     const tools = await projectWith(t, `${manager}@${version}`, "node-gyp@13.2.0", clientPackage);
     await tools.run(`git clone --quiet --bare --depth 1 'file://${root}' bazaar.git`);
     const project = await projectWith(t);

@@ -69,13 +69,13 @@ export interface Feature {
   /** Called when the market has adopted newer rules. `before` is the previous rules. */
   adopted?(transaction: Transaction, before: Rules): void;
   /**
-   * What must not be undone when a market is restored to an earlier moment. All return commands that the restored market
-   * begins with; they need no id. `market` is the state at that moment.
+   * Hooks that preserve state across a point-in-time restore. Each returns commands, without request ids, that the
+   * restored market applies first. `market` is the state at the restore point.
    */
   readonly rewind?: {
     /** Returns the commands that carry over what must survive from the `newest` state. */
     carryOver?(market: Market, newest: Market): readonly AnyCommand[];
-    /** Called with each command after the restored moment. Returns a command that repeats it, if it must survive. */
+    /** Called with each command after the restore point. Returns a command that repeats it, if it must survive. */
     repeat?(market: Market, later: AnyCommand): AnyCommand | undefined;
     readonly final?: readonly FinalChange[];
   };

@@ -29,7 +29,7 @@ function batch(lines: readonly LineRequest[], earlier: (place: number) => readon
 const single = (line: LineRequest): CommandOf<"place"> =>
   order({ kind: "client", key, earlier: [] }, "buy", line);
 
-/** Each command as a separate entry. */
+/** Runs each command as a separate log entry. */
 const outcomes = (shop: Shop, commands: readonly CommandOf<"place">[]): readonly string[] =>
   commands.map((command) => shop.runOne(command).kind);
 

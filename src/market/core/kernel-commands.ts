@@ -15,7 +15,7 @@ import type { Feature } from "./feature.ts";
 import { acknowledge, closeIdleSessions, openSession } from "./sessions.ts";
 import type { WriteSet } from "./write-set.ts";
 
-/** The work of creating one item: decoding its texts, checking its name, and hashing and storing its row. */
+/** The estimated cost of creating one item: decoding its texts, checking its name, and hashing and storing its row. */
 const workPerItem = 5;
 
 const common = { since: 1, loads: nothing, replies: [], refusals: [], changes: [] } as const;
@@ -56,7 +56,10 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
   });
   return [
     { ...found, other: { ...underFirstRules, applies: ({ rules }: ValueOf<typeof found>) => rules === 1 } },
-    /** More items of a large market (bootstrap.ts). After a change of leader it may be repeated, and then has no effect. */
+    /**
+     * Adds more initial items of a large market (bootstrap.ts). After a change of leader the command may be repeated,
+     * and then has no effect.
+     */
     command({
       ...common,
       kind: "found-items",

@@ -18,7 +18,7 @@ import type { RequestId } from "../values/request-id.ts";
 
 const { answerLifetimeTicks, sessionsMax } = rulesOf(latestRules);
 
-/** The same market, `byTicks` ticks later, without applying them. */
+/** Advances the market's clock by `byTicks`, without applying tick commands. */
 function later(shop: Shop, byTicks: number): Shop {
   const state = marketState(shop.market);
   const counters = { ...state.counters, ticks: ticks(state.counters.ticks + byTicks) };

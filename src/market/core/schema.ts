@@ -58,7 +58,10 @@ function finder<T extends { readonly name: string }>(described: readonly T[]): (
   return (name) => present(byName.get(name), name);
 }
 
-/** The newest version that any description names. A `since` that is a function names none, so a set of rules must. */
+/**
+ * Returns the newest rules version that any feature declares. A `since` function is not inspected, so a rule set must
+ * declare its version.
+ */
 function latestRulesOf(features: readonly Feature[]): number {
   const versions = [kernelRules, ...features.flatMap(({ rules }) => rules ?? [])].flatMap(({ changes }) =>
     Object.keys(changes),
@@ -174,7 +177,7 @@ const appendOnlyCodes = [2, 3, 4, 6];
 /** A `MarketState` has these fields beside one for each table. */
 const stateFields = ["definition", "sessionAnswers", "counters"] satisfies (keyof MarketState)[];
 
-/** Checks the names and codes that no `union` checks. */
+/** Asserts that names and codes are unique where no `union` codec checks that already. */
 function assertDistinct(
   features: readonly Feature[],
   tables: readonly Table[],
@@ -248,7 +251,7 @@ export function assemble(features: readonly Feature[], policies: AnyPolicyTable)
     bodyHash(command) {
       scratch.reset();
       body.write(scratch, command);
-      // The key is left out, so that a request can be repeated with another one.
+      // The API key is not hashed, so that a request can be retried with another key.
       if ((command.by?.buyer ?? command.by?.note) !== undefined) {
         const { key: _, ...others } = command.by as Actor;
         actor.write(scratch, others);

@@ -17,17 +17,20 @@ export interface Forecast {
   renames: number;
   /** The number of commands that may change which items depend on each other, for example by editing `uses`. */
   relinks: number;
-  /** Reservations whose items these commands may replace, each by the first word of its id. */
+  /** The holds whose items these commands may replace. Each is identified by the first word of its id. */
   readonly revised: number[];
   /** The number of commands that may create an order. */
   orders: number;
-  /** The ticks until the first timer that these commands set moves units, as an expiry does; infinite if they set none. */
+  /**
+   * The ticks until the earliest stock-moving timer that these commands set, such as a hold's expiry; infinite if there
+   * is none.
+   */
   shortestTimer: number;
 }
 
-/** What is known of the entries before the current one that are not yet applied. */
+/** What is known about the earlier log entries that are not applied yet. */
 export interface Unapplied extends Readonly<Forecast> {
-  /** A function, so that write sets do not keep each other in memory. Absent if they are unknown. */
+  /** The write sets of these entries, if known. This is a function, so that write sets do not keep each other in memory. */
   readonly writeSets?: () => readonly WriteSet[];
 }
 
@@ -52,9 +55,9 @@ export class WriteSet {
   /** The forecast for the commands of this entry that were added so far. */
   readonly forecast: Forecast = sumForecasts([]);
   readonly items = new Set<ItemId>();
-  /** Whether lists of items may change, and which items exist. */
+  /** Whether item lists, or the set of existing items, may change. */
   lists = false;
-  /** Whether anything may change. */
+  /** Whether any item may change. */
   all = false;
   readonly #earlier: Unapplied;
   readonly #itemsOfOrder: (order: OrderNumber) => readonly ItemId[] | undefined;
@@ -80,7 +83,7 @@ export class WriteSet {
     return Math.min(this.#earlier.shortestTimer, this.forecast.shortestTimer);
   }
 
-  /** Whether any unapplied command before the current one may do this. */
+  /** Whether any unapplied command before the current one may have this kind of effect. */
   isPending(what: "additions" | "renames" | "relinks"): boolean {
     return this.#earlier[what] + this.forecast[what] > 0;
   }
@@ -91,9 +94,9 @@ export class WriteSet {
   }
 
   /**
-   * Adds the item and those that it uses. An item that is not found now does not exist, and then nothing changes, or it is being added. While items are being
-   * added, only an exact name is certain, because a new item may match better, or take the sku. While items are being
-   * renamed, only ids are certain.
+   * Adds the item and its components. An item that is not found either does not exist, or is being added. While items
+   * are being added, only an exact name is certain, because a new item may match better, or take the sku. While items
+   * are being renamed, only ids are certain.
    */
   addItem(reference: ItemReference): void {
     if (this.isPending("relinks")) this.all = true;

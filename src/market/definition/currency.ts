@@ -1,5 +1,5 @@
 /**
- * Currencies and their minor units. The market calculates in whole minor units. Decimals occur only in market files
+ * Currencies and their minor units. The market calculates in integer minor units. Decimals occur only in market files
  * and in output. The currencies and their decimals are those of ISO 4217 (list one, January 2026).
  */
 import type { MarketDefinition } from "./definition.ts";
@@ -35,7 +35,10 @@ export function isCurrency(code: string): boolean {
   return decimalsOf.has(code);
 }
 
-/** Two for an unknown code: earlier versions allowed markets with such codes. */
+/**
+ * Returns the currency's decimal places, or 2 for an unknown code, because earlier versions allowed markets with such
+ * codes.
+ */
 export function currencyDecimals(currency: string): number {
   return decimalsOf.get(currency) ?? 2;
 }

@@ -59,7 +59,7 @@ export const itemDefinition: Codec<ItemDefinition> = checked(uncheckedItem, (ite
 const itemsOf = (codec: Codec<ItemDefinition>): Codec<readonly ItemDefinition[]> =>
   list(codec, 0, requestLimits.itemsMax, "a number of items");
 
-/** Each item is valid, but they are not checked against each other. */
+/** This codec validates each item, but does not check the items against each other. */
 export const itemDefinitions = itemsOf(itemDefinition);
 
 const canBuy = 1;
@@ -98,7 +98,10 @@ const withoutLocations = record("a definition", {
 
 const locations = perLocation(record("a location", locationFields));
 
-/** All flags are taken. So locations come first, after a 0: no definition has those flags, because it has a side. */
+/**
+ * No flag bit is free, so locations are encoded first, after a 0 byte. A definition's flags are never 0, because it
+ * allows buying or selling.
+ */
 const withLocations: Codec<MarketDefinition> = {
   write(writer, definition) {
     if (definition.locations !== undefined) {
@@ -121,7 +124,7 @@ export const itemDefaultsFields = {
   saleUnitsPerBuyer: optional(4, saleUnits),
 } satisfies Fields<ItemDefaults>;
 
-/** Two zeros are free, because a list of locations is never empty. */
+/** Two zero bytes mark the extended encoding. They are unambiguous, because a list of locations is never empty. */
 export const marketDefinition: Codec<MarketDefinition> = checked<MarketDefinition>(
   extendedRecord(withLocations, 2, {
     itemDefaults: optional(1, record("the defaults for new items", itemDefaultsFields)),

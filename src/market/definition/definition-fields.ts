@@ -51,7 +51,7 @@ export class Fields {
     return [];
   }
 
-  /** A text that will be stored. */
+  /** Reads and cleans a text that will be stored. */
   newText(name: string): string {
     const text = this.text(name);
     return typeof this.get(name) === "string" ? this.checkedText(name, text) : text;
@@ -94,7 +94,7 @@ export class Fields {
     return 0;
   }
 
-  /** The members of a list, or none. */
+  /** Returns the elements of a list, or an empty array if the field is not a list. */
   list(name: string, expected: string): readonly unknown[] {
     const value = this.#values[name];
     if (Array.isArray(value)) return value;

@@ -26,7 +26,7 @@ export class StockReader {
   >();
   /** The items so far, and whether each uses others. */
   readonly #items = new Map<string, boolean>();
-  /** The names of items that use none. They enter `#items` when it is next needed, which in most files is never. */
+  /** The names of items that are not bundles. They enter `#items` when it is next needed, which in most files is never. */
   readonly #plainItems: string[] = [];
 
   constructor(market: Fields) {

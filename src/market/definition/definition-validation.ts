@@ -46,7 +46,7 @@ const reservedResources: ReadonlySet<string> = new Set([
   "openapi.json",
 ]);
 
-/** The same for URLs that came later. An older market may have such a name; there it stands for the items. */
+/** Resource names that collide with newer API routes. In an older market with such a name, the path still serves the items. */
 const laterResources: ReadonlySet<string> = new Set(["changes", "holds", "webhooks", "customers", "docs"]);
 
 const reserved = "is reserved by the API; choose another name";
@@ -96,7 +96,7 @@ function resourceProblem(resource: string): string | undefined {
   return undefined;
 }
 
-/** Add to a text's problem what a valid text is. */
+/** Appends the requirements for a valid text to a problem's message. */
 function withAdvice(problem: string | undefined): string | undefined {
   return problem && `${problem}; it must be a text of 1 to ${requestLimits.nameCodePoints} characters`;
 }

@@ -13,7 +13,7 @@ import { foldName } from "../values/names.ts";
 export type Side = "buy" | "sell";
 
 export interface ItemDefinition {
-  /** Unique, in NFC, and not all digits. */
+  /** The name is unique, in Unicode NFC, and not all digits. */
   readonly name: string;
   readonly title?: string;
   readonly topic?: string;
@@ -34,7 +34,7 @@ export interface ItemDefinition {
   readonly stocks?: readonly { readonly location: string; readonly quantity: number }[];
 }
 
-/** The units at these locations, in the form of an item's definition. */
+/** Converts units per location to the stock fields of an item definition. */
 export function definedStocks(
   all: readonly { readonly name: string; readonly quantity: number }[],
 ): Pick<ItemDefinition, "quantity" | "stocks"> {
@@ -45,7 +45,7 @@ export function definedStocks(
   return { quantity: first?.quantity ?? 0, ...(stocks.length > 0 && { stocks }) };
 }
 
-/** Whether it needs rules version 7. */
+/** Whether the item has fields that need rules version 7. */
 export const hasStockFields = ({ product, uses, stocks }: ItemDefinition): boolean =>
   (product ?? uses ?? stocks) !== undefined;
 
@@ -61,7 +61,7 @@ export interface RestockRule {
   readonly to: number;
 }
 
-/** What new items and sales get unless they say otherwise. */
+/** The default terms of new items and sales. */
 export interface ItemDefaults {
   readonly requiresShipping: boolean;
   readonly coversBundles?: true;
@@ -85,7 +85,7 @@ export interface MarketDefinition {
   /** The total number of initial items, if `items` has only the first of them (bootstrap.ts). */
   readonly itemCount?: number;
   readonly restock?: RestockRule;
-  /** The maximum stock of one item. A sale that would exceed it is refused. */
+  /** The maximum stock of one item. A sell order that would exceed it is refused. */
   readonly maxQuantity?: number;
   /** The maximum number of units of one item in one order. */
   readonly maxPerOrder?: number;

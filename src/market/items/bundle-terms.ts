@@ -10,8 +10,8 @@ interface ItemWithTerms {
 type Use = NonNullable<ItemLinks["uses"]>[number];
 
 /**
- * Whether the item covers bundles, by its own terms or by those of its product. Either makes the dates and limits of
- * both apply.
+ * Whether the item's sale dates and limits apply to bundles that contain it. If the item or its product sets
+ * `coversBundles`, the terms of both apply.
  */
 export const coversBundles = ({ terms, links }: ItemWithTerms): boolean =>
   (terms?.coversBundles ?? links?.product?.terms?.coversBundles) === true;
@@ -51,7 +51,7 @@ export function withInheritedTerms(
   return terms;
 }
 
-/** All terms of a stored item. `items`: all stored ones, in the order of their ids. */
+/** Returns all terms that apply to a stored item. `items` lists all stored items in order of id. */
 export const effectiveTerms = (items: readonly ItemWithTerms[], item: ItemWithTerms): ItemTerms =>
   withInheritedTerms(item, ({ id }) => coveringTerms(present(items[id - 1], "a used item")));
 

@@ -1,12 +1,13 @@
 /**
- * How a claim names items (protocol/lease.ts). The leader and the front-end must agree exactly on which items a claim
- * includes, so both use `isClaimed`, and neither resolves a name as an order does.
+ * Identifies the items of a claim, which acknowledges their cache invalidation in advance (protocol/lease.ts). The
+ * leader and the front-end must agree exactly on which items a claim includes, so both use `isClaimed`, and neither
+ * resolves a name as an order does.
  */
 import type { ItemId } from "../../lib/units.ts";
 import { foldName } from "../values/names.ts";
 import type { ItemReference } from "./item-reference.ts";
 
-/** An item's id, or its folded name. A front-end often does not know the id of an item that is ordered. */
+/** An item's id, or its case-folded name. A front-end often does not know the id of an item that is ordered. */
 export type ClaimKey = ItemId | string;
 
 export interface ClaimableItem {

@@ -9,7 +9,7 @@ import { itemTerms, storedTerms } from "./item-terms.ts";
 
 const { optionsPerItem, usesPerItem, quantityMax } = requestLimits;
 
-/** Names compare without the case of A–Z. */
+/** Names are compared ignoring the case of A–Z. */
 export const hasRepeatedName = (names: readonly string[]): boolean =>
   new Set(names.map(foldName)).size < names.length;
 
@@ -28,14 +28,14 @@ export const productName = itemText("a product");
 /** The product that an item is to join. */
 export const productRequest = record("a product", {
   name: productName,
-  /** Absent: the item keeps those that it has. */
+  /** If absent, the item keeps its current options. */
   options: optional(1, options),
-  /** They apply only if the item is the product's first variant. */
+  /** These terms apply only if the item is the product's first variant. */
   terms: optional(2, itemTerms),
 });
 export type ProductRequest = Described<typeof productRequest>;
 
-/** How many units of the used item each unit takes. */
+/** How many units of a component one unit of the bundle takes. */
 export const usedUnits = integer(1, quantityMax, "a number of used units");
 
 export const usesRequest = list(
@@ -47,8 +47,8 @@ export const usesRequest = list(
 export type UsesRequest = Described<typeof usesRequest>;
 
 /**
- * `own`, and `name`, `hidden` and `terms` in `uses`, are only in rows that are shown (`shownRow` in item-stock.ts). Stored rows lack them, so
- * a change of a used item changes no other row.
+ * `own`, and the `name`, `hidden` and `terms` of `uses`, are filled in only for readers (`shownRow` in item-stock.ts).
+ * Stored rows lack them, so editing a component changes no bundle's row.
  */
 export const itemLinks = record("an item's links", {
   /** Each variant has a copy of its product's terms, because catalogs and caches know only items. */
@@ -61,7 +61,7 @@ export const itemLinks = record("an item's links", {
         units: usedUnits,
         name: optional(1, itemName),
         hidden: optional(2, constant(true)),
-        /** Its `coveringTerms` (bundle-terms.ts). */
+        /** The terms that the component imposes on its bundles (`coveringTerms` in bundle-terms.ts). */
         terms: optional(4, itemTerms),
       }),
       1,
@@ -69,9 +69,9 @@ export const itemLinks = record("an item's links", {
       "a number of uses",
     ),
   ),
-  /** The item has no stock of its own. Only the items that it uses limit it. */
+  /** The item has no stock of its own. Its availability depends only on its components. */
   hasNoStock: optional(4, constant(true)),
-  /** The free units of its own stock. */
+  /** The free units of the item's own stock. */
   own: optional(8, varint()),
 });
 export type ItemLinks = Described<typeof itemLinks>;

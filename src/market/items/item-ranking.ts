@@ -10,7 +10,7 @@ import type { ItemTable, NamedItem } from "./item-table.ts";
 export type ItemOrder = "id" | "name" | "stock" | "sales";
 
 export interface ItemRankingQuery extends Omit<ItemFilter, "after"> {
-  /** `stock`: the lowest first; `sales`: the most traded first. */
+  /** `stock` sorts by lowest stock first, and `sales` by highest volume first. */
   readonly sort: ItemOrder;
   /** Selects only items of which at most this many units can be bought. */
   readonly maxQuantity?: number;
@@ -46,7 +46,7 @@ interface Found<I> {
   readonly item: I;
 }
 
-/** A list that can pause while the table changes. */
+/** Computes a sorted page of items in steps, between which the table may change. */
 export class ItemRanking<I extends RankedItem> {
   readonly table: ItemTable<I>;
   readonly #query: ItemRankingQuery;

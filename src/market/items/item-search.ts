@@ -20,7 +20,7 @@ export interface ItemFilter {
   /** Selects only items with a higher id. */
   readonly after?: ItemId;
   readonly limit: number;
-  /** List retired items instead of the others. */
+  /** List retired items instead of active items. */
   readonly retired?: boolean;
   /** Leave hidden items out. */
   readonly isPublic?: boolean;

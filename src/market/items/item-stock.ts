@@ -24,7 +24,7 @@ export const perLocation = <T>(codec: Codec<T>, least = 1): Codec<readonly T[]> 
 
 const place = record("an item's units at a location", {
   location: locationName,
-  /** The location does not sell, so the item's sums leave it out. */
+  /** The location does not sell, so the item's totals exclude its units. */
   isAside: flag(1),
   quantity: varint(),
   held: varint(),
@@ -38,8 +38,8 @@ const place = record("an item's units at a location", {
   /** Sold units that are not shipped yet; absent if there are none. */
   committed: optional(8, varint()),
   /**
-   * Held or committed units that lie here but are booked elsewhere; negative for the opposite, and absent for none. The sum
-   * over all locations is zero. See market/stock/rebooking.ts.
+   * Held or committed units that are physically here but booked at another location. It is negative in the opposite
+   * case, and absent if zero. The sum over all locations is zero. See market/stock/rebooking.ts.
    */
   displaced: optional(16, signed(32)),
 });
@@ -48,14 +48,14 @@ export type Place = Described<typeof place>;
 /** An item's units at each location, in the order in which the locations were created. */
 export const itemPlaces = perLocation(place);
 
-/** Starting from an item's first supply, its movements add up to what it has. */
+/** A change of an item's stock. Its initial supply plus all its movements equals its current stock. */
 export interface StockMovement {
   readonly id: ItemId;
   /** The change of the units that can be bought. */
   readonly quantity: number;
   /** The change of the units that are reserved. */
   readonly held: number;
-  /** Absent: `default`. */
+  /** If absent, the location is `default`. */
   readonly location?: string;
   /** The change of the units at a location that does not sell. */
   readonly aside?: number;
@@ -65,7 +65,7 @@ export interface StockMovement {
   readonly displaced?: number;
 }
 
-/** An item in any of its forms. */
+/** The stock fields that mutable items and item rows share. */
 export interface StockedItem {
   readonly name: string;
   readonly quantity: number;
@@ -79,13 +79,13 @@ export interface StockedItem {
   readonly places?: readonly Place[] | undefined;
 }
 
-/** The free units of the item's own stock. In a row that is shown, `quantity` may be less, or more. */
+/** The free units of the item's own stock. In a row for readers, `quantity` may differ because of components. */
 export const ownQuantity = ({ links, quantity }: StockedItem): number => links?.own ?? quantity;
 
 /** The units that customers have: those bought, less cancellations, returns and units that were sold to the market. */
 export const unitsSold = (item: StockedItem): number => item.supplied - ownQuantity(item) - (item.held ?? 0);
 
-/** `location` must be spelt as it was created. Where the item never was, it has zeros. */
+/** Returns the item's stock at a location, or zeros if it was never there. `location` must be the canonical name. */
 export function stockAt(item: StockedItem, location: string = defaultLocation): Place {
   const { places = [] } = item;
   if (location !== defaultLocation) {
@@ -111,7 +111,7 @@ export function stockAt(item: StockedItem, location: string = defaultLocation): 
   return { ...rest, ...(committed !== 0 && { committed }), ...(displaced !== 0 && { displaced }) };
 }
 
-/** The units on the shelf of an item's own stock, or of one of its places. */
+/** The units physically in stock, for a whole item or for one of its locations. */
 export const onHand = ({
   links,
   quantity,
@@ -127,7 +127,7 @@ export function adjustedUnits(item: StockedItem, location: string = defaultLocat
   return place.supplied + ((location === defaultLocation ? item : place).writtenOff ?? 0);
 }
 
-/** The locations at which the item is or was, `default` first. */
+/** Returns the item's stock at each current or former location, `default` first. */
 export function stocksOf(item: StockedItem): readonly Place[] {
   const first = stockAt(item);
   const isUsed =
@@ -139,8 +139,8 @@ export function stocksOf(item: StockedItem): readonly Place[] {
 }
 
 /**
- * Like `stocksOf`, but held and committed units count at the location on whose shelf they lie, so none is displaced.
- * A shelf that is short lacks committed units first, and then held ones.
+ * Works like `stocksOf`, but held and committed units count at the location on whose shelf they lie, so none is
+ * displaced. A shelf that is short lacks committed units first, and then held ones.
  */
 export function shelvesOf(item: StockedItem): readonly Place[] {
   const stocks = stocksOf(item);
@@ -163,7 +163,7 @@ export const surplusLocations = (item: StockedItem): readonly string[] =>
 const usedItem = (items: readonly StockedItem[], id: number): StockedItem =>
   present(items[id - 1], "a used item");
 
-/** The stocks from which one unit of the item takes, each with its units. */
+/** Returns the stocks that one unit of the item draws on, with the units that it takes from each. */
 export function stocksTaken({ id, links }: Pick<StockedItem, "links"> & { readonly id: ItemId }): readonly {
   readonly id: ItemId;
   readonly units: number;
@@ -171,14 +171,14 @@ export function stocksTaken({ id, links }: Pick<StockedItem, "links"> & { readon
   return [...(links?.hasNoStock ? [] : [{ id, units: 1 }]), ...(links?.uses ?? [])];
 }
 
-/** The units that can be bought. `items`: all stored ones, in the order of their ids. */
+/** Returns the units that can be bought. `items` lists all stored items in order of id. */
 export function availableUnits(items: readonly StockedItem[], { links, quantity }: StockedItem): number {
   if (links?.uses === undefined) return quantity;
   const allowed = links.uses.map(({ id, units }) => Math.floor(usedItem(items, id).quantity / units));
   return Math.min(...allowed, ...(links.hasNoStock ? [] : [quantity]));
 }
 
-/** A stored row as readers get it: its `quantity` and `changed` include the items that it uses. */
+/** Converts a stored row for readers, so that a bundle's `quantity` and `changed` take its components into account. */
 export function shownRow<Row extends StockedItem>(items: readonly StockedItem[], row: Row): Row {
   const { links } = row;
   if (links?.uses === undefined) return row;

@@ -41,9 +41,12 @@ export interface ItemTable<I extends NamedItem> {
   readonly items: I[];
   readonly itemsByName: NameIndex<I>;
   readonly itemsBySku: Map<string, I>;
-  /** The variants of each product in order of id, keyed by the product's folded name. A product exists while it has variants. */
+  /**
+   * The variants of each product in order of id, keyed by the product's case-folded name. A product exists while it has
+   * variants.
+   */
   readonly variants: Map<string, I[]>;
-  /** For each item that others use: their ids, in no particular order. */
+  /** Maps each component's id to the ids of the bundles that use it, in no particular order. */
   readonly users: Map<ItemId, Set<ItemId>>;
   /**
    * Search blocks of 32 items each (item-search.ts). A block is built when it is first searched, and again after
@@ -92,7 +95,7 @@ export function addToItemTable<I extends NamedItem>(table: ItemTable<I>, item: I
   invalidateTextBlock(table, item.id);
 }
 
-/** The product's variants, in any spelling of its name. */
+/** Returns the product's variants. The product's name may have any spelling. */
 export const variantsOf = <I extends NamedItem>({ variants }: ItemTable<I>, product: string): readonly I[] =>
   variants.get(foldName(product)) ?? [];
 

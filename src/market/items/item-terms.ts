@@ -10,20 +10,20 @@ import { correctionsSince, integritySince } from "../versions.ts";
 export interface ItemTerms {
   /** The item cannot be ordered, and is missing from lists. */
   readonly retired?: true;
-  /** Units that one order may have. */
+  /** Maximum units in one order. */
   readonly maxPerOrder?: number;
   /** Units that one customer may buy or hold, over all orders that are not cancelled. */
   readonly maxPerCustomer?: number;
-  /** When it can be bought, in Unix milliseconds: from the first, and until just before the second. */
+  /** The item is on sale from `availableFrom` (inclusive) to `availableUntil` (exclusive), in Unix milliseconds. */
   readonly availableFrom?: number;
   readonly availableUntil?: number;
   /** What one unit is, such as `g` or `bottle`. Only a label. */
   readonly unit?: string;
-  /** For buyers, and for strangers in a market that is not open, the item does not exist. */
+  /** The item is invisible to buyers, and to anonymous callers unless the market is open. */
   readonly hidden?: true;
   /** Sold units are committed until they are shipped. `false` overrides a default for new items, and is not stored. */
   readonly requiresShipping?: boolean;
-  /** Its sale dates and limits also apply to the items that use it. `false` overrides a default, and is not stored. */
+  /** The item's sale dates and limits also apply to bundles that contain it. `false` overrides a default, and is not stored. */
   readonly coversBundles?: boolean;
 }
 
@@ -73,7 +73,7 @@ export const termsChange = record("a change of terms", {
 
 export type TermsChange = Described<typeof termsChange>;
 
-/** The version of the rules that an item, or a change of an item or product, needs for its newer terms; 1 if it names none. */
+/** Returns the lowest rules version that supports the newer terms of an item or an edit, or 1 if it has none of them. */
 export function termsSince({
   terms,
   product,
@@ -98,7 +98,7 @@ export function changedTerms(
     if (value === null || value === false) delete changed[name];
     else changed[name] = value;
   }
-  // In the order of the codec, so that equal terms are equal texts in the store, too.
+  // The fields follow the codec's order, so that equal terms also serialise to equal text in the store.
   const next: { maxPerCustomer?: number; countedSince?: Position } = {};
   for (const name of [...Object.keys(fields), "countedSince"])
     if (changed[name] !== undefined) Object.assign(next, { [name]: changed[name] });
@@ -106,7 +106,7 @@ export function changedTerms(
   return Object.keys(next).length === 0 ? undefined : next;
 }
 
-/** The terms that hold when both an item's and its product's apply. */
+/** Combines an item's terms with its product's terms, taking the stricter value of each. */
 export function stricterTerms(own: ItemTerms = {}, shared: ItemTerms): ItemTerms {
   const terms = { ...shared, ...own };
   for (const name of ["maxPerOrder", "maxPerCustomer", "availableFrom", "availableUntil"] as const) {

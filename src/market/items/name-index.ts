@@ -9,7 +9,7 @@ interface Named {
   readonly name: string;
 }
 
-/** Equal for names with the same `foldName`. */
+/** Hashes a name, ignoring the case of A–Z as `foldName` does. */
 function hashOf(name: string): number {
   let hash = 1;
   for (let i = 0; i < name.length; i++) {
@@ -72,7 +72,7 @@ export class NameIndex<I extends Named> {
       return;
     }
     slots[at] = 0;
-    // A search ends at an empty slot, so the entries behind it are placed anew.
+    // A lookup stops at an empty slot, so the entries after the deleted one are reinserted.
     for (at = this.#next(at); slots[at] !== 0; at = this.#next(at)) {
       const moved = slots[at] as number;
       slots[at] = 0;
@@ -97,7 +97,7 @@ export class NameIndex<I extends Named> {
     return (at + 2) & (this.#slots.length - 1);
   }
 
-  /** The first slot for this hash that has `id`. */
+  /** Returns the first slot in this hash's probe sequence that contains `id`. */
   #find(id: number, hash: number): number | undefined {
     let at = this.#home(hash);
     for (let left = this.#probesMax; left > 0; left--, at = this.#next(at))

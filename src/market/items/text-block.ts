@@ -10,7 +10,7 @@
  */
 import { searchForm } from "../values/search-text.ts";
 
-/** Equals the number of bits in the result of `matchingItems`. */
+/** The number of items in a block. It equals the number of bits in the result of `matchingItems`. */
 export const blockItems = 32;
 
 /** The texts by which an item is found. */
@@ -25,7 +25,7 @@ export interface TextBlock {
   /** Each item's name and title, in their search form. */
   readonly texts: string;
   readonly topics: string;
-  /** The number of bits is a power of two. */
+  /** The block's Bloom filter. Its number of bits is a power of two. */
   readonly signature: Uint32Array;
 }
 
@@ -39,7 +39,7 @@ export interface TextQuery {
   readonly hashes: readonly number[];
 }
 
-/** Before, between and after the items of a block. Texts contain no control characters. */
+/** Delimits the items of a block, including at both ends. Item texts contain no control characters. */
 const separator = "\0";
 /** Separates an item's name from its title. */
 const lineBreak = "\n";
@@ -96,7 +96,7 @@ export function makeTextBlock(items: readonly SearchedTexts[]): TextBlock {
   return { texts, topics, signature };
 }
 
-/** The shift that leaves as many upper bits of a hash as the signature's bit numbers have. */
+/** Returns the right shift that turns a hash into a bit index of the signature. */
 function shiftOf(signature: Uint32Array): number {
   return Math.clz32(signature.length * 32 - 1);
 }
@@ -117,7 +117,7 @@ function hashesOf(text: string): number[] {
 export function textQuery(q: string | undefined, topic: string | undefined): TextQuery | undefined {
   const part = q === undefined ? undefined : searchForm(q);
   const form = topic === undefined ? undefined : searchForm(topic);
-  // No text contains only white space or invisible characters.
+  // An empty search form cannot match, because no item text consists only of white space or invisible characters.
   if (part === "" || separating.test(part ?? "") || separating.test(form ?? "")) return undefined;
   const line = form === undefined ? undefined : separator + form + separator;
   return {

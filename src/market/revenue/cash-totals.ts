@@ -1,20 +1,20 @@
 /**
- * What a period's payments had besides goods, and what was refunded in the period. Unlike revenue, these sums never
- * change for a past period, so they can be compared with those of a payment provider.
+ * Sums a period's shipping, fees, discounts and taxes, and its refunds. Unlike revenue, these sums never change for a
+ * past period, so they can be compared with those of a payment provider.
  */
 import { type Described, record } from "../../lib/codec.ts";
 import { grandTotal } from "../changes/order-amounts.ts";
 import type { Mutable, OrderRow } from "../tables/rows.ts";
 import { exactSum, plus } from "./exact-sum.ts";
 
-/** Databases have these bytes, so they must never change. */
+/** This encoding is stored in databases, so it must never change. */
 export const cashTotals = record("totals of cash", {
   discountMinor: exactSum,
   shippingMinor: exactSum,
   feeMinor: exactSum,
   taxMinor: exactSum,
   includedTaxMinor: exactSum,
-  /** It includes the whole credit of exchanges. */
+  /** The refunded amount, including all credit from exchanges. */
   refundedMinor: exactSum,
   /** The credit that exchanges have spent on their new orders. No money has moved for it. */
   exchangedMinor: exactSum,

@@ -6,10 +6,10 @@
 import { DecodeError } from "../../lib/bytes.ts";
 import type { Codec } from "../../lib/codec.ts";
 
-/** A `bigint` only if it is no safe integer. */
+/** The sum is a `bigint` only if it exceeds the safe integer range. */
 export type ExactSum = number | bigint;
 
-/** Throws if `value` is no integer. */
+/** Throws if `value` is not an integer. */
 export function toExactSum(value: bigint | string): ExactSum {
   const exact = BigInt(value);
   return Number.isSafeInteger(Number(exact)) ? Number(exact) : exact;
@@ -20,10 +20,13 @@ export function plus(a: ExactSum, b: ExactSum): ExactSum {
   return toExactSum(BigInt(a) + BigInt(b));
 }
 
-/** It would mean −0. */
+/** Marks a sum that is written as digits. The value is free, because it would otherwise encode −0. */
 const digitsFollow = 1;
 
-/** Twice the magnitude, plus 1 if the sum is negative. Sums that are too large for that are written as digits. */
+/**
+ * A sum is encoded as twice the magnitude, plus 1 if the sum is negative. Sums that are too large for that are written
+ * as digits.
+ */
 export const exactSum: Codec<ExactSum> = {
   write(writer, sum) {
     if (typeof sum === "number" && Math.abs(sum) < 2 ** 52) writer.varint(sum < 0 ? 1 - 2 * sum : 2 * sum);

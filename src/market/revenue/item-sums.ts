@@ -8,26 +8,26 @@ export interface ItemSum {
   readonly revenueMinor: ExactSum;
 }
 
-/** An item may have several entries in a piece. Databases have these bytes, so they must never change. */
+/** An item may have several entries in a piece. This encoding is stored in databases, so it must never change. */
 export function writeItemSum(piece: ByteWriter, id: number, units: ExactSum, revenueMinor: ExactSum): void {
   piece.varint(id);
   exactSum.write(piece, units);
   exactSum.write(piece, revenueMinor);
 }
 
-/** Far above any item's id. It keeps a damaged piece from taking all memory. */
+/** This bound is far above any item's id. It keeps damaged data from causing a huge allocation. */
 const idLimit = 2 ** 24;
 
 /** Adds up pieces. Ids are dense, and an array is several times faster than a map of 100,000 items. */
 export class ItemSums {
-  /** Two places for each id: its units and its revenue. */
+  /** Two elements for each item id: the units and the revenue. */
   #sums = new Float64Array(0);
   /** The amounts that would take a sum beyond the safe integers, keyed by the index in `#sums`. */
   readonly #excess = new Map<number, ExactSum>();
-  /** An id may be listed again after its sums were 0. */
+  /** The ids of the items that have sums. An id may appear twice if its sums returned to 0 in between. */
   #ids: number[] = [];
 
-  /** Throws `DecodeError`. */
+  /** Adds the entries of an encoded piece. Throws `DecodeError` if it is damaged. */
   add(piece: Uint8Array): void {
     for (const reader = new ByteReader(piece); reader.remaining > 0; ) {
       const id = reader.varint();
@@ -48,7 +48,7 @@ export class ItemSums {
     this.#ids = [];
   }
 
-  /** One piece with the sums of these, and of what was added before. Removes all sums. */
+  /** Adds the pieces, returns all accumulated sums as one piece, and resets the sums. */
   merge(pieces: readonly Uint8Array[]): Uint8Array {
     for (const piece of pieces) this.add(piece);
     const merged = new ByteWriter(8 * this.#ids.length + 8);

@@ -13,7 +13,7 @@ import { reportedTax, type TaxEntry, TaxSums } from "./tax-totals.ts";
 const periodsMax = 10_000;
 const bestSellersMax = 10;
 
-/** The first quarter of each period, and then the quarter after the last period. */
+/** The first quarter-hour of each period, followed by the quarter-hour after the last period. */
 export const periodBounds = checked(list(varint(), 1, periodsMax + 1, "a number of bounds"), (bounds) =>
   bounds.every((bound, i) => bound > (bounds[i - 1] ?? -1)) ? undefined : "bounds that do not ascend",
 );
@@ -29,13 +29,13 @@ export const revenueReport = record("a report of sales", {
   ),
   /** The cash totals of each period. They are sent only to a front-end that asks for it. */
   cash: added(list(cashTotals)),
-  /** Sent only to a front-end that asks for it, and only with `cash`. */
+  /** The tax totals. They are sent only to a front-end that asks for them, and only with `cash`. */
   taxes: added(list(reportedTax)),
 });
 export type RevenueReport = Described<typeof revenueReport>;
 
 export class RevenueReportBuilder {
-  /** The report's first quarter, and the one after its last. */
+  /** The report's first quarter-hour, and the quarter-hour after its end. */
   readonly first: number;
   readonly end: number;
   readonly #bounds: PeriodBounds;
@@ -52,7 +52,7 @@ export class RevenueReportBuilder {
     this.#cash = bounds.slice(1).map(noCash);
   }
 
-  /** The quarter must be one of the report's. */
+  /** The quarter-hour must lie within the report. */
   #indexOf(quarter: number): number {
     return firstWhere(0, this.#bounds.length, (i) => (this.#bounds[i] as number) > quarter) - 1;
   }
@@ -78,7 +78,7 @@ export class RevenueReportBuilder {
     this.#items.add(piece);
   }
 
-  /** Ignores the quarters outside the report. */
+  /** Ignores the quarter-hours outside the report. */
   add({ quarters, cash, taxes }: RevenueSums): void {
     this.addTaxes(taxes.entries());
     for (const [quarter, totals] of cash)

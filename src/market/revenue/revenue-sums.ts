@@ -17,7 +17,7 @@ import { exactSum, plus } from "./exact-sum.ts";
 import { writeItemSum } from "./item-sums.ts";
 import { TaxSums } from "./tax-totals.ts";
 
-/** Quarters are counted from the Unix epoch. */
+/** Quarter-hours are counted from the Unix epoch. */
 export const quarterMs = 15 * 60_000;
 
 export const revenueTotals = record("totals of sales", {
@@ -45,7 +45,7 @@ export function addTotals(to: RevenueTotals, more: RevenueTotals): void {
 
 export interface QuarterSums {
   readonly totals: RevenueTotals;
-  /** A piece with an entry for each line (item-sums.ts). */
+  /** The encoded sales per item, with an entry for each order line (item-sums.ts). */
   readonly items: ByteWriter;
 }
 
@@ -60,7 +60,7 @@ export const summedRefunds = (state: OrderState): readonly SummedRefund[] =>
 /** Ignores orders that sell to the market. */
 export class RevenueSums {
   readonly quarters = new Map<number, QuarterSums>();
-  /** The cash totals, keyed by the quarter of each payment or refund. A plain order adds nothing. */
+  /** The cash totals, keyed by the quarter-hour of each payment or refund. A plain order adds nothing. */
   readonly cash = new Map<number, CashTotals>();
   readonly taxes = new TaxSums();
 
@@ -96,7 +96,7 @@ export class RevenueSums {
     for (const [i, line] of order.lines.entries()) takeUnitsBack(quarter, line, remaining[i] ?? 0);
   }
 
-  /** The order and all that has happened to it. */
+  /** Adds an order with all its later changes. */
   addState(state: OrderState): void {
     this.addOrder(state.order);
     for (const refund of summedRefunds(state)) this.addRefund(state, refund);

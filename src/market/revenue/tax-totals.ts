@@ -1,4 +1,4 @@
-/** Each tax that was collected or refunded, at the time of the payment or the refund. */
+/** Sums each collected or refunded tax by the time of the payment or refund. */
 import {
   boolean,
   constant,
@@ -30,7 +30,7 @@ const namedTaxesMax = 100;
 export const reportedTax = record("a tax of a report", {
   label: optional(1, string),
   included: boolean,
-  /** The sum of the smallest taxes, if there are too many. */
+  /** Marks the entry that sums the smallest taxes, if there are too many to list. */
   other: optional(2, constant(true)),
   /** The periods in which the tax occurs, by their index. */
   periods: list(

@@ -34,7 +34,7 @@ export interface ChangesFilter {
 }
 
 export interface ChangesPage {
-  /** The number of rows, then each as the schema's `changeRow`. */
+  /** The encoded rows: their count, followed by each row in the schema's `changeRow` encoding. */
   readonly rows: Uint8Array;
   /** The page has all matching changes up to this position: continue after it. */
   readonly next: Position;
@@ -48,11 +48,11 @@ export interface ChangeSources {
   readonly orders: Iterable<OrderRow>;
   readonly cancellations: Iterable<CancellationRow>;
   readonly journal: Iterable<JournalRow>;
-  /** The order of a cancellation, with its changes. */
+  /** Returns the cancelled order with its changes. */
   orderOf(cancellation: CancellationRow): OrderState;
 }
 
-/** The sources for a filter with `order`. They have only that order's rows after the position. */
+/** Returns the sources for a filter with `order`. They contain only that order's rows after the given position. */
 export function sourcesOfOrder(
   state: OrderState,
   after: Position,
@@ -71,7 +71,7 @@ export function sourcesOfOrder(
   return { orders, cancellations, journal: journal(), orderOf: () => state };
 }
 
-/** The rows after `filter.after`. `isTimeUp` is asked after each of them. */
+/** Builds a page of the rows after `filter.after`. `isTimeUp` is called after each row. */
 export function changesPage(
   schema: StateSchema,
   { after, through, item, customer, key, limit }: ChangesFilter,
@@ -124,14 +124,14 @@ function matching(row: ChangeRow, matches: (change: AnyChange) => boolean): Chan
 
 const isActor = ({ kind }: AnyChange): boolean => kind === acted.name;
 
-/** A part of the row keeps the row's actor. */
+/** A row that is filtered down to some of its changes keeps its actor. */
 function withActor(row: ChangeRow, part: ChangeRow): ChangeRow {
   return part.changes.length === 0
     ? part
     : { ...part, changes: [...part.changes, ...row.changes.filter(isActor)] };
 }
 
-/** Each position has either an order or a cancellation at most, and one row of the journal. */
+/** Each position has at most one order or cancellation, and at most one journal row. */
 function* merge(
   schema: StateSchema,
   { orders, cancellations, journal, orderOf }: ChangeSources,

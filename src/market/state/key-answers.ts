@@ -2,7 +2,10 @@
 import { equalHash, type Hash128 } from "../../lib/hash128.ts";
 import type { StoredReply } from "./reply.ts";
 
-/** Keys are hashes, so two of some thousand rarely share a word. As a signed integer it needs no allocation. */
+/**
+ * Keys are hashes, so their first 32-bit words rarely collide among a few thousand keys. A signed integer needs no
+ * allocation.
+ */
 export const firstWord = (key: Hash128): number => key[0] | 0;
 
 export const hasKey = ({ id }: StoredReply, key: Hash128): boolean =>
@@ -16,7 +19,7 @@ export class KeyAnswers {
     return this.#byWord.get(firstWord(key))?.findLast((answer) => hasKey(answer, key));
   }
 
-  /** Ignores an answer of a session. */
+  /** Stores an answer under its idempotency key. Answers that belong to a session are ignored. */
   add(answer: StoredReply): void {
     if (answer.id.kind !== "key") return;
     const word = firstWord(answer.id.key);

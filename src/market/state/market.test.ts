@@ -117,12 +117,12 @@ test("after any commands, the state hash is the sum over all rows, and the rows 
 });
 
 test("how commands are grouped into log entries does not affect replies, state or published hashes", () => {
-  // Erasing a customer depends on it: only what earlier entries stored is erased.
+  // Erasures are excluded: they depend on entry boundaries, because they erase only what earlier entries stored.
   const command = someCommand.filter(({ kind }) => kind !== "forget-customer");
   const many = fc.array(command, { minLength: 1, maxLength: 60 });
   fc.assert(
     fc.property(many, cuts, (list, lengths) => {
-      // Enough commands before, so that a hash is published in the middle of the list.
+      // Prepend enough commands that a state hash is published in the middle of the list.
       const quiet = Array.from({ length: hashEveryCommands - 5 }, () => acknowledgement(0));
       const [whole, parts] = [openShop(), openShop()];
       whole.run(quiet);

@@ -59,7 +59,10 @@ export interface Item extends NamedItem {
   changed: Position;
   /** The cached row, if it has been requested since the last change. */
   row: ItemRow | undefined;
-  /** The item's hash as included in the state hash. `undefined` stands for that of `row`: most items never change. */
+  /**
+   * The item's hash as included in the state hash. If undefined, it is computed from `row` on demand, because most
+   * items never change.
+   */
   hash: Hash128 | undefined;
   /** Whether the item has changed since `hash` was computed. */
   hashStale: boolean;
@@ -85,22 +88,22 @@ export interface Market extends ItemTable<Item> {
   definition: MarketDefinition | undefined;
   /** The rules in force. Only commands in the log change them. */
   rules: Rules;
-  /** See `Counters`. */
+  /** Replies in the format of rules version 1 are kept until this tick (see `Counters`). */
   earlierKeysUntil: Ticks;
-  /** See `Counters`. */
+  /** The time that decides sale dates, in Unix milliseconds (see `Counters`). */
   time: number;
   position: Position;
   ticks: Ticks;
   nextOrder: OrderNumber;
   /** Ascending by id, because ids are positions. */
   readonly sessions: Map<SessionId, Session>;
-  /** See `rowsOf`. */
+  /** The features' tables. Read them with `rowsOf`. */
   readonly tables: Map<Table, MemoryTable<unknown, unknown>>;
-  /** Does not yet include the latest changes of items with `hashStale`. */
+  /** The hash does not yet include the latest changes of items with `hashStale`. */
   readonly stateHash: HashSum;
   /** Replaced, never modified: the rows of earlier entries refer to the old array. */
   hashes: readonly PublishedHash[];
-  /** See `hintsOf`. */
+  /** Local data that is not replicated (see `hintsOf`). */
   readonly hints: Map<object, unknown>;
 }
 
@@ -125,8 +128,8 @@ export function createMarket(schema: StateSchema): Market {
 }
 
 /**
- * What this replica has been told outside the log. It is no part of the state: queries write it, and the leader's proposals
- * read it, but no decision may. `create` makes the first value, and identifies it.
+ * Returns local data that this replica has received outside the log. It is not replicated state: queries write it and
+ * the leader's proposals read it, but decisions must not. `create` builds the initial value, and is its key.
  */
 export function hintsOf<T>({ hints }: Market, create: () => T): T {
   if (!hints.has(create)) hints.set(create, create());
@@ -145,7 +148,7 @@ export const rowsOf = <Row>(market: Market, table: Table<Row>): ReadableRows<Row
 export const indexOf = <Row, Index>(market: Market, table: Table<Row, Index>): Index =>
   memoryTable(market, table).index;
 
-/** An item that a stored row names. */
+/** Returns the item with this id, which must exist because a stored row refers to it. */
 export function itemWithId({ items }: Market, id: ItemId): Item {
   const item = items[id - 1];
   assert(item !== undefined, () => `item ${id} does not exist`);
@@ -158,7 +161,7 @@ interface BootstrapProgress {
   readonly items: readonly unknown[];
 }
 
-/** Whether the market has all of its initial items. It accepts no other commands before. */
+/** Whether the market has all of its initial items. Until then it accepts only bootstrap commands. */
 export function isBootstrapped({ definition, items }: BootstrapProgress): boolean {
   return definition !== undefined && items.length >= (definition.itemCount ?? 0);
 }

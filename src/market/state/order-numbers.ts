@@ -14,11 +14,11 @@ export const hasOrder = (market: Market, number: number): boolean =>
 export const orderCount = (market: Market): number =>
   ordersBelow(rowsOf(market, skippedOrdersTable).all(), market.nextOrder);
 
-/** The index of the first of these ascending orders that has this number or a higher one. */
+/** Returns the index of the first order with at least this number. `orders` must be sorted by number. */
 export const orderIndex = (orders: readonly OrderRow[], number: number): number =>
   firstWhere(0, orders.length, (i) => (orders[i] as OrderRow).number >= number);
 
-/** `orders` must ascend. */
+/** `orders` must be sorted by number. */
 export function findOrder(orders: readonly OrderRow[], number: number): OrderRow | undefined {
   const order = orders[orderIndex(orders, number)];
   return order?.number === number ? order : undefined;

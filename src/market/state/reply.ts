@@ -33,13 +33,16 @@ export type AnyDecision = Omit<AnyReply, "position"> | AnyRefusal;
 
 interface ReplyBehaviour<T> {
   /**
-   * What is kept for a repeated request. `order` and `cancellation`: only the number of the reply's `order`, which was placed,
-   * or cancelled or returned. `reply`: all of it. `never`: it answers no command that has a request id.
+   * What is stored for retries. `order` and `cancellation` store only the number of the placed, cancelled or returned
+   * order. `reply` stores the whole reply. `never` is for replies to commands without a request id.
    */
   readonly remembered: Outcome["kind"] | "never";
-  /** A field with a row that may name a customer. The texts are not remembered, because answers are kept for long. */
+  /**
+   * The name of a field whose row may identify a customer. Its personal texts are not stored, because replies are kept
+   * for long.
+   */
   readonly personal?: string;
-  /** Its text in `log show`. */
+  /** The reply's text in `log show`. */
   describe(reply: T): string;
 }
 
@@ -65,7 +68,7 @@ export function reply<const Kind extends string, F extends AnyFields>(
 export interface RefusalKind<T = AnyRefusal> extends Member<T> {
   /** What `log show` says after the reason. */
   describe?(refusal: T): string;
-  /** It is not remembered: a repeated request is decided anew. */
+  /** The refusal is not stored, so a retry is decided again. */
   readonly isTransient?: true;
 }
 
@@ -90,7 +93,7 @@ export function laterRefusal<
 
 export const transient = <T>(kind: RefusalKind<T>): RefusalKind<T> => ({ ...kind, isTransient: true });
 
-/** Any refusal of a list. */
+/** The union of the refusals in a list. */
 export type OneOf<Kinds extends readonly unknown[]> = ValueOf<Kinds[number]>;
 
 export type Outcome<Reply = AnyReply> =

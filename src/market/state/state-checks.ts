@@ -1,4 +1,4 @@
-/** Checks a state that was loaded or copied: whether a market can continue from it, and what its rows add up to. */
+/** Checks that a loaded or copied state is consistent, and recomputes the hash of its rows. */
 
 import type { Hash128 } from "../../lib/hash128.ts";
 import { HashSum } from "../../lib/hash128.ts";
@@ -16,7 +16,7 @@ import { foldName } from "../values/names.ts";
 import type { MarketState } from "./state.ts";
 import type { StateSchema } from "./state-schema.ts";
 
-/** All checks, for a state from another process. */
+/** Runs all consistency checks on a state that came from another process. */
 export function stateProblem(schema: StateSchema, state: MarketState): string | undefined {
   const { counters } = state;
   const rules = schema.rulesOf(counters.rules);

@@ -14,13 +14,12 @@ import type { MarketState } from "./state.ts";
 import { stateProblem } from "./state-checks.ts";
 import type { StateSchema } from "./state-schema.ts";
 
-/** Far beyond any real market. A larger value would soon exceed the safe integers. */
+/** This position is far beyond any real market. A larger value would soon exceed the safe integers. */
 const positionMax = 2 ** 52;
 
 /**
- * The first byte. A state has only the fields that its rules need, so that older programs can read it: no rules under
- * the first version, and the time since the fourth. It has the tables that its rules know. This program refuses any
- * other number.
+ * The format version, which is the first byte. A state has only the fields and tables that its rules need, so that
+ * older programs can read it: rules 1 omit the rules version, and rules 4 add the time. Unknown versions are refused.
  */
 const stateVersions = { firstRules: 2, withRules: 3, withTime: 4 } as const;
 

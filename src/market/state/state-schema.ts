@@ -13,7 +13,7 @@ export interface StateSchema extends PersonalFields {
   readonly latestRules: number;
   /** Throws for an unknown version. */
   rulesOf(version: number): Rules;
-  /** Items, sessions, and then `featureTables`. */
+  /** All tables in order: items, sessions, and then `featureTables`. */
   readonly tables: readonly Table[];
   readonly featureTables: readonly Table[];
   tableNamed(name: string): Table;

@@ -14,7 +14,7 @@ import type { StoredReply } from "./reply.ts";
 export interface RowChanges {
   /** Set only by the entry that bootstraps the market. */
   readonly definition?: MarketDefinition;
-  /** The described tables that have changed, those of items and sessions included. */
+  /** The changes of each declared table, including the tables of items and sessions. */
   readonly tables: readonly TableChanges[];
   readonly orders: readonly OrderRow[];
   readonly cancellations: readonly CancellationRow[];
@@ -38,7 +38,7 @@ export interface MarketState {
   readonly counters: Counters;
 }
 
-/** The part of a state that has all described tables. */
+/** Builds the fields of a state that contain the rows of all declared tables. */
 export function allTablesWith(
   { tables }: { readonly tables: readonly Table[] },
   rowsOf: (table: Table) => Iterable<unknown>,

@@ -41,21 +41,21 @@ export interface Transaction {
   readonly items: Item[];
   readonly unhashed: Item[];
   readonly orders: OrderRow[];
-  /** Ascending by position. */
+  /** The cancellations by this transaction, in order of position. */
   readonly cancellations: Map<OrderNumber, CancellationRow>;
   /** Returns of units by this transaction. */
   readonly returns: Map<OrderNumber, ReturnRow[]>;
   readonly events: Map<OrderNumber, readonly OrderEvent[]>;
-  /** Ascending by position. */
+  /** The new journal rows, in order of position. */
   readonly journal: (JournalRow & { readonly entries: AnyChange[] })[];
   /** How many rows of the journal the state hash includes. */
   journalHashed: number;
   /** Earlier orders and rows of the journal from which this transaction erased a customer. */
   readonly erasedOrders: Map<OrderNumber, OrderRow>;
   readonly erasedChanges: Map<Position, JournalRow>;
-  /** Changes of the described tables, except that of items. */
+  /** The changes of all declared tables except the item table. */
   readonly tables: ChangeSet;
-  /** See ledger.ts. */
+  /** The stock movements that ledger.ts has recorded. */
   readonly movements: StockMovement[];
   readonly answers: StoredReply[];
   /** The answers to idempotency keys that this transaction created. The store does not have them yet. */
@@ -174,7 +174,7 @@ export function recordReturn(transaction: Transaction, row: ReturnRow): void {
   recordChange(transaction, unitsReturned, returned);
 }
 
-/** Returns the order's state after the event. A command may record only one. */
+/** Returns the order's state after the event. A command may record only one event. */
 export function recordEvent(
   transaction: Transaction,
   state: OrderState,
@@ -206,7 +206,7 @@ export function recordChange<T extends AnyChange>(
   const last = journal.at(-1);
   if (last?.position !== market.position) journal.push({ position: market.position, at, entries: [change] });
   else if (last.entries !== journal.at(-2)?.entries) last.entries.push(change);
-  // Rows that say only who has acted share their entries (apply.ts).
+  // Copy the row's list of changes, because rows that record only an actor share one list (apply.ts).
   else journal[journal.length - 1] = { ...last, entries: [...last.entries, change] };
 }
 

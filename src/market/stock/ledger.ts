@@ -19,15 +19,19 @@ import { changeLinks, joinProduct, setUses } from "./link-items.ts";
 import { findLocation, type Location } from "./locations.ts";
 import type { stockRefusals } from "./stock-refusals.ts";
 
-/** `supply`: outside the market. `free`: can be bought now. `held`: reserved for a buyer. `customers`: was traded. */
+/**
+ * The ledger's accounts: `supply` is outside the market, `free` can be bought, `held` is reserved, and `customers` has
+ * traded units.
+ */
 export type Account = "supply" | "free" | "held" | "customers";
 
 const net = (account: Account, from: Account, to: Account, units: number): number =>
   (to === account ? units : 0) - (from === account ? units : 0);
 
 /**
- * Moves units at a location, back if they are negative. Records the movement and the changed item. The caller has checked
- * the stock. At a location that does not sell, units move only between `supply` and `free`.
+ * Moves units between two accounts at a location. A negative number reverses the direction. Records the movement and
+ * the changed item. The caller has checked the stock. At a location that does not sell, units move only between
+ * `supply` and `free`.
  */
 export function moveUnits(
   transaction: Transaction,
@@ -63,7 +67,7 @@ export function moveUnits(
   recordItemChange(transaction, item);
 }
 
-/** Counts units of an order or hold that leave the supply, so that imports can tell them from edits. The caller moves them. */
+/** Counts written-off units, so that imports can distinguish them from stock edits. The caller moves them. */
 export function countWriteOff(
   market: Market,
   item: Mutable<Item>,
@@ -122,7 +126,7 @@ export function displaceUnits(
   recordItemChange(transaction, item);
 }
 
-/** Rows share an item's places, so these are replaced and never modified. */
+/** Item rows share the `places` array, so it is replaced and never modified. */
 function changePlace(
   market: Market,
   item: Mutable<Item>,
@@ -166,15 +170,15 @@ export function moveLine(transaction: Transaction, line: OrderLine, from: Accoun
   return undefined;
 }
 
-/** The same for an order, whose units also count in its item's volume. Reversing an order leaves the volume as it is. */
+/** Moves an order line's units, and adds them to the item's volume. Reversing an order leaves the volume as it is. */
 export function tradeLine(transaction: Transaction, line: OrderLine, from: Account, to: Account): void {
   (itemWithId(transaction.market, line.id) as Mutable<Item>).volume += line.quantity;
   moveLine(transaction, line, from, to);
 }
 
 /**
- * Adds an item with the next id. The caller must ensure that its name is free, that the market has room for it, and that
- * what it names exists.
+ * Adds an item with the next id. The caller must ensure that its name is free, that the market has room for it, and
+ * that its locations and components exist.
  */
 export function createItem(transaction: Transaction, definition: ItemDefinition): Item {
   const { market } = transaction;
@@ -183,7 +187,7 @@ export function createItem(transaction: Transaction, definition: ItemDefinition)
   const terms = given && changedTerms(undefined, given, position);
   const empty = { id: itemId(items.length + 1), quantity: 0, volume: 0, supplied: 0, changed: position };
   const item = insertItem(market, { ...texts, ...empty, ...(terms && { terms }) });
-  // The state hash has nothing of it yet.
+  // The state hash does not include the new item yet.
   item.hash = [0, 0, 0, 0];
   if (product !== undefined) joinProduct(market, item, product);
   if (uses !== undefined) setUses(market, item, uses);

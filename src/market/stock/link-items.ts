@@ -4,7 +4,7 @@ import { setLinks, variantsOf } from "../items/item-table.ts";
 import { changedTerms, type StoredTerms } from "../items/item-terms.ts";
 import { type Item, type Market, resolveItem } from "../state/market.ts";
 
-/** The item's links with these changes. `undefined` removes a field. */
+/** Updates the item's links. `undefined` removes a field. */
 export function changeLinks(
   market: Market,
   item: Item,
@@ -15,7 +15,7 @@ export function changeLinks(
   setLinks(market, item, (product ?? uses) && links);
 }
 
-/** The item gets the spelling and the terms of the product's other variants. Its purchases count from now on. */
+/** The item takes the product's spelling and terms from the existing variants. Its purchases count from now on. */
 export function joinProduct(market: Market, item: Item, request: ProductRequest): void {
   const siblings = variantsOf(market, request.name);
   const own = item.links?.product;
@@ -33,7 +33,7 @@ export function joinProduct(market: Market, item: Item, request: ProductRequest)
   return changeLinks(market, item, { product: { name, options, ...(terms && { terms }) } });
 }
 
-/** Without any use, the item has a stock of its own again. */
+/** Sets the item's components. With an empty list, the item has its own stock again. */
 export function setUses(market: Market, item: Item, request: UsesRequest): void {
   const uses = request.flatMap(({ item: reference, units }) => {
     const id = resolveItem(market, reference)?.id;

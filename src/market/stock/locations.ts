@@ -10,7 +10,7 @@ import { requestLimits } from "../values/request-limits.ts";
 import { stockSince } from "../versions.ts";
 
 export const locationRow = record("a location", {
-  /** They count the locations in the order of their creation. `default` has 0, and no row. */
+  /** Ids number the locations in order of creation. `default` has id 0, and no row. */
   id: integer(0, requestLimits.locationsMax - 1, "a location's id"),
   name: locationName,
   sells: flag(1),

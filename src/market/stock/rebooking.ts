@@ -33,7 +33,8 @@ export const unitsRebooked = change({
 function rebookBetween(transaction: Transaction, item: Item, short: string, surplus: string): void {
   const stock = stockAt(item, short);
   const difference = Math.min(-(stock.displaced ?? 0), stockAt(item, surplus).displaced ?? 0);
-  // Units that were written off or handed over cannot have come from an empty shelf, so they came from the other one.
+  // Units that were written off or handed over cannot have come from an empty location, so they came from the one with
+  // the surplus.
   const gone = Math.min(difference, Math.max(0, -onHand(stock)));
   const free = Math.min(difference - gone, stock.quantity);
   moveUnits(transaction, item, "free", "supply", free, short);
@@ -69,8 +70,8 @@ function netMovements(movements: readonly StockMovement[]) {
 }
 
 /**
- * Rebooks the items that the current command has moved, and records that together with what the command has displaced.
- * `from` is the index of the command's first movement.
+ * Rebooks the items that the current command has moved, and records both the rebooking and the command's displaced
+ * units. `from` is the index of the command's first movement.
  */
 export function rebookUnits(transaction: Transaction, from: number): void {
   const { market, movements } = transaction;

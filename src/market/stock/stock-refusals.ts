@@ -21,7 +21,7 @@ export const ofItem = { id: existingItemId, name: itemName };
 /** `requested` is summed over all lines of the item. `available` is the most that would have been accepted. */
 export const ofUnits = { requested: varint(), available: varint() };
 
-/** If a limit is that of the item's product, whose units are then summed over all variants. */
+/** Set if the limit belongs to the item's product. The units are then summed over all variants. */
 export const ofProduct = { product: optional(1, text("a product")) };
 
 export const describeShortage = (short: { name: string; requested: number; available: number }): string =>
@@ -33,9 +33,9 @@ const shortage = laterRefusal(
   {
     /** Units that are reserved for others, and may come back. */
     held: optional(1, varint()),
-    /** The line's item, if it is not the one that ran out, but uses it. */
+    /** The ordered bundle, if the item that ran out is one of its components. */
     usedBy: optional(2, itemName),
-    /** The only locations that count. */
+    /** The locations to which the request was restricted. */
     locations: optional(4, perLocation(locationName)),
     /** The request wanted everything from one location. */
     isWhole: optional(8, constant(true)),
@@ -58,12 +58,12 @@ export const unknownLocation = refusal(
   ({ location }) => location,
 );
 
-/** The item has only what it uses, so nothing can be added to it or taken from it. */
+/** The item is a bundle without its own stock, so units cannot be added or removed. */
 export const noOwnStock = refusal("no-own-stock", 52, { line, ...ofItem }, ({ name }) => name);
 
 export const unknownItem = refusal("item-not-found", 1, { line, item: text("an item") }, ({ item }) => item);
 
-/** What would exceed its limit. These texts are part of remembered answers, and must stay as they are. */
+/** Names the value that would exceed its limit. These texts are part of remembered answers, and must stay as they are. */
 export type Range =
   | "total"
   | "volume"

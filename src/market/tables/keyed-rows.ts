@@ -1,7 +1,7 @@
 /** The rows of one table by their keys, and the net effect of changes to them. */
 import { type KeyPart, keyOf, type Table } from "./table.ts";
 
-/** A key, or only the first of its two parts, which then stands for all rows that have it. */
+/** A full key, or the first part of a two-part key, which matches all rows with that prefix. */
 export type KeyPrefix = readonly [KeyPart, KeyPart?];
 
 const compareParts = (a: KeyPart = 0, b: KeyPart = 0): number => (a < b ? -1 : Number(a > b));
@@ -23,7 +23,7 @@ export class KeyedRows<Row> {
     return this.#rows.size + this.#grouped;
   }
 
-  /** For a key of two parts: the rows by the first, then by the second. Their order differs between replicas. */
+  /** For a two-part key, the rows grouped by its first part and then its second. Their order differs between replicas. */
   get groups(): ReadonlyMap<KeyPart, ReadonlyMap<KeyPart, Row>> {
     return this.#groups;
   }
@@ -47,7 +47,7 @@ export class KeyedRows<Row> {
     return [...this.values()].filter(matches).sort(this.table.compare ?? byKey);
   }
 
-  /** Returns the row that it replaces. */
+  /** Stores a row, and returns the row that it replaces. */
   set(row: Row): Row | undefined {
     const [first, second] = keyOf(this.table, row);
     const before = this.get(first, second);

@@ -6,7 +6,7 @@ import { MemoryTable } from "./memory-table.ts";
 import { type Cell, cell, cells, edits, expectedRows, sampleTables } from "./sample-tables.test-support.ts";
 import { type Table, type TableIndex, table } from "./table.ts";
 
-/** Knows the rows only from what the table reports. */
+/** An index that rebuilds the rows purely from the table's change notifications. */
 class Mirror implements TableIndex<Cell> {
   readonly rows: Set<Cell>;
 

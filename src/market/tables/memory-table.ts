@@ -3,7 +3,7 @@ import { HashSum } from "../../lib/hash128.ts";
 import { KeyedRows, type KeyPrefix } from "./keyed-rows.ts";
 import { type KeyPart, keyOf, type Table, type TableIndex } from "./table.ts";
 
-/** What rules may use directly. They change rows with `putRow` and `removeRows` (transaction.ts). */
+/** The read-only view of a table. Commands change rows with `putRow` and `removeRows` (transaction.ts). */
 export type ReadableRows<Row> = Pick<KeyedRows<Row>, "size" | "get" | "all" | "groups">;
 
 export class MemoryTable<Row, Index> {

@@ -1,4 +1,4 @@
-/** What only some orders have. An order without any of it stores nothing for it. */
+/** The optional details of an order. An order without details needs no storage for them. */
 import {
   checked,
   choice,
@@ -24,7 +24,7 @@ const adjustment = record("an adjustment", {
   kind: choice(adjustmentKinds),
   amountMinor: signed(1),
   label: optional(2, text("a label")),
-  /** Absent: it applies to the whole order. */
+  /** If absent, the adjustment applies to the whole order. */
   line: optional(4, lineIndex),
   /** A tax that the prices already contain. */
   included: optional(8, constant(true)),
@@ -33,7 +33,7 @@ const adjustment = record("an adjustment", {
 });
 export type Adjustment = Described<typeof adjustment>;
 
-/** The text follows the adjustment's name. */
+/** Validates an adjustment. The returned text completes a sentence that begins with the adjustment's name. */
 export function adjustmentProblem({ kind, amountMinor, included, line, of }: Adjustment): string | undefined {
   if (of && kind !== "discount" && kind !== "tax") return 'is neither a discount nor a tax; leave out "of"';
   if (of && line !== undefined)
@@ -51,13 +51,13 @@ export const adjustments = list(
   "a number of adjustments",
 );
 
-/** The first version of the rules that has all fields of these adjustments. */
+/** Returns the lowest rules version that supports all fields of these adjustments. */
 export const adjustmentsSince = (all: readonly Adjustment[] | undefined): number =>
   all?.some(({ of }) => of) ? correctionsSince : integritySince;
 
 const shippingLine = record("a line that ships", {
   line: lineIndex,
-  /** The items whose units the line has committed: its own, or those that it uses. */
+  /** The items whose units the line has committed for shipping: its own item, or its components. */
   items: list(existingItemId, 1, usesPerItem + 1, "a number of items"),
 });
 
@@ -66,11 +66,11 @@ export const orderDetails = checked(
     adjustments: optional(1, adjustments),
     /** The metadata as it was when the order was placed. */
     metadata: optional(2, metadata),
-    /** The reference of its hold, if the confirmation gave the order another. */
+    /** The hold's reference, if the confirmation gave the order a different reference. */
     holdReference: optional(4, text("a reference")),
     /** The order whose returned units have paid `creditMinor` towards this one. */
     exchange: optional(8, record("an exchange", { of: varint<OrderNumber>(), creditMinor: varint() })),
-    /** Decided when the order is placed, so that later edits of its items do not change it. */
+    /** The lines that need shipping. They are fixed when the order is placed, so that later item edits do not affect them. */
     shipping: optional(16, list(shippingLine, 1, linesPerOrder, "a number of lines")),
   }),
   (details) => (Object.keys(details).length === 0 ? "details without any content" : undefined),

@@ -1,4 +1,7 @@
-/** What happens to an order besides returns and its cancellation. The journal records it, at most one event a command. */
+/**
+ * Order events are all changes of an order except returns and its cancellation. The journal records at most one per
+ * command.
+ */
 import {
   choice,
   constant,
@@ -17,7 +20,7 @@ import { existingItemId, lineIndex, orderFields, quantity, text } from "../value
 import { metadata } from "../values/metadata.ts";
 import { requestLimits } from "../values/request-limits.ts";
 
-/** Units that become committed, or cease to be. */
+/** Units that an event commits for shipping, or releases from that commitment. */
 export const committedUnits = list(
   record("committed units", { id: existingItemId, quantity: varint(), location: optional(1, locationName) }),
   1,
@@ -33,7 +36,7 @@ export const lineQuantities = list(
 );
 export type LineQuantities = Described<typeof lineQuantities>;
 
-/** A `PersonalRow`: all but the position is erased with the customer. */
+/** An event's personal texts. Erasing the customer removes every field except the position. */
 const texts = record("an event's texts", {
   position: varint<Position>(),
   customer: orderFields.customer,
@@ -47,7 +50,7 @@ const order = varint<OrderNumber>();
 
 export const refundedParts = ["goods", "shipping", "fee"] as const;
 
-/** What a refund without goods is for. Absent: the whole order. */
+/** The part of the order that a refund without goods applies to. The default is the whole order. */
 export const refundTarget = { of: optional(16, choice(refundedParts)), line: optional(32, lineIndex) };
 export type RefundTarget = RecordOf<typeof refundTarget>;
 
@@ -62,7 +65,7 @@ export const eventFields = {
     lines: lineQuantities,
     moved: committedUnits,
     texts: optional(1, texts),
-    /** Where the parcel left. Absent: each unit left from where `moved` says that it was booked. */
+    /** The location from which the parcel shipped. If absent, each unit shipped from its booked location in `moved`. */
     location: optional(2, locationName),
   },
   undone: { order, id: varint(), moved: committedUnits },
@@ -87,7 +90,7 @@ export const orderEvents = list(orderEvent, 1);
 
 type EventOf<Kind> = Extract<OrderEvent, { readonly kind: Kind }>;
 
-/** An event as the journal has it, whose row has the position and the time. */
+/** An event as the journal stores it. Its position and time are in the enclosing journal row. */
 export type RecordedEvent<Kind = OrderEvent["kind"]> = Kind extends unknown
   ? Omit<EventOf<Kind>, "position" | "at">
   : never;

@@ -1,6 +1,6 @@
 /**
- * A line of an order, or of what may become one. It stores which units it took, so that exactly these are given back,
- * whatever has become of its item since.
+ * A line of an order, or of a hold. It stores which units it took, so that exactly these are given back, however its
+ * item has changed since.
  */
 import type { Described } from "../../lib/codec.ts";
 import { constant, extendedList, integer, list, optional, record } from "../../lib/codec.ts";
@@ -18,7 +18,7 @@ const source = record("a source", {
 });
 export type Source = Described<typeof source>;
 
-/** Where the units come from, in the order in which they were taken. Absent: all from `default`. */
+/** The locations from which units were taken, in order. If absent, all came from `default`. */
 const from = (least: number) => optional(1, perLocation(source, least));
 
 const plainFields = {
@@ -32,7 +32,7 @@ const plainFields = {
 
 const orderLine = record("an order's line", {
   ...plainFields,
-  /** Empty: the item had no stock of its own. */
+  /** The list is empty if the item had no stock of its own. */
   from: from(0),
   uses: optional(
     2,
@@ -42,9 +42,12 @@ const orderLine = record("an order's line", {
         name: itemName,
         units: usedUnits,
         from: from(1),
-        /** It was hidden when its units were taken, so the buyer is not shown it. */
+        /** The component was hidden when its units were taken, so the buyer does not see it. */
         hidden: optional(2, constant(true)),
-        /** It had `coversBundles` when its units were taken, so they count towards its limits until they are given back. */
+        /**
+         * The component had `coversBundles` when its units were taken, so they count towards its limits until they are
+         * given back.
+         */
         covered: optional(4, constant(true)),
       }),
       1,
@@ -69,9 +72,9 @@ export const orderLines = extendedList(
 export interface LinePart {
   readonly id: ItemId;
   readonly quantity: number;
-  /** Absent: `default`. */
+  /** If absent, the location is `default`. */
   readonly location?: string;
-  /** They came from no stock, and go back to none. */
+  /** The item has no stock of its own, so these units are neither taken from a stock nor returned to one. */
   readonly isUnstocked?: true;
 }
 
@@ -87,7 +90,7 @@ function addParts(
     parts.push(location === defaultLocation ? { id, quantity } : { id, quantity, location });
 }
 
-/** What the lines have taken of their own items, and of those that these use. */
+/** Returns the units that the lines took from their own items and from their components. */
 export function partsOf(lines: readonly OrderLine[]): readonly LinePart[] {
   if (lines.every(isPlainLine)) return lines;
   const parts: LinePart[] = [];
@@ -108,7 +111,7 @@ export function countParts(lines: readonly OrderLine[]): number {
   return count;
 }
 
-/** The movements of the lines' units. `free` and `held` are 1, 0 or -1: in which direction these counts change. */
+/** Returns the lines' stock movements. `free` and `held` are 1, 0 or -1, and give the direction in which each count changes. */
 export function lineMovements(
   lines: readonly OrderLine[],
   free: number,
@@ -122,7 +125,7 @@ export function lineMovements(
   }));
 }
 
-/** Adds to the movements that these parts become committed (`sign` 1) or cease to be (-1). */
+/** Extends the movements so that these parts become committed (`sign` 1) or uncommitted (-1). */
 export function withCommitted(
   movements: readonly StockMovement[],
   parts: readonly LinePart[],
@@ -148,7 +151,7 @@ function sliceSources(sources: readonly Source[], start: number, end: number): r
   });
 }
 
-/** The line's units from `start` up to just before `end`, counted from 0, with what they took. */
+/** Returns a line with only the units [`start`, `end`), counted from 0, and their components and locations. */
 export function sliceLine(line: OrderLine, start: number, end: number): OrderLine {
   const uses = line.uses?.map((use) =>
     use.from === undefined
@@ -163,7 +166,7 @@ export function sliceLine(line: OrderLine, start: number, end: number): OrderLin
   };
 }
 
-/** The units of both, if they say where they come from. */
+/** Combines the source locations of two lines, if they record any. */
 function joinSources(
   first: readonly Source[] | undefined,
   second: readonly Source[] | undefined,
@@ -175,7 +178,7 @@ function joinSources(
   return { from: Array.from(units, ([location, quantity]) => ({ location, quantity })) };
 }
 
-/** Equal for lines that differ only in how many units they have, and in which locations these come from. */
+/** Returns a key that is equal for lines which differ only in their quantities and locations. */
 function kindOfLine({ id, priceMinor, from, uses = [] }: OrderLine): string {
   const form = (sources: readonly Source[] | undefined): number =>
     sources === undefined ? -1 : Math.sign(sources.length);
@@ -183,7 +186,7 @@ function kindOfLine({ id, priceMinor, from, uses = [] }: OrderLine): string {
   return [id, priceMinor, form(from), ...used].join();
 }
 
-/** Joins neighbours that have the same item, price and uses. */
+/** Joins adjacent lines that have the same item, price and uses. */
 export function joinLines(lines: readonly OrderLine[]): readonly OrderLine[] {
   const joined: OrderLine[] = [];
   for (const line of lines) {

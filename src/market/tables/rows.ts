@@ -75,7 +75,7 @@ export const itemsTable = table({
     }),
     2,
     {
-      /** At `default`: the units that left the supply from orders or holds, and so did not lower `quantity`. */
+      /** The units written off from orders or holds at `default`. They lowered the supply, but not `quantity`. */
       writtenOff: optional(1, varint()),
       /** Sold units that are not shipped yet, at all locations; absent if there are none. */
       committed: optional(2, integer(1, Number.MAX_SAFE_INTEGER, "a number of committed units")),
@@ -134,13 +134,13 @@ export const returnedFields = {
     record("a returned line", returnedLine),
     record("a returned line", {
       ...returnedLine,
-      /** Absent: the line's own units went to `default`, or were written off. */
+      /** If absent, the units went back to the line's own item at `default`, or were written off. */
       moved: optional(1, list(restocked, 0, requestLimits.partsPerOrder, "a number of parts")),
-      /** Where they went, if the request named a location. */
+      /** Where the units went, if the request named a location. */
       location: optional(2, locationName),
       /** The units had been shipped. */
       fulfilled: optional(4, constant(true)),
-      /** What unshipped units had committed. */
+      /** The committed stock that is released because unshipped units were returned. */
       uncommitted: optional(8, committedUnits),
     }),
     ({ moved, location, fulfilled, uncommitted }) =>
@@ -150,7 +150,7 @@ export const returnedFields = {
   ),
   /** Whether the units can be bought again. */
   restocked: flag(1),
-  /** Absent: the price of the units. */
+  /** If absent, the refund is the price of the units. */
   refundMinor: optional(2, varint()),
   /** The order towards which the refund was credited, instead of being paid out. */
   exchangedFor: optional(4, varint<OrderNumber>()),
@@ -166,12 +166,12 @@ const returnRow = record("a return", {
 export type ReturnRow = Described<typeof returnRow>;
 export const returnRows = list(returnRow, 1);
 
-/** What happened to an order by some position. */
+/** The changes of an order up to some position. */
 export interface OrderChanges {
   readonly cancellation: CancellationRow | undefined;
-  /** Ascending by position; absent if there are none. */
+  /** The order's returns by ascending position; absent if there are none. */
   readonly returns?: readonly ReturnRow[];
-  /** Ascending by position; absent if there are none. */
+  /** The order's events by ascending position; absent if there are none. */
   readonly events?: readonly OrderEvent[];
 }
 
@@ -183,12 +183,15 @@ export interface OrderState extends OrderChanges {
 /** An order with some of its changes, such as those before its cancellation. */
 export type OrderHistory = Pick<OrderState, "order"> & Partial<OrderChanges>;
 
-/** No order is cancelled at this position, because the market's first command bootstraps it. */
+/**
+ * Marks in the encoding that returns follow. No cancellation can have this position, which belongs to the bootstrap
+ * command.
+ */
 const returnsFollow = 1;
 
 /**
- * What happened to the order that is encoded before it: its returns, if there are any, and the position and time of its
- * cancellation, or 0. Events come first, announced by an empty list of returns.
+ * Encodes an order's later changes, after the order itself: its returns, if there are any, and the position and time of
+ * its cancellation, or 0. Events come first, announced by an empty list of returns.
  */
 export const orderChanges = {
   write(writer: ByteWriter, { cancellation, returns, events }: OrderChanges): void {
@@ -230,7 +233,7 @@ export const orderStateRow: Codec<OrderState> = {
 /** The maximum number of open sequences in one acknowledgement. */
 export const openSequencesMax = 65_536;
 
-/** Sequences below `below` that are not acknowledged. They ascend. */
+/** The unacknowledged sequence numbers under `below`, in ascending order. */
 export const openSequences = list(varint(), 0, openSequencesMax, "a number of open sequences");
 
 export function openProblem({
@@ -277,7 +280,8 @@ export const sessionsTable = table({
     );
     return isPossible ? undefined : "a session is newer than the state";
   },
-  // Requests without a stored answer may have been answered after the backup, so none is carried out any more.
+  // After a restore, the session accepts no request without a stored reply, because it may have been answered after the
+  // backup.
   restored: (row) => ({ ...row, below: sequenceLimit, open: [] }),
 });
 export type SessionRow = RowOf<typeof sessionsTable>;

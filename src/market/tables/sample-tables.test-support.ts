@@ -1,4 +1,4 @@
-/** Two small tables, random edits of them, and a plain model of what the edits leave. */
+/** Two small tables, random edits of them, and a plain model of the resulting rows. */
 import fc from "fast-check";
 import { type Described, record, string, varint } from "../../lib/codec.ts";
 import type { KeyPrefix } from "./keyed-rows.ts";
@@ -9,9 +9,9 @@ export type Cell = Described<typeof row>;
 
 export const cell = (line: number, column: string, value = 0): Cell => ({ line, column, value });
 
-/** Its key has two parts. */
+/** A table with a two-part key. */
 export const cells: Table<Cell> = table({ name: "cells", since: 1, code: 200, row, key: ["line", "column"] });
-/** Its key has one part, and its name is a keyword of SQL. */
+/** A table with a one-part key, whose name is an SQL keyword. */
 export const values: Table<Cell> = table({ name: "values", since: 1, code: 201, row, key: ["line"] });
 export const sampleTables = [cells, values] as const;
 
@@ -26,7 +26,7 @@ export function edits({ key }: Table<Cell>): fc.Arbitrary<Edit[]> {
   return fc.array(fc.oneof(put, put, remove), { maxLength: 30, size: "max" });
 }
 
-/** What the edits leave in an empty table, ascending by key. */
+/** Returns the rows that result from applying the edits to an empty table, sorted by key. */
 export function expectedRows({ key }: Table<Cell>, made: readonly Edit[]): Cell[] {
   let rows: Cell[] = [];
   for (const edit of made) {

@@ -28,7 +28,7 @@ export const skippedOrdersTable = table({
 export const isSkipped = (skipped: readonly SkippedRange[], number: number): boolean =>
   skipped.some(({ first, next }) => number >= first && number < next);
 
-/** The number of the order that follows order `cursor` − 1. */
+/** Returns the first order number at or after `cursor` that no restore has skipped. */
 export const numberAt = (skipped: readonly SkippedRange[], cursor: number): number =>
   skipped.find(({ first }) => first === cursor)?.next ?? cursor;
 

@@ -1,7 +1,7 @@
 /**
- * The description of a table of the market's state. From it follow the rows' share of the state hash, the changes that
- * `apply` returns, the SQL table, and its part of copies, backups and checks. Every replica keeps all rows in memory, so a
- * feature must bound their number.
+ * The description of a table of the market's state. It determines the rows' share of the state hash, the changes that
+ * `apply` returns, the SQL table, and its part of copies, backups and checks. Every replica keeps all rows in memory,
+ * so a feature must bound their number.
  */
 import { ByteWriter } from "../../lib/bytes.ts";
 import type { Codec } from "../../lib/codec.ts";
@@ -23,7 +23,10 @@ export interface TableDescription<Row, Index> {
   readonly name: string;
   /** The first version of the rules that has this table. */
   readonly since: number;
-  /** Unique among tables, so that equal bytes in two of them have different hashes. `undefined`: not in the state hash. */
+  /**
+   * A unique code that is hashed with each row, so that equal rows of two tables hash differently. If undefined, the
+   * table is not in the state hash.
+   */
   readonly code: number | undefined;
   /**
    * A `record`. Each field is a column, and so is each field of a nested record. Lists, and nested records
@@ -38,19 +41,19 @@ export interface TableDescription<Row, Index> {
   readonly later?: Readonly<Record<string, readonly [table: string, keyColumn: string, column: string]>>;
   /** Whether erasing a customer removes `customer` and `reference` from the rows. Their key must be `position`. */
   readonly isPersonal?: boolean;
-  /** The order of `all()`. By default that of the keys. */
+  /** The sort order of `all()`. By default, rows are sorted by key. */
   compare?(a: Row, b: Row): number;
-  /** Builds the index from all rows, in that order. */
+  /** Builds the index from all rows, which are passed in the table's sort order. */
   index?(rows: readonly Row[]): Index & TableIndex<Row>;
   /** The units that the row keeps reserved. An item's `held` is their sum. */
   reserves?(
     row: Row,
   ): readonly { readonly id: ItemId; readonly quantity: number; readonly location?: string }[];
-  /** How much work storing the row is, if that is more than for a short one, which counts 1. */
+  /** The cost of storing the row, relative to a short row. The default is 1. */
   weight?(row: Row): number;
-  /** Why a market cannot continue from these rows, which come from another process or a backup. */
+  /** Validates rows that come from another process or a backup, and returns the problem if there is one. */
   problem?(rows: readonly Row[], counters: Counters, rules: Rules): string | undefined;
-  /** The row in a market that is restored from a backup. `at`: in Unix milliseconds. */
+  /** Adjusts a row when the market is restored from a backup. `at` is in Unix milliseconds. */
   restored?(row: Row, counters: Counters, at: number): Row;
 }
 
@@ -83,12 +86,12 @@ export function keyOf<Row>({ key: [first, second] }: Table<Row>, row: Row): [Key
     : [fields[first] as KeyPart, fields[second] as KeyPart];
 }
 
-/** The rows that a state has of this table. */
+/** Returns this table's rows from a market state. */
 export function rowsIn<Row>(state: object, { name }: Pick<Table<Row>, "name" | "row">): readonly Row[] {
   return (state as Readonly<Record<string, readonly Row[] | undefined>>)[name] ?? [];
 }
 
-/** The part of a state that has the rows of these tables. */
+/** Builds the fields of a state that contain the rows of these tables. */
 export function tablesWith<T extends Pick<Table, "name">>(
   tables: readonly T[],
   rowsOf: (table: T) => Iterable<unknown>,

@@ -16,8 +16,8 @@ const invisible = anyOf(
 );
 
 /**
- * Latin, Greek, Cyrillic, Armenian, Hangul and kana, with their combining marks. Front-ends normalise all scripts; here
- * only what an invisible character kept apart is left to compose.
+ * Latin, Greek, Cyrillic, Armenian, Hangul and kana, with their combining marks. Front-ends normalise all scripts, so
+ * only characters that an invisible character separated remain to be composed here.
  */
 const stable = anyOf(
   "!-~\\u00A1-\\u0377\\u0384-\\u038A\\u038C\\u038E-\\u03A1\\u03A3-\\u052F\\u0531-\\u0556\\u0561-\\u0587\\u1100-\\u11FF" +
@@ -35,7 +35,10 @@ function anyOf(characters: string): RegExp {
 /** `İ` would become two characters, and `Σ` depends on its place in the word. */
 const lowerCase = (text: string): string => text.replaceAll("İ", "i").toLowerCase().replaceAll("ς", "σ");
 
-/** Never empty, and within the length limit for names if `customer` is. The key of a key is the key itself. */
+/**
+ * Returns the normalised customer. It is never empty, and within the length limit for names if `customer` is. The
+ * function is idempotent.
+ */
 export function customerKey(customer: string): string {
   if (plain.test(customer)) return customer;
   const cleaned = cleanName(customer.replace(invisible, ""));

@@ -36,7 +36,7 @@ export function itemText(
   });
 }
 
-/** Reading copies them, because they are kept longer than the frame or entry in which they came. */
+/** Decoding copies these bytes, because they outlive the frame or log entry that carried them. */
 export const ownBytes: Codec<Uint8Array> = { ...bytes, read: (reader) => new Uint8Array(reader.bytes()) };
 
 export const hash: Codec<Hash128> = {
@@ -50,7 +50,7 @@ export const hash: Codec<Hash128> = {
   read: (reader) => [reader.u32(), reader.u32(), reader.u32(), reader.u32()],
 };
 
-/** The position of a command. They begin at 1. */
+/** The position of a command. Positions begin at 1. */
 export const commandPosition = integer<Position>(1, Number.MAX_SAFE_INTEGER, "a position");
 export const existingItemId = integer<ItemId>(1, requestLimits.itemsMax, "an item id");
 export const itemName = text("an item's name");

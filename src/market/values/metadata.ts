@@ -6,13 +6,13 @@ export const metadataLimits = { keys: 20, keyCodePoints: 40, valueCodePoints: 50
 const pair = record("a pair of metadata", { key: string, value: string });
 export type Metadata = readonly Described<typeof pair>[];
 
-/** Like `Metadata`, but `null` removes a key. */
+/** A patch for `Metadata`, in which `null` removes a key. */
 export type MetadataChange = readonly { readonly key: string; readonly value: string | null }[];
 
 const utf8 = new TextEncoder();
 const printableAscii = /^[ -~]*$/;
 
-// Metadata is checked whenever it is decoded, so these two avoid copying a usual text.
+// Metadata is checked whenever it is decoded, so these two functions avoid copying typical texts.
 const utf8Bytes = (text: string): number => (printableAscii.test(text) ? text : utf8.encode(text)).length;
 const exceedsCodePoints = (text: string, max: number): boolean => text.length > max && [...text].length > max;
 
@@ -20,7 +20,7 @@ const exceedsCodePoints = (text: string, max: number): boolean => text.length > 
 export const metadataBytes = (pairs: MetadataChange = []): number =>
   pairs.reduce((sum, { key, value }) => sum + utf8Bytes(key + (value ?? "")), 0);
 
-/** Why the pairs cannot be stored. The text follows the word "metadata". */
+/** Validates metadata. The returned text completes a sentence that begins with "metadata". */
 export function metadataProblem(pairs: MetadataChange): string | undefined {
   const { keys, keyCodePoints, valueCodePoints, bytes } = metadataLimits;
   if (pairs.length > keys) return `has more than ${keys} keys`;
@@ -52,14 +52,17 @@ export const metadataChange = checked(
   metadataProblem,
 );
 
-/** Undefined if no key is left. The result may exceed the limits. */
+/** Applies a patch to metadata. Returns undefined if no key is left. The result may exceed the limits. */
 export function mergeMetadata(before: Metadata = [], change: MetadataChange = []): Metadata | undefined {
   const values = new Map([...before, ...change].map(({ key, value }) => [key, value]));
   const pairs = [...values].flatMap(([key, value]) => (value === null ? [] : [{ key, value }]));
   return pairs.length === 0 ? undefined : pairs.sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
-/** The given pairs, and as many inherited ones as fit. A buyer's metadata must not keep a payment from its order. */
+/**
+ * Returns the given pairs, plus as many inherited pairs as fit. A buyer's oversized metadata must not make a paid order
+ * fail.
+ */
 export function inheritMetadata(inherited: Metadata = [], given?: Metadata): Metadata | undefined {
   return inherited.reduce((kept, pair) => {
     const merged = mergeMetadata([pair], kept);

@@ -21,7 +21,7 @@ export function foldName(name: string): string {
 
 /** Unicode white space, listed explicitly because `\s` and `trim` have changed between versions. */
 const outerSpace = /[\t-\r \u0085\u00A0\u1680\u2000-\u200A\u2028\u2029\u202F\u205F\u3000]/;
-/** Does not include tabs and line breaks: within a name they are mistakes, not spaces. */
+/** This pattern excludes tabs and line breaks: within a name they are mistakes, not spaces. */
 const innerSpaces = /[ \u00A0\u1680\u2000-\u200A\u2028\u2029\u202F\u205F\u3000]+/g;
 
 /** Printable ASCII without superfluous spaces. Most names match, and need no cleaning. */
@@ -61,7 +61,7 @@ export function nameProblem(name: string): string | undefined {
   return undefined;
 }
 
-/** What is wrong with a text as a sku. Skus are not cleaned: what a scanner reads must match. */
+/** Validates a sku, and returns the problem if there is one. Skus are not cleaned: what a scanner reads must match. */
 export function skuProblem(sku: string): string | undefined {
   const problem = textProblem(sku);
   if (problem !== undefined) return problem;

@@ -7,11 +7,11 @@ import { isoTimeMax } from "../../lib/iso-time.ts";
 export const requestLimits = {
   bodyBytes: 4 * 1024 * 1024,
   linesPerOrder: 100,
-  /** An order has a part for each line, each item that the line takes, and each location from which it takes that. */
+  /** Maximum parts in an order. A part is one combination of a line, an item and a location. */
   partsPerOrder: 1_000,
-  /** The same for all of its returns together, so that the order still fits into a reply. */
+  /** Maximum parts in all returns of an order, so that the order still fits into a reply. */
   returnedPartsPerOrder: 10_000,
-  /** The same for its fulfilments and their cancellations. */
+  /** Maximum parts in all fulfilments of an order and their cancellations. */
   shippedPartsPerOrder: 5_000,
   adjustmentsPerOrder: 250,
   usesPerItem: 20,
@@ -19,13 +19,13 @@ export const requestLimits = {
   variantsPerProduct: 2_048,
   /** Maximum number of locations, including `default`. */
   locationsMax: 200,
-  /** Orders, and rows of the journal, from which one command erases a customer. */
+  /** Maximum number of orders, and of journal rows, from which one command erases a customer. */
   erasedRows: 500,
   ordersPerBatch: 10_000,
   keyCharacters: 255,
-  /** Names of items, references and customers, in code points. */
+  /** Maximum length of item names, references and customers, in code points. */
   nameCodePoints: 128,
-  /** An item's sku, in code points. */
+  /** Maximum length of an item's sku, in code points. */
   skuCodePoints: 64,
   quantityMin: 1,
   quantityMax: 1_000_000,
@@ -34,7 +34,7 @@ export const requestLimits = {
   totalMinorMax: Number.MAX_SAFE_INTEGER,
   /** A new market may have this many items. Rules version 1 allows fewer to be added later. */
   itemsMax: 1_000_000,
-  /** Sale dates, in Unix milliseconds: the end of the year 9999. */
+  /** The latest sale date, in Unix milliseconds: the end of the year 9999. */
   timeMax: isoTimeMax,
   pageDefault: 100,
   pageMax: 1_000,

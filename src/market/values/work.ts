@@ -4,7 +4,7 @@
  * an order replica can answer its peers in time and a front-end can renew its lease.
  */
 
-/** The limit per turn: some milliseconds. A command with this much work is a log entry of its own. */
+/** The work limit per event-loop turn, which is a few milliseconds. A command with this much work gets its own log entry. */
 export const workPerTurn = 5_000;
 
 /** Adds up the work done in the current turn of the event loop, and says when to yield. */
@@ -23,18 +23,18 @@ export class EventLoopTurn {
   }
 }
 
-/** The work of a command besides its lines. */
+/** The fixed cost of a command, excluding its lines. */
 const baseWork = 4;
 
-/** The work of a command that changes no stock, or that of one item. */
+/** The cost of a command that changes the stock of at most one item. */
 export const smallWork = baseWork + 1;
-/** The work of a command that changes all lines of an earlier one. Their number is not known in advance. */
+/** The assumed cost of a command that changes all lines of an order or hold, whose number is not known in advance. */
 export const unknownLinesWork = baseWork + 20;
 
 /** The additional work for each part (order-line.ts) beyond the lines that a command names. */
 export const workPerPart = 2;
 
-/** Finding and changing an item's units takes one unit of work for so many of its locations. */
+/** Finding and changing an item's units takes one unit of work for this many of its locations. */
 export const placesPerWork = 10;
 
 export function orderWork(order: {
