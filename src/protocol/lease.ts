@@ -26,7 +26,7 @@ export const leaseRequest = frame(
   record("a message", {
     /** The number of the request. The grant repeats it, so that the front-end knows when the granted request was sent. */
     request: varint(),
-    /** The session to continue; 0: start a new one. */
+    /** The session to continue, or 0 to start a new one. */
     session: varint(),
   }),
 );

@@ -15,7 +15,7 @@ export interface StateChange {
 
 /** A range of log indexes, including both `from` and `to`. */
 type Entries = { from: number; to: number };
-/** `orders`: the number of all orders up to `to`. If it has not grown, the entries contained no orders. */
+/** `orders` is the number of all orders up to `to`. If it has not grown, the entries contained no orders. */
 type Commit = Entries & { position: number; orders: number };
 type Lease = { holder: string; session: number };
 type Snapshot = { from: string; position: number };

@@ -127,7 +127,7 @@ export interface FrontendConfig {
   readonly guardsSells?: boolean;
   /** Whether the front-end passes a record of each request to `logRequest` of its `ProcessHost`. */
   readonly hasAccessLog?: boolean;
-  /** Origins whose web pages may use the API; `*`: any. */
+  /** Origins whose web pages may use the API. `*` allows all. */
   readonly allowedOrigins?: readonly string[];
   /** The cluster's secret, 64 hexadecimal digits: signs the keys that front-ends return to clients. */
   readonly secret: string;
@@ -174,7 +174,7 @@ export interface ProcessStatus {
   readonly orders?: number;
   /** For an order replica, the version of the rules that the market uses (market/rules.ts). */
   readonly rules?: number;
-  /** The newest version of the rules that the process knows. Absent: it knows only version 1. */
+  /** The newest version of the rules that the process knows. The default is 1. */
   readonly knownRules?: number;
   /** For an order replica, the members of the group according to its log, and whether that entry is committed. */
   readonly members?: readonly GroupMember[];
@@ -246,7 +246,7 @@ export interface ClusterStatus {
   readonly clockOffsets?: readonly { readonly host: string; readonly seconds: number }[];
   /** The external engine's error message, if the supervisor's requests to the engine keep failing. */
   readonly engineProblem?: string;
-  /** Present while the host that was asked is draining. `hasSuccessor`: a replica of another host could lead. */
+  /** Present while the reporting host is draining. `hasSuccessor` means that a replica of another host could lead. */
   readonly drain?: { readonly forMs: number; readonly hasSuccessor: boolean };
   /** The disk usage of each host that reports it. Older supervisors report none. */
   readonly disks?: readonly DiskUsage[];
@@ -260,7 +260,7 @@ export interface ClusterStatus {
     /** The name of the host that runs the process. Absent for the host that answers the status request. */
     readonly host?: string;
     readonly up: boolean;
-    /** For an order replica, its role in the group according to the leader's log; `none`: it is not a member. */
+    /** For an order replica, its role in the group according to the leader's log, or `none` if it is not a member. */
     readonly membership?: "voter" | "learner" | "none";
     /** `paused`: stopped by SIGSTOP; `failed`: not restarted, because its start cannot succeed or failed several times. */
     readonly life: "starting" | "ready" | "paused" | "down" | "failed";
@@ -323,12 +323,12 @@ export interface DigestFailure {
 
 export type FromProcess =
   | { readonly kind: "ready" }
-  /** `monotonicMs`: the time by the monotonic clock, which all processes of a machine share. */
+  /** `monotonicMs` is the time by the monotonic clock, which all processes of a machine share. */
   | { readonly kind: "event"; readonly monotonicMs: number; readonly event: ProcessEvent }
   /** Complete access log lines, and the number of lines that the front-end had to drop after them. */
   | { readonly kind: "requests"; readonly lines: string; readonly dropped: number }
   | { readonly kind: "status"; readonly ticket: number; readonly status: ProcessStatus }
-  /** The reply to `ping`, which shows that the event loop runs. `isFull`: the front-end would refuse another connection. */
+  /** The reply to `ping`, which shows that the event loop runs. `isFull` means that the front-end would refuse another connection. */
   | { readonly kind: "pong"; readonly isFull?: true }
   /**
    * The reply to `connection`, sent before reading from the connection. Without it, the supervisor may pass the
@@ -350,7 +350,7 @@ export type FromProcess =
   | { readonly kind: "told-to-end" }
   /** `digest` is absent if the process is still starting. */
   | { readonly kind: "digest"; readonly ticket: number; readonly digest?: StateDigest | DigestFailure }
-  /** An order replica has applied the commands up to this position. `isLogLost`: the log lacks some of them. */
+  /** An order replica has applied the commands up to this position. `isLogLost` means that the log lacks some of them. */
   | { readonly kind: "reached"; readonly position: number; readonly isLogLost?: boolean }
   /** Sent just before an error ends the process. It may be lost. */
   | { readonly kind: "crashed"; readonly crash: Crash }
@@ -360,9 +360,9 @@ export type FromProcess =
 export type ToProcess =
   /** Tells a replica at which entry it has crashed repeatedly. See `ProcessHost.repeatedCrash`. */
   | { readonly kind: "repeated-crash"; readonly crash: Crash }
-  /** Start work with this configuration. `hearsSignals`: the supervisor understands `told-to-end`. */
+  /** Start work with this configuration. `hearsSignals` means that the supervisor understands `told-to-end`. */
   | { readonly kind: "start"; readonly config: ProcessConfig; readonly hearsSignals?: true }
-  /** Replace the rules for injected link faults. `self`: the name of this process. Sent before `start` if there are any. */
+  /** Replace the rules for injected link faults. `self` is the name of this process. Sent before `start` if there are any. */
   | { readonly kind: "links"; readonly self: string; readonly rules: LinkRules }
   /** Sent to order replicas, before `start` and at every change: see `ProcessHost`. */
   | { readonly kind: "highest-position"; readonly position: number }
@@ -372,7 +372,7 @@ export type ToProcess =
   | { readonly kind: "ask-status"; readonly ticket: number }
   | { readonly kind: "ask-digest"; readonly ticket: number }
   | { readonly kind: "ask-metrics"; readonly ticket: number }
-  /** `hasBacklog`: connections to the public port are waiting for a front-end. */
+  /** A liveness check. `hasBacklog` means that connections to the public port are waiting for a front-end. */
   | { readonly kind: "ping"; readonly hasBacklog?: true }
   /** Sent together with a socket: a client's connection to the public port. */
   | { readonly kind: "connection" }
@@ -405,7 +405,7 @@ export interface ProcessHost {
   cluster(): Promise<ClusterStatus>;
   /** The metrics of all processes, this one included, from the supervisor. */
   metrics(): Promise<readonly ProcessMetrics[]>;
-  /** The process's limit on open files and connections; absent: no limit is known. */
+  /** The process's limit on open files and connections, if known. */
   readonly openFilesMax?: number | undefined;
   /** The current certificate of a front-end that speaks TLS. */
   readonly certificate?: Certificate | undefined;
@@ -448,8 +448,8 @@ export interface RunningProcess {
   /** Order replicas: begin a change of members. Returns the reason if it cannot begin. */
   changeMembers?(change: MemberChange): ChangeRefusal | undefined;
   /**
-   * Order replicas: do not transfer leadership for `forMs`. Returns false if this replica does not lead. Absent:
-   * treated as true.
+   * Order replicas: do not transfer leadership for `forMs`. Returns false if this replica does not lead. A missing
+   * method counts as true.
    */
   leadOn?(forMs: number): boolean;
   /** Order replicas: recompute the state hash from the rows of the store. Returns a `StateDigest`. */

@@ -40,7 +40,7 @@ export function mayBeReused(restorations: readonly Restoration[], order: number)
   return restoration !== undefined && order >= (restoration.nextOrder ?? 0);
 }
 
-/** The last restoration after which this order number was reassigned; `undefined`: it never was. */
+/** The last restoration after which this order number was reassigned, if any. */
 export function restorationOfOrder(
   restorations: readonly Restoration[],
   order: number,

@@ -12,7 +12,7 @@ interface Exit {
   readonly signal: string | null;
   /** Whether the exit was requested: by `kill --stay-down`, `down` or Ctrl-C. */
   readonly wanted: boolean;
-  /** The delay before the restart; `null`: the process is not restarted. */
+  /** The delay before the restart, or `null` if the process is not restarted. */
   readonly restartInMs: number | null;
 }
 

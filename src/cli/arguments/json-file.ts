@@ -59,7 +59,7 @@ export function decodeTextFile(bytes: Uint8Array): TextFile {
 }
 
 export type JsonText =
-  /** `repeated`: the path of each duplicate field, such as `items[0].price`. */
+  /** `repeated` is the path of each duplicate field, such as `items[0].price`. */
   | { readonly ok: true; readonly value: unknown; readonly repeated: readonly string[] }
   | { readonly ok: false; readonly problem: string };
 

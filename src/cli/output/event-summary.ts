@@ -88,7 +88,7 @@ export class EventSummary {
   readonly #warnings = new SharedWarnings();
   #shownAt = 0;
 
-  /** `committed`: the progress before the first event. */
+  /** `committed` is the progress before the first event. */
   constructor(committed: Progress) {
     this.#committed = committed;
   }

@@ -31,8 +31,8 @@ const scratchOf = ({ directory }: ReplicaLog): string => join(directory, "rebuil
 const removeScratch = (log: ReplicaLog): void => rmSync(scratchOf(log), { recursive: true, force: true });
 
 /**
- * `source`: a backup file, an archive, or a replica's log that was never compacted. The caller holds the lock of `data`.
- * Throws `CommandFailure`, and changes nothing, unless the newest log continues the source.
+ * `source` is a backup file, an archive, or a replica's log that was never compacted. The caller holds the lock of `data`.
+ * Throws `CommandFailure`, and changes nothing, unless the newest log can be replayed onto the source.
  */
 export async function rebuildDatabases(
   source: string,

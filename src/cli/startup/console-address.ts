@@ -12,7 +12,7 @@ export const consoleTokenVariable = "BAZAAR_CONSOLE_TOKEN";
 const abovePublicPort = 100;
 const portMax = 65_535;
 
-/** Returns the address with its token. `directory`: the data directory. */
+/** Returns the address with its token. `directory` is the data directory. */
 export async function openConsole(
   directory: string,
   { port, console: requested, control, lab }: FlagsOf<"up">,

@@ -1,4 +1,4 @@
-/** `restore`: checks a backup or an archive, and creates a new market from it in an empty data directory, or a new database. */
+/** `restore`: checks a backup or an archive, and then creates a new market from it, or rebuilds an existing market's databases. */
 import { resolve } from "node:path";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { shellWord } from "../../lib/shell-word.ts";

@@ -20,7 +20,7 @@ import { traceLines } from "../output/trace-text.ts";
 
 const showEveryMs = 50;
 
-/** `only`: a list such as `election,leases`. */
+/** Parses `--only`, a list of topics such as `election,leases`. */
 function chosenTopics(only: string | undefined): ReadonlySet<string | undefined> {
   const all: ReadonlySet<string | undefined> = new Set(topics);
   if (only === undefined) return all;

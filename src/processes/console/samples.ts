@@ -18,7 +18,7 @@ export class OrderFlow {
   #sampledAt: number | undefined;
   #rateBefore = 0;
 
-  /** A replica has reported this number of orders. `at`: Unix milliseconds. */
+  /** Records the total number of orders that a replica reported at `at`, in Unix milliseconds. */
   reported(orders: number, at: number): void {
     if (this.#total !== undefined && orders <= this.#total) return;
     if (this.#lastAt !== undefined) this.#gapMs = Math.max(this.#gapMs, at - this.#lastAt);

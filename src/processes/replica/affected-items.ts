@@ -67,8 +67,8 @@ export function writeSetOf<C extends AnyCommand>(
 }
 
 /**
- * The items that a front-end must have claimed to cover the entry. `undefined`: no claim covers it, because a front-end
- * could not tell from its cached rows alone which of them the entry outdates.
+ * The items that a front-end must have claimed to cover the entry. Returns `undefined` if no claim can cover it,
+ * because a front-end could not tell from its cached rows alone which of them the entry outdates.
  */
 export function itemsToClaim(writeSet: WriteSet): readonly ClaimableItem[] | undefined {
   if (writeSet.all || writeSet.lists) return undefined;

@@ -18,7 +18,7 @@ export class ApplyPace {
   readonly #isAwaited: () => boolean;
   #resting: { readonly timer: NodeJS.Timeout; readonly end: () => void } | undefined;
 
-  /** `isAwaited`: whether anybody waits for the next entries. Call `hurry` whenever that becomes true. */
+  /** `isAwaited` returns whether anybody waits for the next entries. Call `hurry` whenever that becomes true. */
   constructor(isAwaited: () => boolean) {
     this.#isAwaited = isAwaited;
   }

@@ -74,7 +74,7 @@ export function compareStates(
 
 /**
  * Given hashes at one position, the replicas whose hash differs from that of a majority; none if no hash has a
- * majority. `of`: the number of all replicas, including those without a hash at this position.
+ * majority. `of` is the number of all replicas, including those without a hash at this position.
  */
 export function outvoted(hashes: readonly StateSighting[], of = hashes.length): readonly string[] {
   const holders = new Map<string, string[]>();
@@ -86,9 +86,8 @@ export function outvoted(hashes: readonly StateSighting[], of = hashes.length): 
 }
 
 /**
- * The highest position at which a majority of all replicas has a different state than the replica `name`;
- * `undefined`: there is none. Older positions are compared too, because under load few replicas have reached the
- * newest one.
+ * The highest position at which a majority of all replicas has a different state than the replica `name`, if any. Older
+ * positions are compared too, because under load few replicas have reached the newest one.
  */
 export function divergedAt(name: string, { processes }: ClusterStatus): number | undefined {
   const replicas = processes.filter(({ role }) => role === "order");

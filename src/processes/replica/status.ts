@@ -17,7 +17,7 @@ export function groupMembers(members: OperatedLog["members"]): readonly GroupMem
   return (members ?? []).map(({ id, role }) => ({ id, role }));
 }
 
-/** What the replica is still recovering, as text; `undefined`: nothing. */
+/** Describes what the replica is still recovering. Returns `undefined` if it is not recovering. */
 function recovering(log: OperatedLog, { copying }: Replica, refilling: boolean): string | undefined {
   if (log.recovering !== undefined) {
     return `its log was lost; it does not vote yet and waits for ${log.recovering}`;
@@ -27,7 +27,7 @@ function recovering(log: OperatedLog, { copying }: Replica, refilling: boolean):
 }
 
 /**
- * The status of an order replica. `refilling`: the store is being rebuilt, and still lacks entries that the log had at
+ * The status of an order replica. `refilling` means that the store is being rebuilt, and still lacks entries that the log had at
  * the start.
  */
 export function orderStatus(log: OperatedLog, replica: Replica, refilling: boolean): ProcessStatus {

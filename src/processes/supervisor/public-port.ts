@@ -145,7 +145,7 @@ export class PublicPort {
     }
   }
 
-  /** The target for the next connection; `undefined`: none responds, or the next one in turn is still busy for a moment. */
+  /** Picks the front-end for the next connection. Returns `undefined` if none responds, or the next in turn is briefly busy. */
   #nextInTurn(): Target | undefined {
     const now = performance.now();
     // If all front-ends are full, send the connection to any of them: it answers the client with 503.

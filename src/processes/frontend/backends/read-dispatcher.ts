@@ -27,7 +27,7 @@ interface PendingRead extends ReadRequest, TimerEntry<PendingRead> {
   readonly recipient: Recipient;
   readonly deadlineMs: number;
   readonly onAnswer: OnAnswer;
-  /** The link whose answer is awaited. Undefined: the read is queued, or waits for a link or a retry. */
+  /** The link whose answer is awaited. Undefined while the read is queued, or waits for a link or a retry. */
   link: number | undefined;
   /** The links that this read has already tried. When it has tried all of them, it starts over after `retryMs`. */
   tried: readonly number[];
@@ -50,7 +50,7 @@ function allowedSwitches(recipient: Recipient, freshness: Freshness): number {
 
 const noLinks: readonly number[] = [];
 
-/** Values of `#avoidedUntil` without a time limit. `silent`: the link left a read unanswered. `stopped`: it failed a probe. */
+/** Values of `#avoidedUntil` without a time limit: for a link that left a read unanswered, and for one that failed a probe. */
 const silent = Number.MAX_SAFE_INTEGER;
 const stopped = Number.POSITIVE_INFINITY;
 

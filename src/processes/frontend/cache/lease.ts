@@ -26,10 +26,7 @@ export interface LeaseLeader {
 
 /** What the owner of the cache must do after a step of the lease. */
 export type LeaseChange =
-  /**
-   * Drop everything that is cached. `notifyLeader`: the leader does not know that the session ended, and
-   * should be told.
-   */
+  /** Drop everything that is cached. If `notifyLeader` is set, also tell the leader that the session has ended. */
   | {
       readonly kind: "ended";
       readonly session: number;

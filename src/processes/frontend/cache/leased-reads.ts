@@ -70,7 +70,7 @@ export interface LeasedReadsHost<Reader> {
 
 export interface LeasedReadsOptions {
   /**
-   * The maximum number of cached replies. With 0, every read costs one miss. Undefined: as many as fit into
+   * The maximum number of cached replies. With 0, every read costs one miss. The default is as many as fit into
    * `cacheLimits.defaultBytes`.
    */
   readonly entries: number | undefined;

@@ -167,7 +167,7 @@ export class FakeMarket {
     return { replies: replies.map(encodeReply), items };
   }
 
-  /** `at`: the position as of which orders are shown. */
+  /** `at` is the position as of which orders are shown. */
   rows(
     query: Query,
     at = this.position,

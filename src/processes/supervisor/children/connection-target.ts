@@ -32,7 +32,7 @@ export class ConnectionTarget {
   #transfer: Transfer | undefined;
   #listener: () => void = () => undefined;
 
-  /** `isReady`: whether the process has reported that it is ready and was not paused since. */
+  /** `isReady` returns whether the process has reported that it is ready and was not paused since. */
   constructor(isReady: () => boolean) {
     this.#isReady = isReady;
   }
@@ -70,7 +70,7 @@ export class ConnectionTarget {
     this.#settle(this.#child?.pid === process.pid ? "moved" : "taken");
   }
 
-  /** When the transfer in progress began; `undefined`: there is none, and the front-end can be sent a connection. */
+  /** When the current transfer began. Undefined if the front-end is free to receive a connection. */
   get busySinceMs(): number | undefined {
     return this.#transfer?.sinceMs;
   }

@@ -63,7 +63,7 @@ export interface RunShape {
   readonly archive?: ArchiveConfig | undefined;
 }
 
-/** Starts a role in the supervisor's process. `directory`: the data directory. */
+/** Starts a role in the supervisor's process. `directory` is the data directory. */
 export type StartInline = (plan: ProcessPlan, directory: string) => Child;
 
 export interface LayoutOptions {
@@ -229,7 +229,7 @@ function orderConfig(
   };
 }
 
-/** The configurations of all processes. `elsewhere`: the order replicas of other hosts. */
+/** The configurations of all processes. `elsewhere` lists the order replicas of other hosts. */
 export function configsOf(
   options: LayoutOptions,
   layout: Layout,

@@ -21,7 +21,7 @@ export interface Lifecycle {
   readonly desired: "running" | "down";
   /** The number of all restarts after an exit. */
   readonly restarts: number;
-  /** When the process became ready; `undefined`: it is still starting. */
+  /** When the process became ready. Undefined while it is still starting. */
   readonly readyAtMs: number | undefined;
   /** Why the start cannot succeed, as the process reported it. */
   readonly failure: string | undefined;

@@ -13,7 +13,7 @@ const keepLeadingMs = 1_000;
 
 /**
  * The current leader, which has agreed not to transfer its leadership for `keepLeadingMs`. Without that agreement, a
- * leader that is just transferring could be a follower by the time the subcommand takes effect. `null`: there was no
+ * leader that is just transferring could be a follower by the time the subcommand takes effect. Returns `null` if there was no
  * leader within `leaderWithinMs`.
  */
 async function stableLeader(supervisor: Supervisor): Promise<string | null> {

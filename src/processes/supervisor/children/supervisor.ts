@@ -74,7 +74,7 @@ export class Supervisor {
   elsewhere: Elsewhere | undefined;
   gauges: HostGauges | undefined;
 
-  /** Starts every process. `run`: the token in every plan's command (see watchdog.ts). */
+  /** Starts every process. `run` is the token in every plan's command (see watchdog.ts). */
   constructor(
     market: NamedMarket,
     run: string,

@@ -121,7 +121,7 @@ interface WatchOptions {
   readonly onStarted?: (granted: WatchLevel) => void;
 }
 
-/** Receives events until the supervisor stops, or until `stop`. `from`: its data directory, or a connection to it. */
+/** Receives events until the supervisor stops, or until `stop`. `from` is the supervisor's data directory, or a connection to it. */
 export async function watchSupervisor(
   from: string | Socket,
   receive: (reply: Extract<ControlReply, { kind: "event" | "dropped" }>) => void,

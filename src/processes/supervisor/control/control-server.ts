@@ -32,7 +32,7 @@ export class ControlServer {
   readonly #server: Server;
   readonly #events: ControlEvents;
   readonly #sockets = new Set<Socket>();
-  /** `missed`: the number of events that were skipped since the watcher's last one. */
+  /** `missed` is the number of events that were skipped since the watcher's last one. */
   readonly #watchers = new Map<Socket, { readonly level: WatchLevel; missed: number }>();
 
   private constructor(path: string, server: Server, events: ControlEvents) {

@@ -66,7 +66,7 @@ export type ControlReply =
   | { readonly kind: "status"; readonly cluster: ClusterStatus }
   | { readonly kind: "digests"; readonly digests: readonly NamedDigest[] }
   | { readonly kind: "metrics"; readonly processes: readonly ProcessMetrics[] }
-  /** `message` says what was done. `level`: what a watcher will receive; older supervisors send none. */
+  /** `message` says what was done. `level` is what a watcher will receive; older supervisors send none. */
   | { readonly kind: "done"; readonly message: string; readonly level?: WatchLevel }
   /** `message` says why the request could not be carried out. */
   | { readonly kind: "refused"; readonly message: string }

@@ -185,7 +185,7 @@ export function readSecret(directory: string): string | undefined {
   return /^[0-9a-f]{64}$/.test(secret) ? secret : undefined;
 }
 
-/** The content of cluster.json; `undefined`: it does not exist, or cannot be read. */
+/** Reads cluster.json. Returns `undefined` if the file is missing or unreadable. */
 export function readClusterFile(directory: string): ParsedClusterFile | undefined {
   const text = readTextFile(join(directory, clusterJson));
   return text === undefined ? undefined : parseClusterFile(text);
@@ -339,7 +339,7 @@ function ofHost(
   return { host, replicas, nextReplica: (ids.at(-1) ?? 0) + 1 };
 }
 
-/** Create the data directory of another host of an existing market. `shared`: the market as its other hosts know it. */
+/** Create the data directory of another host of an existing market. `shared` is the market as its other hosts know it. */
 export async function joinCluster(
   directory: string,
   shared: ClusterFile,
@@ -355,7 +355,7 @@ export async function joinCluster(
   });
 }
 
-/** Create a new cluster. `external`: this host, and how to begin the log, if that is on an external engine. */
+/** Creates a new cluster. For a log on an external engine, `external` identifies this host and initialises the log. */
 export async function createCluster(
   directory: string,
   market: MarketDefinition,

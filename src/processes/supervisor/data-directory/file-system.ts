@@ -26,7 +26,7 @@ const unfit: ReadonlyMap<number, string> = new Map([
 
 const typeOf = (directory: string): number => statfsSync(directory).type;
 
-/** Why the file system of a directory is unsuitable; `undefined`: no problem is known. */
+/** Explains why a directory's file system is unsuitable. Returns `undefined` if no problem is known. */
 export function fileSystemProblem(directory: string, type = typeOf): string | undefined {
   return process.platform === "linux" ? unfit.get(type(directory)) : undefined;
 }
