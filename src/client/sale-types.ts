@@ -95,7 +95,7 @@ export type OfferStateResult = ({ readonly kind: "changed"; readonly offers: Off
   Concluded;
 
 export interface WaitingListFilter {
-  /** Only entries for the item with this name. */
+  /** Selects only entries for the item with this name. */
   readonly name?: string;
   readonly customer?: string;
   /** The size of a page, from 1 to 1,000; default 100. */

@@ -103,7 +103,7 @@ export class Sender {
   /** Streams have their own transport, because each would occupy a pooled connection indefinitely. */
   readonly #streams: Transport;
   readonly #tokens: TokenCache | undefined;
-  /** Each function ends the wait of one call. */
+  /** Callbacks that each wake one waiting call. */
   readonly #waiting = new Set<() => void>();
   #isClosed = false;
   #pending = 0;

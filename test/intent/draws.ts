@@ -15,7 +15,7 @@ import type { Hold, Model } from "./model.ts";
 /** A generator for each field, so that a new field fails the type check until it has one. */
 type FieldDraws<T> = { readonly [Name in keyof T]-?: () => Exclude<T[Name], undefined> };
 
-/** `server`: a key that may sell, but is no administrator. */
+/** `server` is an API key that may sell, but lacks the admin scope. */
 export function createDraws(random: Random, model: Model, market: Market, server: NonNullable<Actor["key"]>) {
   const between = (low: number, high: number): number => integerBetween(random, low, high);
   const chance = (share: number): boolean => random() < share;

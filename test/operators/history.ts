@@ -52,7 +52,7 @@ async function disturbArchive(world: World, random: Random): Promise<void> {
   }
 }
 
-/** `undefined`: the operator starts the current directory again. */
+/** Picks a data directory to start. Returns `undefined` to start the current one again. */
 async function drawDirectory(world: World, random: Random): Promise<Directory | undefined> {
   const folder = pick(
     random,

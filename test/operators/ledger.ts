@@ -47,7 +47,7 @@ const releaseOf = (seat: string) => ({ kind: "release-hold", ...holdOf(seat) }) 
 
 /** A market accepts this command only if it would repeat the event. For a refund, the command asks for one cent too much. */
 function repetitionOf({ action, seat }: Fact, number: number | undefined): Command {
-  // Without its order, a seat is shipped again as soon as it is sold again.
+  // If the market lacks the order, selling the seat again would also ship it again.
   if (number === undefined) return commandOf("sold", seat);
   if (action === "sold" || action === "shipped") return commandOf(action, seat, number);
   return commandOf("refunded", seat, number, action === "refunded" ? priceMinor - partMinor + 1 : 1);

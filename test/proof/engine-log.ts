@@ -79,7 +79,7 @@ export async function startEtcd(): Promise<EngineServers> {
   };
 }
 
-/** `isDurable`: writes reach the disk, as they have to in production. */
+/** With `isDurable`, writes are synced to disk as in production. */
 export async function startPostgres(isDurable = false): Promise<EngineServers> {
   if (!hasPostgres) throw new Error("PostgreSQL is not installed");
   const names = ["a", "b", "c"] as const;

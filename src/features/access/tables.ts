@@ -1,4 +1,4 @@
-/** Who may use the market: its kind of access with the limits, and its keys. */
+/** The tables for access control: the access mode with its limits, and the API keys. */
 import {
   choice,
   constant,

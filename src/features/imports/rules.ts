@@ -46,7 +46,7 @@ export const importRules = ruleSet(
   { [journalSince]: { importBytesMax: 64 * 1024 * 1024 } },
 );
 
-/** `parts`: how many parts are staged, or still to be carried out. */
+/** `parts` counts the parts that are staged, or still to be applied. */
 export const importReply = reply({
   kind: "import",
   code: 30,

@@ -91,7 +91,7 @@ export function allocate(
   return partsOf(allocated).length > requestLimits.partsPerOrder ? tooManyParts : allocated;
 }
 
-/** What a line stores about an item that it uses, apart from the locations. */
+/** Returns the data that a line stores about one component, without its locations. */
 export function lineUseOf(
   market: Market,
   { id, units }: { readonly id: ItemId; readonly units: number },

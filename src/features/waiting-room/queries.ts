@@ -1,4 +1,4 @@
-/** What front-ends ask the leader about sales. */
+/** The queries about sales that front-ends send to the leader. */
 import { type Described, flag, optional, record, varint } from "../../lib/codec.ts";
 import { query } from "../../market/core/query.ts";
 import { isHidden, variantsOf } from "../../market/items/item-table.ts";

@@ -41,7 +41,7 @@ export const saleLimits = {
   issued: 250_000,
 } as const;
 
-/** What the API and the feed show of a sale. */
+/** The fields of a sale that the API and the feed show. */
 export const saleFacts = {
   /** The position of the command that created the sale. */
   id: commandPosition,
@@ -97,7 +97,7 @@ export type Barrier = Described<typeof barrier>;
 /** A sale's barriers ascend by rank and by tick. */
 export const barriersField = { barriers: optional(16, list(barrier, 1)) };
 
-/** What front-ends know of a sale. */
+/** The fields of a sale that front-ends receive. */
 const saleFields = {
   ...saleFacts,
   /**

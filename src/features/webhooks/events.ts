@@ -1,4 +1,4 @@
-/** What front-ends report about their deliveries. */
+/** The events that front-ends report about webhook deliveries. */
 import { bad, good, notable } from "../../lib/event.ts";
 
 interface Failure {

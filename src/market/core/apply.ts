@@ -50,7 +50,7 @@ export interface ApplyResult<Reply = AnyReply> {
   /** One reply for each command, in order. */
   readonly replies: readonly Reply[];
   readonly rows: RowChanges;
-  /** Each changed item once, in its state after the entry. */
+  /** Lists each changed item once, in its state after the entry. */
   readonly items: readonly ItemRow[];
   /** The stock movements that the ledger has recorded, in order. */
   readonly movements: readonly StockMovement[];

@@ -67,7 +67,7 @@ export function emptyItemTable<I extends NamedItem>(): ItemTable<I> {
   };
 }
 
-/** `expected`: how many items will be added. */
+/** `expected` is the number of items that will be added. */
 export function clearItemTable<I extends NamedItem>(table: ItemTable<I>, expected = 0): void {
   table.items.length = 0;
   table.itemsByName.clear(expected);

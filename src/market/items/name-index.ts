@@ -80,7 +80,7 @@ export class NameIndex<I extends Named> {
     }
   }
 
-  /** `expected`: how many items will be added. */
+  /** `expected` is the number of items that will be added. */
   clear(expected = 0): void {
     let slots = slotsAtFirst;
     while (slots < 2 * expected) slots *= 2;

@@ -25,7 +25,7 @@ export const revenueTotals = record("totals of sales", {
   /** The number of orders that are not cancelled. */
   orders: exactSum,
   units: exactSum,
-  /** What was returned or cancelled. It is not part of the revenue and the units. */
+  /** The value of returned and cancelled units, which the revenue and the unit count exclude. */
   returnedMinor: exactSum,
   returnedUnits: exactSum,
 });

@@ -84,7 +84,7 @@ export interface Session {
 
 export interface Market extends ItemTable<Item> {
   readonly schema: StateSchema;
-  /** Undefined only in the empty market. */
+  /** The definition is undefined only before the bootstrap. */
   definition: MarketDefinition | undefined;
   /** The rules in force. Only commands in the log change them. */
   rules: Rules;

@@ -154,5 +154,5 @@ export interface Replayed<Reply = AnyReply> extends AnyReply {
   readonly answer: StoredReply<Reply>;
 }
 
-/** What the kernel answers instead of deciding a command. */
+/** The replies that the kernel gives without running the command. */
 export type Undecided = OneOf<typeof plainReplies> | Replayed;

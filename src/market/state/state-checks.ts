@@ -33,7 +33,7 @@ export function stateProblem(schema: StateSchema, state: MarketState): string | 
   );
 }
 
-/** Each item must have as many held units at each location as rows reserve there. */
+/** At each location, an item's held units must equal the sum of its reservations. */
 export function heldProblem(schema: StateSchema, state: MarketState): string | undefined {
   const reserved = reservedUnits(schema, state);
   for (const item of state.items) {
