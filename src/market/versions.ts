@@ -48,5 +48,9 @@ export const integritySince = 9;
 /**
  * A restore carries later shipments, refunds, returns and cancellations over, and marks them as copies. The request of a
  * dropped order that was shipped is refused.
+ * Refunds can name a part of the order, and be reversed. Discounts and taxes can belong to the shipping. Fulfillments have a
+ * location, and their tracking text can be corrected. Exchanges can take an offer, and even ones work after an item's sale.
+ * Sales have a limit per buyer, a pacing and barriers. An item's terms can cover its bundles. An erasure ends offers.
+ * Keys can have the scope `fulfill`.
  */
 export const correctionsSince = 10;
