@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { forGenerators } from "../src/api/openapi/for-generators.ts";
+import { adaptForGenerators } from "../src/api/openapi/for-generators.ts";
 import { longTest } from "../src/lib/depth.test-support.ts";
 import {
   clientParsers,
@@ -82,7 +82,7 @@ longTest(
     const directory = mkdtempSync(join(tmpdir(), "bazaar-api-types-"));
     t.after(() => rmSync(directory, { recursive: true }));
     symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
-    writeFileSync(join(directory, "api.ts"), await typesOf(forGenerators(description)));
+    writeFileSync(join(directory, "api.ts"), await typesOf(adaptForGenerators(description)));
     writeFileSync(join(directory, "program.mts"), program);
     const flags = [
       "--strict",

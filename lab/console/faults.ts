@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { type ControlRequest, parseRequest } from "../../src/processes/supervisor/control/control.ts";
 import { ask, askStatus } from "../../src/processes/supervisor/control/control-client.ts";
 import type { FaultRequest } from "../../src/ui/model/faults.ts";
-import { processesNamed, strengthOf } from "../../src/ui/model/majority.ts";
+import { processesNamed, quorumStatusOf } from "../../src/ui/model/majority.ts";
 import { eventually } from "../harness/wait.ts";
 
 /** The control requests that the page may send. None of them stops the market or changes its membership. */
@@ -37,7 +37,7 @@ export async function loseDisk(
   const row = cluster.processes.find((each) => each.name === name);
   if (row === undefined || row.role !== "order" || others.length > 0)
     throw new Error("Choose one order replica.");
-  const { replicas, connected } = strengthOf(cluster);
+  const { replicas, connected } = quorumStatusOf(cluster);
   // With a second replica away, the group could not recover by itself, and orders could be lost.
   if (replicas < 3 || connected < replicas)
     throw new Error("Heal everything first: a disk can be lost safely only while all replicas work.");

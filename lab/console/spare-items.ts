@@ -5,7 +5,7 @@
 import { BazaarClient } from "../../src/client/client.ts";
 import { ClientFailure } from "../../src/client/failure.ts";
 import type { Item, Sale } from "../../src/client/types.ts";
-import { outsideQueues } from "../../src/ui/model/sales.ts";
+import { itemsWithoutQueue } from "../../src/ui/model/sales.ts";
 
 const answerMs = 5_000;
 const itemsMax = 100;
@@ -37,7 +37,7 @@ export async function spareItems({
     }
     const hasQueues = awaited.size > 0 || sales.some(({ status }) => status !== "ended");
     const items = hasQueues
-      ? outsideQueues(await client.allItems(), sales, awaited)
+      ? itemsWithoutQueue(await client.allItems(), sales, awaited)
       : (await client.items({ limit: itemsMax })).items;
     return { items: items.slice(0, itemsMax), hasQueues };
   } finally {

@@ -3,7 +3,7 @@
 import type { StateComparison } from "../../src/processes/replica/state-comparison.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import { type PromiseName, type PromiseVerdict, promiseNames } from "../../src/ui/model/frames.ts";
-import { strengthOf } from "../../src/ui/model/majority.ts";
+import { quorumStatusOf } from "../../src/ui/model/majority.ts";
 import type { Rule } from "../check/verdict.ts";
 
 /** Maps a checker rule to the promise that it verifies. Unlisted rules belong to `linearizable`. */
@@ -41,7 +41,7 @@ export function mayFail(cluster: ClusterStatus): boolean {
     life !== "ready" ||
     silent === true ||
     (cluster.links?.cuts.some(({ from, to }) => from === name || to === name) ?? false);
-  return strengthOf(cluster).spare < 0 || frontends.some(isAway);
+  return quorumStatusOf(cluster).spare < 0 || frontends.some(isAway);
 }
 
 /** What was seen since the shoppers began. */

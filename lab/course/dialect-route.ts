@@ -1,7 +1,11 @@
 /** Serves a published system's own clients, by the same tables as Bazaar's front-end (src/api/dialects). */
 import { dialects } from "../../src/api/dialects/all.ts";
 import type { Action } from "../../src/api/dialects/dialect.ts";
-import { findClaim, readCalls, readClaims } from "../../src/api/dialects/dialect-handler.ts";
+import {
+  findDialectRoute,
+  indexApiCalls,
+  indexDialectRoutes,
+} from "../../src/api/dialects/dialect-handler.ts";
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import type { CourseApi } from "./api.ts";
 import {
@@ -21,8 +25,8 @@ export function dialectRoute(
   { resource, currency }: Labels,
 ): Route<HttpReply> {
   const dialect = dialects[name];
-  const claims = readClaims(dialect);
-  const calls = readCalls(resource);
+  const claims = indexDialectRoutes(dialect);
+  const calls = indexApiCalls(resource);
   const connection = dialect.connection === "closed" ? ["connection", "close"] : [];
 
   const execute = async (action: Action): Promise<HttpReply> => {
@@ -39,7 +43,7 @@ export function dialectRoute(
   };
 
   return async (method, url, body) => {
-    const found = findClaim(claims, method, url);
+    const found = findDialectRoute(claims, method, url);
     if (found === undefined) return toHttp(await api.answer(method, url, body));
     const { answer, argument, query } = found;
     const fields = method === "POST" ? body : {};

@@ -97,7 +97,7 @@ function copyFulfillment(change: RecordedEvent<"order-fulfilled">, { market, sta
   };
 }
 
-function copyUndoing(
+function copyFulfillmentUndo(
   { order }: RecordedEvent<"fulfillment-cancelled">,
   { state, target }: CarryContext,
 ): Copy {
@@ -224,7 +224,11 @@ function copyCancellation(change: ValueOf<typeof orderCancelled>, { state, chang
 
 const carriers: { readonly [Change in CarriedChange as Change["kind"]]: Carrier<Change> } = {
   "order-fulfilled": { group: "fulfillments", copy: copyFulfillment },
-  "fulfillment-cancelled": { group: "fulfillments", target: positionOfFulfillment, copy: copyUndoing },
+  "fulfillment-cancelled": {
+    group: "fulfillments",
+    target: positionOfFulfillment,
+    copy: copyFulfillmentUndo,
+  },
   "tracking-changed": { group: "fulfillments", target: positionOfFulfillment, copy: copyTracking },
   "order-refunded": { group: "refunds", copy: copyRefund },
   "refund-reversed": {

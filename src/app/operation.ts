@@ -6,11 +6,13 @@ import type { Feature } from "../market/core/feature.ts";
 import { features } from "./features.ts";
 
 /** The features in the order in which help texts list them. */
-const newestFirst: readonly Feature[] = features.toReversed();
+const featuresNewestFirst: readonly Feature[] = features.toReversed();
 
 /** The entries of one table of all features, each with its key and the name of its feature. */
-function collect<Entry>(tableOf: (feature: Feature) => Readonly<Record<string, Entry>> | undefined) {
-  return newestFirst.flatMap((feature) =>
+function collectFromFeatures<Entry>(
+  tableOf: (feature: Feature) => Readonly<Record<string, Entry>> | undefined,
+) {
+  return featuresNewestFirst.flatMap((feature) =>
     Object.entries(tableOf(feature) ?? {}).map(([name, entry]) => ({
       ...entry,
       name,
@@ -19,14 +21,14 @@ function collect<Entry>(tableOf: (feature: Feature) => Readonly<Record<string, E
   );
 }
 
-export const featureSubcommands = collect(({ subcommands }) => subcommands);
-export const featureSettings = collect(({ settings }) => settings);
-export const featureEvents = collect<EventKind>(({ events }) => events);
+export const featureSubcommands = collectFromFeatures(({ subcommands }) => subcommands);
+export const featureSettings = collectFromFeatures(({ settings }) => settings);
+export const featureEvents = collectFromFeatures<EventKind>(({ events }) => events);
 
 type EventsOf<F> = F extends Required<Pick<Feature, "events">> ? EventOf<F["events"]> : never;
 export type FeatureEvent = EventsOf<(typeof features)[number]>;
 
 /** The metrics of order replicas. */
 export const featureGauges: Readonly<Record<string, Family>> = Object.fromEntries(
-  collect(({ gauges }) => gauges).map(({ name, help }) => [name, { type: "gauge", help }]),
+  collectFromFeatures(({ gauges }) => gauges).map(({ name, help }) => [name, { type: "gauge", help }]),
 );

@@ -33,11 +33,11 @@ export const { latestRules, rulesOf } = schema;
 
 export const knowsRules = (version: number): boolean => version >= 1 && version <= latestRules;
 
-type Listed = (typeof features)[number];
-type Commands = Listed["commands"][number];
+type ListedFeature = (typeof features)[number];
+type Commands = ListedFeature["commands"][number];
 type Policies = (typeof policies.commands)[Command["kind"]][number];
-type Recording = Extract<Policies, { readonly changes: unknown }>;
-type Ticking = Extract<Listed, { readonly tick: unknown }>["tick"];
+type PolicyWithChanges = Extract<Policies, { readonly changes: unknown }>;
+type FeatureTick = Extract<ListedFeature, { readonly tick: unknown }>["tick"];
 
 export type Command = (KernelCommand | ValueOf<Commands>) & { readonly by?: Actor };
 export type CommandOf<Kind extends Command["kind"]> = Extract<Command, { readonly kind: Kind }>;
@@ -45,7 +45,7 @@ export type CommandOf<Kind extends Command["kind"]> = Extract<Command, { readonl
 export type IdentifiedCommand = Extract<Command, { readonly id: RequestId }>;
 export type Refusal =
   | OneOf<(Commands | Policies)["refusals"]>
-  | ValueOf<Extract<Listed, { readonly gate: unknown }>["gate"]["refusal"]>;
+  | ValueOf<Extract<ListedFeature, { readonly gate: unknown }>["gate"]["refusal"]>;
 /** What a feature's command answers. */
 export type Decision = OneOf<Commands["replies"]> | Refused<Refusal>;
 export type Reply =
@@ -53,8 +53,10 @@ export type Reply =
   | Replayed<Decision>
   | OneOf<typeof plainReplies>
   | ValueOf<typeof sessionOpened>;
-export type JournalChange = OneOf<(Commands | Recording | Ticking)["changes"]> | ValueOf<typeof acted>;
-export type FeatureQuery = OneOf<Listed["queries"]>;
+export type JournalChange =
+  | OneOf<(Commands | PolicyWithChanges | FeatureTick)["changes"]>
+  | ValueOf<typeof acted>;
+export type FeatureQuery = OneOf<ListedFeature["queries"]>;
 
 /** The market before its first command. */
 export const emptyMarket = (): Market => createMarket(schema);

@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import { eventRows } from "../../../src/ui/console/screens/timeline-screen.tsx";
-import { duration } from "../../../src/ui/shared/format.ts";
+import { formatDuration } from "../../../src/ui/shared/format.ts";
 import { Empty, Section, Table } from "../../../src/ui/shared/parts.tsx";
 import type { MessageView, RequestView } from "../protocol.ts";
 import type { SystemProps } from "./system-panel.tsx";
@@ -24,7 +24,7 @@ function Disclosure(props: {
 }
 
 const requestText = ({ text, answer }: RequestView): string =>
-  `${text}: ${answer ? `${answer.text}, after ${duration(answer.tookMs)}` : "waits …"}`;
+  `${text}: ${answer ? `${answer.text}, after ${formatDuration(answer.tookMs)}` : "waits …"}`;
 
 function messageState({ isLost, arrivesMs }: MessageView, nowMs: number): string {
   if (isLost) return "lost";

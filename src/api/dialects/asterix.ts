@@ -2,23 +2,33 @@
  * The dialect of "Asterix and Double Trouble", a stock bazaar. It has the same fields as the API, except for an order's
  * number.
  */
-import { type Dialect, error, findLeader, findOrder, forgetItem, lookUp, place } from "./dialect.ts";
+import {
+  type Dialect,
+  errorReply,
+  findLeader,
+  findOrder,
+  forgetItem,
+  lookUpItem,
+  placeOrder,
+} from "./dialect.ts";
 
 export const asterix: Dialect = {
   market: "stocks",
   connection: "kept",
   itemsAsInApi: true,
   answers: {
-    "GET /stocks/:name": (name, { query }) => lookUp(name, {}, query),
-    "POST /orders": (_, { body }) => place(body),
+    "GET /stocks/:name": (name, { query }) => lookUpItem(name, {}, query),
+    "POST /orders": (_, { body }) => placeOrder(body),
     "GET /orders/:number": (number) =>
       findOrder(number, {
-        refused: { "order-not-found": error(400, `Bad request. ${number} order not found in ORDER LOG`) },
+        refused: {
+          "order-not-found": errorReply(400, `Bad request. ${number} order not found in ORDER LOG`),
+        },
       }),
     "GET /get_order_leader": () =>
       findLeader({
         done: ({ port }) => ({ data: { order_leader: port } }),
-        refused: { unavailable: error(500, "Internal Server Error. Check get_order_leader logs") },
+        refused: { unavailable: errorReply(500, "Internal Server Error. Check get_order_leader logs") },
       }),
     "GET /cache_invalid/:name": (name) => forgetItem(name, () => ({ data: "cache invalidation successful" })),
   },

@@ -35,7 +35,7 @@ interface DialectHost extends HttpServices {
 
 type Answer = Dialect["answers"][keyof Dialect["answers"]];
 
-interface Claim {
+interface DialectRoute {
   /** The key of `answer` in the dialect's `answers` table. */
   readonly request: string;
   /** A query parameter that the request must have. */
@@ -44,21 +44,21 @@ interface Claim {
 }
 
 /** Stands for the argument in the key of a path that has one. No path contains a space. */
-const anyArgument = " word";
+const argumentPlaceholder = " word";
 
 /** Groups the dialect's answers by method and path. */
-export function readClaims({ answers }: Dialect): ReadonlyMap<string, readonly Claim[]> {
-  const claims = new Map<string, Claim[]>();
+export function indexDialectRoutes({ answers }: Dialect): ReadonlyMap<string, readonly DialectRoute[]> {
+  const claims = new Map<string, DialectRoute[]>();
   for (const [request, answer] of Object.entries(answers)) {
     const [place = "", parameter] = request.split("?");
-    const key = place.replace(/:\w+$/, anyArgument);
+    const key = place.replace(/:\w+$/, argumentPlaceholder);
     claims.set(key, [...(claims.get(key) ?? []), { request, parameter, answer }]);
   }
   return claims;
 }
 
 /** The API's method for each call, and the beginning of its URL. */
-export function readCalls(
+export function indexApiCalls(
   resource: string,
 ): Readonly<Record<ApiCall, readonly [method: string, url: string]>> {
   return {
@@ -71,16 +71,20 @@ export function readCalls(
   };
 }
 
-type Claims = ReturnType<typeof readClaims>;
+type DialectRoutes = ReturnType<typeof indexDialectRoutes>;
 
-interface Claimed extends Pick<Claim, "request" | "answer"> {
+interface MatchedRoute extends Pick<DialectRoute, "request" | "answer"> {
   /** The argument of the request, or what is wrong with it. */
   readonly argument: string | Problem;
   readonly query: string;
 }
 
 /** The dialect's answer to this request, if it has one. */
-export function findClaim(claims: Claims, method: string | undefined, url: string): Claimed | undefined {
+export function findDialectRoute(
+  claims: DialectRoutes,
+  method: string | undefined,
+  url: string,
+): MatchedRoute | undefined {
   const { path, segment, query } = splitUrl(url);
   const here = claims.get(`${method} ${path}`);
   if (here !== undefined) {
@@ -91,16 +95,16 @@ export function findClaim(claims: Claims, method: string | undefined, url: strin
     }
   }
   if (segment === "") return undefined;
-  const [inPath] = claims.get(`${method} ${path.slice(0, -segment.length)}${anyArgument}`) ?? [];
+  const [inPath] = claims.get(`${method} ${path.slice(0, -segment.length)}${argumentPlaceholder}`) ?? [];
   return inPath && { request: inPath.request, answer: inPath.answer, argument: readSegment(segment), query };
 }
 
 /** Returns a function that tells whether the dialect answers a request differently from the API and its cache. */
-export function translatedBy(dialect: Dialect): (method: string, url: string) => boolean {
-  const claims = readClaims(dialect);
+export function createTranslationCheck(dialect: Dialect): (method: string, url: string) => boolean {
+  const claims = indexDialectRoutes(dialect);
   return (method, url) =>
     !(dialect.itemsAsInApi && method === "GET") &&
-    findClaim(claims, method, withoutTrailingSlash(url)) !== undefined;
+    findDialectRoute(claims, method, withoutTrailingSlash(url)) !== undefined;
 }
 
 /**
@@ -113,8 +117,8 @@ export function createDialectHandler(
   serve: Serve,
   answerFromCache: AnswerFromCache,
 ): (request: IncomingMessage, response: ServerResponse) => boolean {
-  const claims = readClaims(dialect);
-  const calls = readCalls(host.resource);
+  const claims = indexDialectRoutes(dialect);
+  const calls = indexApiCalls(host.resource);
   const { currency } = host.renderer;
 
   const execute = (http: NodeHttpContext, action: Action): void => {
@@ -132,7 +136,7 @@ export function createDialectHandler(
   return (request, response) => {
     const { method, url = "" } = request;
     if (dialect.itemsAsInApi && method === "GET" && answerFromCache(url, request, response)) return true;
-    const found = findClaim(claims, method, url);
+    const found = findDialectRoute(claims, method, url);
     if (found === undefined) return false;
     const http = new NodeHttpContext(request, response, host);
     if (http.logged !== undefined) http.logged.dialectRoute = found.request;

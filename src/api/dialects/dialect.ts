@@ -57,9 +57,9 @@ interface CallAction extends DialectTranslator {
 }
 
 /** Drops an item or a page from the cache. Returns whether there was a reply. */
-type Forget = (cacheable: CacheableRead) => boolean;
+type EvictFromCache = (cacheable: CacheableRead) => boolean;
 
-export type Action = CallAction | { readonly reply: (forget: Forget) => DialectReply };
+export type Action = CallAction | { readonly reply: (forget: EvictFromCache) => DialectReply };
 
 type ApiReason = Reason | MarketRefusal["reason"];
 
@@ -141,18 +141,18 @@ function toReply(status: number, body: ReplyBody): DialectReply {
 }
 
 /** The optional parts of a call. */
-interface Details<Data> {
+interface CallOptions<Data> {
   readonly body?: Fields;
   /** Restores the client's own spelling of names in the API's `data`, because the client compares them with what it sent. */
   readonly renamed?: (data: Data) => Data;
 }
 
 /** Builds an API call whose reply is translated. A translated refusal carries the API's reason in a header. */
-function call<Data>(
+function callApi<Data>(
   name: ApiCall,
   at: string,
   { done, refused, otherwise }: ReplyMapping<Data>,
-  { body, renamed = (data) => data }: Details<Data> = {},
+  { body, renamed = (data) => data }: CallOptions<Data> = {},
 ): CallAction {
   const translate = (status: number, text: string): DialectReply => {
     // The text is the API's own, so its structure is known.
@@ -173,21 +173,21 @@ function withName<Named extends { readonly name?: string }>(named: Named, name: 
 }
 
 /** An item that was requested by its id keeps its own name. */
-function itemCalled(item: string): (data: Item) => Item {
+function withRequestedName(item: string): (data: Item) => Item {
   return (data) => (isId(item) ? data : withName(data, item));
 }
 
 /** Looks up an item by name, or by an id in digits. `query` is passed on to the API. */
-export function lookUp(item: string, mapping: ReplyMapping<Item>, query = ""): Action {
+export function lookUpItem(item: string, mapping: ReplyMapping<Item>, query = ""): Action {
   const at = encodeURIComponent(item) + (query === "" ? "" : `?${query}`);
-  return call("item", at, mapping, { renamed: itemCalled(item) });
+  return callApi("item", at, mapping, { renamed: withRequestedName(item) });
 }
 
 /**
  * Changes an item. `price` is a decimal in the market's `currency`, and `delta` is the number of units to add. The API
  * refuses values that are not such numbers.
  */
-export function change(
+export function changeItem(
   item: string,
   { delta, price }: { readonly delta?: unknown; readonly price?: unknown },
   currency: string,
@@ -196,16 +196,16 @@ export function change(
   // A price that is not an integer in minor units is passed on as it is, and the API reports the error.
   const priceMinor = typeof price === "number" ? (toMinor(price, currency) ?? price) : price;
   const body = { ...(delta !== undefined && { delta }), ...(price !== undefined && { priceMinor }) };
-  return call("change", encodeURIComponent(item), mapping, { body, renamed: itemCalled(item) });
+  return callApi("change", encodeURIComponent(item), mapping, { body, renamed: withRequestedName(item) });
 }
 
 /** Lists the first 100 items of a topic. */
-export function search(topic: string, mapping: ReplyMapping<readonly Item[]>): Action {
-  return call("items", `?topic=${encodeURIComponent(topic)}`, mapping);
+export function searchTopic(topic: string, mapping: ReplyMapping<readonly Item[]>): Action {
+  return callApi("items", `?topic=${encodeURIComponent(topic)}`, mapping);
 }
 
 /** Places an order with the API's fields, and ignores other fields. The quantity may be a string of digits. */
-export function place(order: Fields, mapping: ReplyMapping<Order> = {}): Action {
+export function placeOrder(order: Fields, mapping: ReplyMapping<Order> = {}): Action {
   const body: Record<string, unknown> = {};
   for (const field of orderFields) if (order[field] !== undefined) body[field] = order[field];
   const { quantity } = body;
@@ -216,7 +216,7 @@ export function place(order: Fields, mapping: ReplyMapping<Order> = {}): Action 
     const lines = placed.lines.map((line, i) => withName(line, requested[i]?.name));
     return { ...withName(placed, body.name), lines };
   };
-  return call("place", "", mapping, { body, renamed });
+  return callApi("place", "", mapping, { body, renamed });
 }
 
 /** Returns an order's only line. Published systems cannot show an order with several lines, so the result is then empty. */
@@ -225,11 +225,11 @@ export function onlyLine({ lines }: Order): Partial<Line> {
 }
 
 export function findOrder(number: string, mapping: ReplyMapping<Order>): CallAction {
-  return call("order", encodeURIComponent(number), mapping);
+  return callApi("order", encodeURIComponent(number), mapping);
 }
 
 export function findLeader(mapping: ReplyMapping<Leader>): Action {
-  return call("leader", "", mapping);
+  return callApi("leader", "", mapping);
 }
 
 /** Drops an item from the cache. `describe` builds the reply, given whether the item was cached. */
@@ -254,6 +254,6 @@ export function fixedReply(words: ReplyBody): Action {
 }
 
 /** Builds an error in the format that the published systems share. */
-export function error(code: number, message: string): Refusal {
+export function errorReply(code: number, message: string): Refusal {
   return { status: code, body: { error: { code, message } } };
 }

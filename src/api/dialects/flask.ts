@@ -1,62 +1,70 @@
 /** The dialect of the stock bazaar that was written with Flask. */
 import {
   type Dialect,
-  error,
+  errorReply,
   findLeader,
   findOrder,
   forgetItem,
-  lookUp,
+  lookUpItem,
   onlyLine,
-  place,
+  placeOrder,
 } from "./dialect.ts";
 
 /**
  * This dialect's clients write `Buy` or `buy`, and compare what they wrote with the order that they get back. If they
  * wrote anything but the API's spelling, it is stored as the order's reference.
  */
-function side(written: unknown): { readonly type: unknown; readonly reference?: string } {
+function readOrderType(written: unknown): { readonly type: unknown; readonly reference?: string } {
   if (typeof written !== "string") return { type: written };
   const type = written.toLowerCase();
   return type === written ? { type } : { type, reference: written };
 }
 
-function spelled({ type, reference }: { readonly type: string; readonly reference?: string }): string {
+function originalTypeSpelling({
+  type,
+  reference,
+}: {
+  readonly type: string;
+  readonly reference?: string;
+}): string {
   return reference?.toLowerCase() === type ? reference : type;
 }
 
-const failed = (message: string, status = 404) => ({ status, body: { order_no: -1, message } });
+const failureReply = (message: string, status = 404) => ({ status, body: { order_no: -1, message } });
 
 export const flask: Dialect = {
   market: "numbered-stocks",
   connection: "closed",
   answers: {
     "GET /stocks?stock_name": (name) =>
-      lookUp(name, {
+      lookUpItem(name, {
         done: ({ name: stock_name, price, volume, quantity }) => {
           return { stock_name, price, trade_volume: volume, quantity };
         },
-        refused: { "item-not-found": error(404, "Stock not found") },
+        refused: { "item-not-found": errorReply(404, "Stock not found") },
       }),
     "POST /orders": (_, { body: { stock_name: name, trade_type, quantity } }) =>
-      place(
-        { name, quantity, ...side(trade_type) },
+      placeOrder(
+        { name, quantity, ...readOrderType(trade_type) },
         {
           done: ({ order_number: order_no }) => ({ order_no }),
           refused: {
-            "item-not-found": failed("Stock not found!"),
-            "insufficient-stock": failed("Trade failed!"),
-            "max-quantity-exceeded": failed("Trade failed!"),
+            "item-not-found": failureReply("Stock not found!"),
+            "insufficient-stock": failureReply("Trade failed!"),
+            "max-quantity-exceeded": failureReply("Trade failed!"),
           },
-          otherwise: ({ code, message }) => failed(message, code),
+          otherwise: ({ code, message }) => failureReply(message, code),
         },
       ),
     "GET /orders?order_no": (number) => {
       const found = findOrder(number, {
         done: (order) => {
           const { name: stock_name, quantity } = onlyLine(order);
-          return { data: { order_no: order.number, stock_name, trade_type: spelled(order), quantity } };
+          return {
+            data: { order_no: order.number, stock_name, trade_type: originalTypeSpelling(order), quantity },
+          };
         },
-        refused: { "order-not-found": error(404, "order not found") },
+        refused: { "order-not-found": errorReply(404, "order not found") },
       });
       // The reply reveals nothing of the reference except the spelling of the order's type.
       return { ...found, omitsCustomer: true };

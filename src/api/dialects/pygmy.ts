@@ -1,47 +1,47 @@
 /** "Pygmy", a book store. Every call of its `GET /buy` places an order for one copy. */
 import {
   type Action,
-  change,
+  changeItem,
   type Dialect,
   fixedReply,
   forgetItem,
   forgetTopic,
   type Item,
   isId,
-  lookUp,
-  place,
+  lookUpItem,
+  placeOrder,
   type RequestData,
-  search,
+  searchTopic,
 } from "./dialect.ts";
 
 /**
  * A book's title is the item's name, which is what an order stores. So a buyer gets the title that was looked
  * up.
  */
-const books = (items: readonly Item[]) => ({
+const toBookList = (items: readonly Item[]) => ({
   books: items.map(({ id, name: title, topic, price, quantity }) => {
     return { id, title, topic, cost: price, stock: quantity };
   }),
 });
 
-const ofTopic = (topic: string): Action => search(topic, { done: books });
+const searchBooks = (topic: string): Action => searchTopic(topic, { done: toBookList });
 
-const book = {
-  done: (book: Item) => books([book]),
-  refused: { "item-not-found": { status: 200, body: books([]) } },
+const bookReplyMapping = {
+  done: (book: Item) => toBookList([book]),
+  refused: { "item-not-found": { status: 200, body: toBookList([]) } },
 };
 
-const ofItem = (item: string): Action => lookUp(item, book);
+const lookUpBook = (item: string): Action => lookUpItem(item, bookReplyMapping);
 
 /** In the original, the order service notified one catalog, which notified the other. Here the log updates all catalogs. */
 function update(item: string, { body: { delta, cost }, currency }: RequestData): Action {
-  if (delta === undefined && cost === undefined) return ofItem(item);
-  return change(item, { delta, price: cost }, currency, book);
+  if (delta === undefined && cost === undefined) return lookUpBook(item);
+  return changeItem(item, { delta, price: cost }, currency, bookReplyMapping);
 }
 
 function buy(item: string): Action {
   const line = { quantity: 1, ...(isId(item) ? { id: Number(item) } : { name: item }) };
-  return place(
+  return placeOrder(
     { lines: [line] },
     {
       done: ({ lines }) => `Bought ${lines.map(({ name }) => name).join()}`,
@@ -54,10 +54,10 @@ export const pygmy: Dialect = {
   market: "books",
   connection: "closed",
   answers: {
-    "GET /search?topic": ofTopic,
-    "GET /lookup?item": ofItem,
-    "GET /query?topic": ofTopic,
-    "GET /query?item": ofItem,
+    "GET /search?topic": searchBooks,
+    "GET /lookup?item": lookUpBook,
+    "GET /query?topic": searchBooks,
+    "GET /query?item": lookUpBook,
     "GET /buy?item": buy,
     "POST /update?item": update,
     "GET /invalidate?topic": (topic) => forgetTopic(topic, "Successfully invalidated topic"),

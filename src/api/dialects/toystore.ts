@@ -1,19 +1,19 @@
 /** The toy store. Its clients compare the whole reply to `GET /orders/<number>` with what they ordered. */
-import { type Dialect, findOrder, forgetItem, lookUp, onlyLine, place } from "./dialect.ts";
+import { type Dialect, findOrder, forgetItem, lookUpItem, onlyLine, placeOrder } from "./dialect.ts";
 
 /** The original's reply when its leader had crashed. */
-const crashed = { status: 500, body: { error: "Internal Server Error" } };
+const leaderCrashedReply = { status: 500, body: { error: "Internal Server Error" } };
 
 export const toystore: Dialect = {
   market: "toys",
   connection: "closed",
   answers: {
     "GET /products/:name": (name) =>
-      lookUp(name, { done: ({ name, quantity: qty, price: cost }) => ({ name, qty, cost }) }),
+      lookUpItem(name, { done: ({ name, quantity: qty, price: cost }) => ({ name, qty, cost }) }),
     "POST /orders": (_, { body }) =>
-      place(
+      placeOrder(
         { ...body, quantity: body.qty ?? body.quantity },
-        { refused: { unavailable: crashed, "outcome-unknown": crashed } },
+        { refused: { unavailable: leaderCrashedReply, "outcome-unknown": leaderCrashedReply } },
       ),
     "GET /orders/:number": (number) =>
       findOrder(number, {

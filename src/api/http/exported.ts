@@ -12,12 +12,12 @@ import type { Entries, ValuesOf } from "./schemas/reader.ts";
 import { string } from "./schemas/replies.ts";
 import { parameter, queryReader } from "./schemas/url.ts";
 
-const format = parameter(
+const formatParameter = parameter(
   "The whole table instead of a page, for spreadsheets and programs. Needs the token, or a key with the scope `read`. An export of orders takes every filter of the list; others take only `since`, `until` and `decimal`, where the call has them.",
   word("csv", "jsonl"),
 );
 
-export const period = {
+export const periodParameters = {
   since: parameter("Only what happened at this time or later.", time),
   until: parameter("Only what happened before this time.", time),
 };
@@ -30,11 +30,11 @@ export function withExport<Part, const Query extends Entries>(
   allow: Allow | ((options: ValuesOf<Query>) => Allow) = operators("read"),
   refusal?: (options: Parameters<typeof table>[2], rules: RulesNotice | undefined) => Problem | undefined,
 ): Route<Part> {
-  const readQuery = queryReader<Entries>({ format, ...query });
+  const readQuery = queryReader<Entries>({ format: formatParameter, ...query });
   const files = Object.values(exportTypes).map((type) => [type.replace(/;.*/, ""), string]);
   return {
     ...list,
-    query: { ...query, ...list.query, format },
+    query: { ...query, ...list.query, format: formatParameter },
     errors: [...(list.errors ?? []), "out-of-range"],
     reply: { ...mediaTypes(list.reply), ...Object.fromEntries(files) },
     serve(http, segment, text, context, part) {

@@ -17,7 +17,7 @@ const int32Max = 2 ** 31 - 1;
 const mapValues = (fields: Fields, convert: (value: unknown, key: string) => unknown): Fields =>
   Object.fromEntries(Object.entries(fields).map(([key, value]) => [key, convert(value, key)]));
 
-export function forGenerators(document: Fields): Fields {
+export function adaptForGenerators(document: Fields): Fields {
   const { schemas } = document.components as { readonly schemas: NamedSchemas };
   const visit = (node: unknown, key?: string): unknown => {
     if (key === "examples") return node;

@@ -8,7 +8,7 @@ import { Ajv2020, type ValidateFunction } from "ajv/dist/2020.js";
 import { longTest } from "../../lib/depth.test-support.ts";
 import { shareWorld } from "../../processes/frontend/testing/fake-world.test-support.ts";
 import { isTime } from "../http/schemas/reader.test-support.ts";
-import { addKey, local, sending } from "../routes/access/access.test-support.ts";
+import { addKey, jsonRequest, localTokenHeaders } from "../routes/access/access.test-support.ts";
 
 type Schema = Readonly<Record<string, unknown>>;
 
@@ -113,8 +113,11 @@ describe("the API's description", () => {
       item: string,
     ) => unknown;
     let sent = 0;
-    await world.get("/stocks/FishCo", sending("PATCH", local, { product: "FishCo", requiresShipping: true }));
-    await world.post("/stocks", { name: "Rare", priceMinor: 1, quantity: 0 }, local);
+    await world.get(
+      "/stocks/FishCo",
+      jsonRequest("PATCH", localTokenHeaders, { product: "FishCo", requiresShipping: true }),
+    );
+    await world.post("/stocks", { name: "Rare", priceMinor: 1, quantity: 0 }, localTokenHeaders);
     for (const [path, calls] of Object.entries(api.paths)) {
       for (const [method, { requestBody }] of Object.entries(calls)) {
         // The webhook example names an external host, so it is skipped.
@@ -126,15 +129,16 @@ describe("the API's description", () => {
         const body = typeof given === "string" ? given : JSON.stringify(given);
         const hold = path.startsWith("/holds/{") ? (await world.post("/holds", fish)).body.data.id : "";
         const order = path.includes("{number}") ? (await world.post("/orders", fish)).body.data.number : 0;
-        if (path.includes("/fulfillments/")) await world.post(`/orders/${order}/fulfillments`, {}, local);
-        if (path.includes("/refunds/")) await world.post(`/orders/${order}/cancel`, {}, local);
+        if (path.includes("/fulfillments/"))
+          await world.post(`/orders/${order}/fulfillments`, {}, localTokenHeaders);
+        if (path.includes("/refunds/")) await world.post(`/orders/${order}/cancel`, {}, localTokenHeaders);
         const id = path.startsWith("/keys/") ? `${(await addKey(world, "read")).id}` : hold;
         const entry = path === "/waiting-list/{id}" && (await world.get("/waiting-list")).body.list[0];
         const url = path
           .replace("{number}", `${order}`)
           .replace("{id}", entry ? Reflect.get(entry, "id") : id)
           .replace(/{\w+}/, path.startsWith("/sales") ? "drop" : "FishCo");
-        const headers = { "content-type": type, ...local };
+        const headers = { "content-type": type, ...localTokenHeaders };
         const answer = await world.get(url, { method: method.toUpperCase(), headers, body });
         assert.equal(answer.status, 200, `${method} ${path} ${body}: ${answer.body.error?.message}`);
         for (const slot of answer.body.list) assert.equal(slot.error, undefined, `${path} ${body}`);

@@ -15,15 +15,15 @@ import { describe } from "../http/schemas/reader.ts";
 import {
   anyError,
   array,
-  described,
   integer,
   named,
+  rawJsonSchema,
   reply,
   string,
   timestamp,
   words,
 } from "../http/schemas/replies.ts";
-import { forGenerators } from "./for-generators.ts";
+import { adaptForGenerators } from "./for-generators.ts";
 import { jsonSchema, type NamedSchemas } from "./json-schema.ts";
 import { byTopic } from "./topics.ts";
 
@@ -63,7 +63,7 @@ const idParameter = {
   schema: { type: "string" },
 };
 
-const capitalised = (name: string): string =>
+const toPascalCase = (name: string): string =>
   (name.match(/[a-z]+/gi) ?? []).map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join("");
 
 const content = (types: Readonly<Record<string, Reader>>): Fields =>
@@ -71,27 +71,31 @@ const content = (types: Readonly<Record<string, Reader>>): Fields =>
 
 /** A union that generated clients narrow by this property. */
 const union = (property: string, members: readonly Reader[]): Reader =>
-  described({ oneOf: members, description: `\`${property}\` tells which. Later versions may add more.` });
+  rawJsonSchema({ oneOf: members, description: `\`${property}\` tells which. Later versions may add more.` });
 
 function errorReply(kinds: readonly ErrorKind[]): Reader {
   const members = kinds.map(({ reason, meaning, facts }) =>
     named(
-      `${capitalised(reason)}Error`,
+      `${toPascalCase(reason)}Error`,
       describe(meaning, reply({ code: integer, reason: words(reason), message: string, ...facts })),
     ),
   );
   return reply({ error: union("reason", members) });
 }
 
-const withToken: readonly Reason[] = [
+const tokenErrors: readonly Reason[] = [
   "unauthorized",
   "invalid-token",
   "forbidden",
   "too-many-requests",
   "unavailable",
 ];
-const withBody: readonly Reason[] = ["too-large", "unsupported-media-type", "too-many-requests"];
-const withKey: readonly Reason[] = ["idempotency-key-reused", "idempotency-key-expired", "outcome-unknown"];
+const bodyErrors: readonly Reason[] = ["too-large", "unsupported-media-type", "too-many-requests"];
+const idempotencyErrors: readonly Reason[] = [
+  "idempotency-key-reused",
+  "idempotency-key-expired",
+  "outcome-unknown",
+];
 
 /**
  * Every write route lists these statuses, even if it never sends them, because previously generated clients may refer
@@ -105,11 +109,11 @@ function reasonsOf(route: Route<never>): readonly string[] {
   const commands = schema.commands.filter(({ name }) => submitted.includes(name));
   return [
     "malformed",
-    ...(allow.strangers === "private" ? [] : withToken),
-    ...((body ?? unreadBody) ? withBody : []),
+    ...(allow.strangers === "private" ? [] : tokenErrors),
+    ...((body ?? unreadBody) ? bodyErrors : []),
 
     ...(query?.atLeast ? ["position-lost"] : []),
-    ...(changes ? withKey : []),
+    ...(changes ? idempotencyErrors : []),
     ...commands.flatMap(({ refusals }) => refusals.map(({ name }) => name)),
     ...errors.map((error) => (typeof error === "object" ? error.reason : error)),
   ];
@@ -144,7 +148,7 @@ function parameters({ path, parameter, query = {}, changes, body }: Route<never>
   return [...inQuery, ...(inPath ? [inPath] : []), ...((changes ?? body) ? [keyParameter] : []), idParameter];
 }
 
-const strangersMay = {
+const anonymousAccessTexts = {
   shop: "Strangers may call it, unless the market is private.",
   open: "Strangers may call it if the market is open.",
   tokenless: "Strangers may call it if the market is open and has no token.",
@@ -157,7 +161,7 @@ function describeAllow({ keys, buyers, strangers }: Allow): string {
     keys === "any"
       ? "any key"
       : `a key with the scope ${[...keys, "admin"].map((scope) => `\`${scope}\``).join(" or ")}`;
-  return `For ${scopes}${buyers ? ", and for buyers" : ""}. ${strangersMay[strangers]}`;
+  return `For ${scopes}${buyers ? ", and for buyers" : ""}. ${anonymousAccessTexts[strangers]}`;
 }
 
 function operation(route: Route<never>, path: string, errors: Fields): Fields {
@@ -168,7 +172,7 @@ function operation(route: Route<never>, path: string, errors: Fields): Fields {
   ]);
   return {
     // `getOrdersByNumber` for `GET /orders/:number`.
-    operationId: route.method.toLowerCase() + capitalised(path.replace("/:", "/by-")),
+    operationId: route.method.toLowerCase() + toPascalCase(path.replace("/:", "/by-")),
     summary: route.summary,
     parameters: parameters(route),
     ...(body && { requestBody: { required: !route.isBodyOptional, content: content(body) } }),
@@ -220,7 +224,7 @@ function changeSchema(apis: readonly FeatureApi[]): Reader {
   const kinds = apis.flatMap(({ changes = {} }) => Object.entries<Entries>(changes));
   const members = kinds.map(([kind, details]) =>
     named(
-      capitalised(kind),
+      toPascalCase(kind),
       reply(
         { id: string, position: integer, at: timestamp, kind: words(kind), stock, ...details },
         { by, note: string },
@@ -242,7 +246,7 @@ function describeDialects(dialect: Dialect | undefined): string {
 
 /** The text of `GET /openapi.json`. */
 export function openApiJson(apis: readonly FeatureApi[], market: DescribedMarket): string {
-  return JSON.stringify(forGenerators(describeApi(apis, market)));
+  return JSON.stringify(adaptForGenerators(describeApi(apis, market)));
 }
 
 /** The description in its shortest form, from which the reference pages and the client's types are made. */

@@ -10,13 +10,13 @@ const charactersPerTurn = 32 * 1024;
 /** A marker between records or rows, at which the consumer should yield to the event loop. */
 export const endOfTurn = Symbol("end of turn");
 
-export type InTurns<Element> = Iterable<Element | typeof endOfTurn>;
+export type PausableIterable<Element> = Iterable<Element | typeof endOfTurn>;
 
 export function* dataRecords(
   bytes: Uint8Array,
   encoding: TextEncoding,
   { separator, line, headings }: TableHeader,
-): InTurns<TableRecord> {
+): PausableIterable<TableRecord> {
   let characters = 0;
   for (const record of readRecords(decodeText(bytes, encoding), separator)) {
     for (const cell of record.cells) characters += cell.length + 1;
@@ -40,7 +40,7 @@ function isBlank(cells: readonly string[]): boolean {
 
 /** Pauses between parts of a large file. Returns the number of records. */
 export async function visitRecords<Record>(
-  records: InTurns<Record>,
+  records: PausableIterable<Record>,
   pause: () => Promise<void>,
   visit: (record: Record) => void,
 ): Promise<number> {

@@ -5,7 +5,7 @@ import { type DecimalMark, decimalMarkIn, readNumber } from "./cells/numbers.ts"
 import type { TableRecord } from "./cells/table-records.ts";
 import { parseExported } from "./columns/exported-item.ts";
 import { numberColumns } from "./columns/item-columns.ts";
-import { type InTurns, visitRecords } from "./data-records.ts";
+import { type PausableIterable, visitRecords } from "./data-records.ts";
 import type { TableHeader } from "./table-header.ts";
 
 /**
@@ -13,7 +13,7 @@ import type { TableHeader } from "./table-header.ts";
  * one reading equals the exported value.
  */
 export async function findDecimalMark(
-  records: InTurns<TableRecord>,
+  records: PausableIterable<TableRecord>,
   { columns, stores }: TableHeader,
   { currency, decimals }: { readonly currency: string; readonly decimals: number },
   pause: () => Promise<void>,

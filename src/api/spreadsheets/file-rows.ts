@@ -7,11 +7,11 @@ import type { FileProblem } from "./cells/file-problem.ts";
 import type { TableRecord } from "./cells/table-records.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
 import { type ItemFileRow, type RowCells, type RowFormat, readItemRow } from "./columns/item-row.ts";
-import { endOfTurn, type InTurns, visitRecords } from "./data-records.ts";
+import { endOfTurn, type PausableIterable, visitRecords } from "./data-records.ts";
 import { LocationRows } from "./location-rows.ts";
 import type { ShopRows } from "./shop-rows.ts";
 import type { TableHeader } from "./table-header.ts";
-import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
+import { withoutNumberMarker } from "./xlsx/workbook-cells.ts";
 
 /** A row that does not describe an item. The file's notes say why. */
 export interface SkippedRow {
@@ -27,7 +27,7 @@ export function cellsOf(record: readonly string[], { columns, stores }: TableHea
   return { cells, stores: stores.map(({ name, place }) => ({ location: name, cell: record[place] ?? "" })) };
 }
 
-interface Reading {
+interface ReadContext {
   readonly header: TableHeader;
   readonly format: RowFormat;
   readonly reader: Pick<ShopRows, "read">;
@@ -36,7 +36,10 @@ interface Reading {
 
 const totalNames = /^(?:grand )?(?:total|totals|sum|summe|gesamt|gesamtsumme|somme|suma|totale|totaal)s?:?$/i;
 
-export function* readRows(records: InTurns<TableRecord>, reading: Reading): InTurns<FileRow> {
+export function* readRows(
+  records: PausableIterable<TableRecord>,
+  reading: ReadContext,
+): PausableIterable<FileRow> {
   const sums = { priceMinor: 0, quantity: 0 };
   for (const record of records) {
     if (record === endOfTurn) {
@@ -68,7 +71,7 @@ export function* readRows(records: InTurns<TableRecord>, reading: Reading): InTu
 /** Parses a record, or returns an error message. Returns `undefined` for a row without item data. */
 function readRecord(
   { line, cells, isUnclosed }: TableRecord,
-  { header, format, reader, notes }: Reading,
+  { header, format, reader, notes }: ReadContext,
 ): ItemFileRow | SkippedRow | string | undefined {
   if (isUnclosed)
     return "A quotation mark that begins here has no end. Close it, or double it if it is part of a text.";
@@ -82,7 +85,7 @@ function readRecord(
     return { line, isSkipped: true };
   }
   const row = readItemRow(line, own, format, note);
-  const formerSku = header.idPlace === undefined ? "" : withoutNumberSign(cells[header.idPlace] ?? "");
+  const formerSku = header.idPlace === undefined ? "" : withoutNumberMarker(cells[header.idPlace] ?? "");
   if (typeof row === "object" && formerSku !== "" && !tooManyCodePoints(formerSku))
     return { ...row, formerSku };
   if (row !== undefined || !cells.some((cell) => /\d/.test(cell))) return row;
@@ -91,7 +94,7 @@ function readRecord(
 
 /** Merges each item's per-location rows into one row. This keeps all rows in memory. */
 export async function joinLocations(
-  rows: InTurns<FileRow>,
+  rows: PausableIterable<FileRow>,
   pause: () => Promise<void>,
 ): Promise<readonly FileRow[]> {
   const items = new LocationRows();

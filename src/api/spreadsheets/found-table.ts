@@ -54,7 +54,7 @@ const utf8 = { label: "utf-8", skipped: 0, isAssumed: false } as const;
  * Scores how likely a sheet is to contain the items: 3 for a shop's table, 2 for one with several known columns or with
  * a question about them, and less for lists of categories and for instructions.
  */
-function likelihood(table: FoundTable | FileProblem): number {
+function itemSheetScore(table: FoundTable | FileProblem): number {
   if ("problem" in table) return table.line === undefined ? 0 : 2;
   const { shop, columns, stores } = table.header;
   return shop === undefined ? Math.min(2, columns.size + stores.length) : 3;
@@ -75,8 +75,8 @@ async function findSheet(
     tables.push({ name, table: tableIn(bytes, utf8, options, ",") });
     await pause();
   }
-  const most = Math.max(...tables.map(({ table }) => likelihood(table)));
-  const best = tables.filter(({ table }) => likelihood(table) === most);
+  const most = Math.max(...tables.map(({ table }) => itemSheetScore(table)));
+  const best = tables.filter(({ table }) => itemSheetScore(table) === most);
   const [first] = best;
   if (names.length === 0) return { problem: "The workbook is empty." };
   if (first === undefined)

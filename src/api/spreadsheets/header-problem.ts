@@ -2,7 +2,7 @@
 import { isCurrency } from "../../market/definition/currency.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { FileProblem } from "./cells/file-problem.ts";
-import { mayMean } from "./cells/numbers.ts";
+import { mayMeanCurrency } from "./cells/numbers.ts";
 import { isCountHeading, listHeadings } from "./columns/column-choice.ts";
 import { remarksOf } from "./columns/heading-meaning.ts";
 import { itemColumns, numberColumns } from "./columns/item-columns.ts";
@@ -39,7 +39,7 @@ export function headerProblem(
     const another = `Choose another with ${columnFlag(column)}, or none with ${columnFlag(column, "")}.`;
     if (sign !== undefined && !isPrice)
       return { line, problem: `${about} has amounts of money, not numbers of units. ${another}` };
-    if (sign !== undefined && !mayMean(sign, currency))
+    if (sign !== undefined && !mayMeanCurrency(sign, currency))
       return { line, problem: `${about} is not in ${currency}, the market's currency. ${another}` };
     const isKnown = shop?.format.columns[column]?.some((one) => shop.placeOf(one) === columns.get(column));
     if (isKnown || namedColumns?.has(column)) continue;
@@ -73,6 +73,6 @@ function isHarmless(remark: string, currency: string | undefined): boolean {
   return words.every(
     (word) =>
       harmlessWords.has(word.toLowerCase()) ||
-      (currency !== undefined && (mayMean(word, currency) || word.toUpperCase() === currency)),
+      (currency !== undefined && (mayMeanCurrency(word, currency) || word.toUpperCase() === currency)),
   );
 }

@@ -20,7 +20,7 @@ import type { ItemColumn } from "./columns/item-columns.ts";
 import { columnFlag, type NamedColumns } from "./columns/named-columns.ts";
 import { type QuantityMeaning, quantityMeaning } from "./columns/quantity-meaning.ts";
 import { YesNoColumns } from "./columns/yes-no-columns.ts";
-import { dataRecords, endOfTurn, type InTurns, visitRecords } from "./data-records.ts";
+import { dataRecords, endOfTurn, type PausableIterable, visitRecords } from "./data-records.ts";
 import { findDecimalMark } from "./decimal-mark.ts";
 import { cellsOf, type FileRow, joinLocations, readRows } from "./file-rows.ts";
 import type { FileSources } from "./file-sources.ts";
@@ -78,7 +78,7 @@ export interface ItemFile {
   /** Whether the quantities may be totals over all locations, as in a shop's product file for which no location was given. */
   readonly mayHaveTotals: boolean;
   /** Yields the file's rows. They can be iterated only once. */
-  rows(): InTurns<FileRow>;
+  rows(): PausableIterable<FileRow>;
 }
 
 /** `pause` is awaited between parts of the file, so that a large one does not keep the process from other work. */
@@ -95,9 +95,9 @@ export async function openItemFile(
   }
   const { bytes, encoding, sheet } = table;
   const { currency, decimals, namedColumns = new Map(), hasLocations = false } = options;
-  const records = (): InTurns<TableRecord> => {
+  const records = (): PausableIterable<TableRecord> => {
     const all = dataRecords(bytes, encoding, table.header);
-    return options.formerTitles?.size ? retitled(all, table.header, options.formerTitles) : all;
+    return options.formerTitles?.size ? withFormerTitles(all, table.header, options.formerTitles) : all;
   };
   const tooLong = await rowLimitProblem(bytes, records(), table.header, pause);
   if (tooLong !== undefined) return tooLong;
@@ -180,11 +180,11 @@ export async function openItemFile(
   };
 }
 
-function* retitled(
-  records: InTurns<TableRecord>,
+function* withFormerTitles(
+  records: PausableIterable<TableRecord>,
   { columns, headings }: TableHeader,
   titles: ReadonlyMap<string, string>,
-): InTurns<TableRecord> {
+): PausableIterable<TableRecord> {
   const places = [columns.get("name"), columns.get("product"), headings.map(foldHeading).indexOf("parent")];
   const read = (cell: string, place: number): string =>
     (places.includes(place) && titles.get(nameKey(storedName(cell)))) || cell;
@@ -212,7 +212,7 @@ function quantityMeanings(
 
 /** Whether an item has several rows, which suggests that there is one for each location. */
 async function repeatsItems(
-  records: InTurns<TableRecord>,
+  records: PausableIterable<TableRecord>,
   { columns }: TableHeader,
   pause: () => Promise<void>,
 ): Promise<boolean> {

@@ -5,26 +5,26 @@
 
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { Note } from "./cells/file-notes.ts";
-import { oneLine, shortened, textOfHtml, withoutInvisibles } from "./cells/fitted-text.ts";
+import { shortenText, textOfHtml, toSingleLine, withoutInvisibles } from "./cells/fitted-text.ts";
 import { integerId } from "./cells/spoiled-codes.ts";
 import { nameKey } from "./columns/exported-item.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
-import { fitted, optionsLabel, type RowCells, textCharactersMax } from "./columns/item-row.ts";
+import { optionsLabel, type RowCells, shortenWithNote, textCharactersMax } from "./columns/item-row.ts";
 import { restrictedCells } from "./columns/restrictions.ts";
-import { charactersRead, withCode } from "./item-names.ts";
+import { scannedCharactersMax, withCode } from "./item-names.ts";
 import { optionsOf } from "./shops/row-layout.ts";
 import type { ShopRow } from "./shops/shop-format.ts";
 import type { ShopHeader } from "./shops/shop-header.ts";
 import type { TableHeader } from "./table-header.ts";
 import { type TableLayout, tableLayout } from "./table-layout.ts";
 import { tableVariant } from "./table-variant.ts";
-import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
+import { withoutNumberMarker } from "./xlsx/workbook-cells.ts";
 
 const htmlTag = /<\/(?:p|div|span|li|ul|b|i|a|strong|em|h\d|td)>|<(?:p|br ?\/?)>/i;
 
 const unreadOptions = 'The options are not read, because they are not like "XL" or "size=42; color=red".';
 
-const keyOf = (name: string): string => shortened(nameKey(oneLine(name)));
+const keyOf = (name: string): string => shortenText(nameKey(toSingleLine(name)));
 
 export class PlainRows {
   readonly #header: TableHeader;
@@ -77,9 +77,9 @@ export class PlainRows {
     if (name && name.length <= textCharactersMax) {
       if (sku && this.#names.get(keyOf(name))?.hasSeveralSkus) {
         note("Rows with different skus have this name, so the sku is added to it.");
-        identity = { baseName: shortened(oneLine(withoutNumberSign(name))) };
-        cells.name = withCode(oneLine(withoutNumberSign(name)), sku, note);
-      } else cells.name = fitted(name, "name", note);
+        identity = { baseName: shortenText(toSingleLine(withoutNumberMarker(name))) };
+        cells.name = withCode(toSingleLine(withoutNumberMarker(name)), sku, note);
+      } else cells.name = shortenWithNote(name, "name", note);
       const row = this.#row(record);
       const options = optionsOf(row, this.layout);
       if (options.length === 0 && row(...this.layout.optionCell) !== "") note(unreadOptions);
@@ -92,7 +92,7 @@ export class PlainRows {
     }
     if (htmlTag.test(title)) {
       note("The description is HTML, of which only the text is read.");
-      cells.title = withoutInvisibles(textOfHtml(title.slice(0, charactersRead)));
+      cells.title = withoutInvisibles(textOfHtml(title.slice(0, scannedCharactersMax)));
     }
     return { ...given, cells, identity };
   }

@@ -15,7 +15,7 @@ export interface ReadFile {
 
 export const rowsOf = (file: ItemFile): FileRow[] => [...file.rows()].filter((row) => row !== endOfTurn);
 
-function shown(row: FileRow): readonly string[] {
+function formatRow(row: FileRow): readonly string[] {
   if ("isSkipped" in row) return [];
   if ("problem" in row) return [`${row.line ?? "file"}: ${row.problem}`];
   const {
@@ -48,8 +48,8 @@ export async function readFile(
 ): Promise<ReadFile> {
   const bytes = typeof file === "string" ? Buffer.from(file) : file;
   const opened = await openItemFile(bytes, { currency: "USD", decimals: 2, ...options }, async () => {});
-  if ("problem" in opened) return { rows: shown(opened), warnings: [] };
-  const rows = rowsOf(opened).flatMap(shown);
+  if ("problem" in opened) return { rows: formatRow(opened), warnings: [] };
+  const rows = rowsOf(opened).flatMap(formatRow);
   const notes = opened.notes.warnings().map(({ line, warning }) => `${line}: ${warning}`);
   return { format: opened.shop?.name, sheet: opened.sheet, rows, warnings: [...opened.doubts, ...notes] };
 }

@@ -2,7 +2,7 @@
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { FileProblem } from "./cells/file-problem.ts";
 import type { TableRecord } from "./cells/table-records.ts";
-import { endOfTurn, type InTurns } from "./data-records.ts";
+import { endOfTurn, type PausableIterable } from "./data-records.ts";
 import type { TableHeader } from "./table-header.ts";
 
 const { itemsMax } = requestLimits;
@@ -17,7 +17,7 @@ function hasTooMany(byte: number, bytes: Uint8Array): boolean {
 /** Returns an error if the file has too many items. An item's per-location rows count as one item. */
 export async function rowLimitProblem(
   bytes: Uint8Array,
-  records: InTurns<TableRecord>,
+  records: PausableIterable<TableRecord>,
   { columns }: TableHeader,
   pause: () => Promise<void>,
 ): Promise<FileProblem | undefined> {

@@ -5,15 +5,15 @@
 import { foldName } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { Note } from "./cells/file-notes.ts";
-import { shortened, textOfHtml } from "./cells/fitted-text.ts";
+import { shortenText, textOfHtml } from "./cells/fitted-text.ts";
 import { writePairs } from "./cells/pair-list.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
 import {
   type CodedNames,
-  fitted,
+  corruptedTextPattern,
   optionsLabel,
   type RowCells,
-  spoiledText,
+  shortenWithNote,
   type TableVariant,
   variantName,
 } from "./columns/item-row.ts";
@@ -21,20 +21,20 @@ import type { NamedColumns } from "./columns/named-columns.ts";
 import { restrictedCells } from "./columns/restrictions.ts";
 import { FileSources } from "./file-sources.ts";
 import {
-  charactersRead,
-  ignore,
+  ignoreNote,
   possibleNames,
+  scannedCharactersMax,
   storedName,
-  tidy,
+  tidyText,
   withCode,
-  withEnding,
+  withSuffix,
 } from "./item-names.ts";
 import type { ShopFormat, ShopItem, ShopReader, ShopRow } from "./shops/shop-format.ts";
-import { wholeIn } from "./shops/shop-format.ts";
+import { parseIntegerCell } from "./shops/shop-format.ts";
 import type { ShopHeader } from "./shops/shop-header.ts";
 import type { TableHeader } from "./table-header.ts";
 import { tableSystem, tableVariant } from "./table-variant.ts";
-import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
+import { withoutNumberMarker } from "./xlsx/workbook-cells.ts";
 
 const { optionsPerItem } = requestLimits;
 
@@ -98,15 +98,15 @@ export class ShopRows {
   /** Must be called for all records before the first is read. */
   survey(record: readonly string[], cells: ColumnCells): void {
     const row = this.#row(record);
-    const own = this.#translate(record, cells, ignore);
+    const own = this.#translate(record, cells, ignoreNote);
     for (const reader of [this.#reader, this.#sourceReader]) reader.survey?.(row, own);
   }
 
   /** Must be called for all records after the survey, and before the first is read. */
   addSource(record: readonly string[], cells: ColumnCells): void {
     const row = this.#row(record);
-    const own = this.#translate(record, cells, ignore);
-    const item = this.#sourceReader.item(row, own, ignore);
+    const own = this.#translate(record, cells, ignoreNote);
+    const item = this.#sourceReader.item(row, own, ignoreNote);
     if (typeof item !== "string") this.sources.add(item, { ...own, ...item.cells });
   }
 
@@ -123,12 +123,12 @@ export class ShopRows {
     const variant = format.name === tableSystem ? variantOf(item, cells, row("Handle")) : undefined;
     const coded = this.#name(cells, item, note);
     if (cells.title) cells.title = this.#title(cells.title, note);
-    if (cells.topic) cells.topic = tidy(cells.topic);
+    if (cells.topic) cells.topic = tidyText(cells.topic);
     const stores = given.stores.map(({ location, cell }) => ({
       location,
       cell: format.storeValue?.(cell, location, row, note) ?? cell,
     }));
-    const committed = wholeIn(row(...this.#committed));
+    const committed = parseIntegerCell(row(...this.#committed));
     return {
       cells,
       stores,
@@ -150,7 +150,7 @@ export class ShopRows {
         const place = this.#shop.placeOf(heading);
         if (place === undefined) continue;
         this.placesRead.add(place);
-        return withoutNumberSign(record[place] ?? "");
+        return withoutNumberMarker(record[place] ?? "");
       }
       return "";
     };
@@ -177,17 +177,17 @@ export class ShopRows {
       cells.sku = "";
     }
     if (cells.sku) this.#skuOwners.set(cells.sku, id);
-    const own = fitted(tidy(cells.name ?? ""), "name", note);
+    const own = shortenWithNote(tidyText(cells.name ?? ""), "name", note);
     const asVariant = variant && this.#variant(cells, variant, note);
     if (pool !== undefined) {
-      const used = this.#items.claim(shortened(tidy(pool.name)), pool.id, pool.hint, ignore);
+      const used = this.#items.claim(shortenText(tidyText(pool.name)), pool.id, pool.hint, ignoreNote);
       cells.uses = writePairs([{ name: used, value: "1" }]);
     }
     const name = own || asVariant?.name || "";
     const code = cells.sku || hint;
     cells.name = name && this.#items.claim(name, id, code, note);
     if (own === "" && asVariant?.coded !== undefined) return asVariant.coded;
-    return name === "" || code === "" ? undefined : { name: withCode(name, code, ignore) };
+    return name === "" || code === "" ? undefined : { name: withCode(name, code, ignoreNote) };
   }
 
   /** Gives the cells their product and options. Returns the name that follows from them. */
@@ -196,30 +196,30 @@ export class ShopRows {
     { productId, product: given, options: all, label }: NonNullable<ShopItem["variant"]>,
     note: Note,
   ): { readonly name: string; readonly coded?: CodedNames } {
-    const plain = fitted(tidy(given), "name", note);
+    const plain = shortenWithNote(tidyText(given), "name", note);
     const product = this.#products.claim(plain, productId, productId, note);
     if (all.length > optionsPerItem) note(`Only the first ${optionsPerItem} options are kept.`);
     const options = all.slice(0, optionsPerItem).map(({ name, value }) => ({
-      name: fitted(tidy(name), "option", note),
-      value: fitted(tidy(value), "option", note),
+      name: shortenWithNote(tidyText(name), "option", note),
+      value: shortenWithNote(tidyText(value), "option", note),
     }));
     const { isInventory } = this.#shop.format;
     if (!isInventory) Object.assign(cells, { product, options: writePairs(options) });
-    const ending = variantName("", tidy(label ?? optionsLabel(options)));
-    const name = withEnding(product, ending, cells.name ? ignore : note);
+    const ending = variantName("", tidyText(label ?? optionsLabel(options)));
+    const name = withSuffix(product, ending, cells.name ? ignoreNote : note);
     if (productId === given) return { name };
-    const coded = withCode(plain, productId, ignore);
+    const coded = withCode(plain, productId, ignoreNote);
     return {
       name,
-      coded: { name: withEnding(coded, ending, ignore), ...(!isInventory && { product: coded }) },
+      coded: { name: withSuffix(coded, ending, ignoreNote), ...(!isInventory && { product: coded }) },
     };
   }
 
   #title(html: string, note: Note): string {
     if (html !== this.#description.html)
-      this.#description = { html, text: tidy(textOfHtml(html.slice(0, charactersRead))) };
-    const title = fitted(this.#description.text, "title", note);
-    if (!spoiledText.test(title)) return title;
+      this.#description = { html, text: tidyText(textOfHtml(html.slice(0, scannedCharactersMax))) };
+    const title = shortenWithNote(this.#description.text, "title", note);
+    if (!corruptedTextPattern.test(title)) return title;
     note("The description is left out, because a wrong encoding has damaged it.");
     return "";
   }

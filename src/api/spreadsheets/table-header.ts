@@ -2,10 +2,10 @@
 
 import { type FileProblem, offeredHeadings } from "./cells/file-problem.ts";
 import { readRecords } from "./cells/table-records.ts";
-import { type ColumnChoice, chooseColumns, namedOptionPlace } from "./columns/column-choice.ts";
+import { type ColumnChoice, chooseColumns, namedOptionIndex } from "./columns/column-choice.ts";
 import { headingMeanings } from "./columns/heading-meaning.ts";
 import type { ItemColumn } from "./columns/item-columns.ts";
-import { columnFlag, type NamedColumns, placesOf } from "./columns/named-columns.ts";
+import { columnFlag, headingIndexesOf, type NamedColumns } from "./columns/named-columns.ts";
 import { findRestrictions, type Restriction } from "./columns/restrictions.ts";
 import { type FileLocation, storeOf } from "./columns/store-columns.ts";
 import { recognizeShop, type ShopHeader } from "./shops/shop-header.ts";
@@ -28,10 +28,10 @@ export interface TableHeader extends ColumnChoice {
 const separators = [",", ";", "\t", "|"] as const;
 
 /** The header is searched for in this many records, which leaves room for a title and notes above the table. */
-const recordsSearched = 50;
+const headerSearchRecords = 50;
 
 /** This many rows are examined to decide whether a column holds quantities or yes/no values. */
-const rowsExamined = 500;
+const sampleRows = 500;
 
 /**
  * The header is the first row that has the headings of a shop's format, or else names the most columns. `start`: the
@@ -51,11 +51,12 @@ export function findHeader(
   let most = 0;
   let widest: readonly string[] = [];
   for (const separator of told === undefined ? separators : [told]) {
-    let left = recordsSearched;
+    let left = headerSearchRecords;
     for (const { line, cells } of readRecords([start], separator)) {
       const headings = cells.map((cell) => cell.trim());
       const found = new Set(headings.flatMap((heading) => meaningOf(heading)?.column ?? []));
-      for (const [column, heading] of named) if (placesOf(heading, headings).length > 0) found.add(column);
+      for (const [column, heading] of named)
+        if (headingIndexesOf(heading, headings).length > 0) found.add(column);
       const stores = headings.some((heading) => storeOf(heading) !== undefined) ? 1 : 0;
       const count = recognizeShop(headings) === undefined ? found.size + stores : Number.POSITIVE_INFINITY;
       if (count > most) [best, most] = [{ separator, line, headings }, count];
@@ -71,20 +72,20 @@ export function findHeader(
   const { separator, line, headings } = best;
   const rows: (readonly string[])[] = [];
   for (const row of readRecords([start], separator))
-    if (row.line > line && rows.push(row.cells) === rowsExamined) break;
+    if (row.line > line && rows.push(row.cells) === sampleRows) break;
   const shop = shopOf(headings, named);
   // A named column of quantities replaces those of the stores.
   const stores = named.has("quantity") ? [] : storeColumns(headings, shop);
   const meanings = headings.map(meaningOf);
   for (const { place } of stores) meanings[place] = undefined;
-  const optionPlace = shop ? undefined : namedOptionPlace({ headings, meanings, rows }, named);
+  const optionPlace = shop ? undefined : namedOptionIndex({ headings, meanings, rows }, named);
   const namedOption = named.get("options") === "" ? "" : headings[optionPlace ?? -1];
   const others = new Map(named);
   if (optionPlace !== undefined) {
     others.delete("options");
     meanings[optionPlace] = undefined;
   }
-  const choice = chooseColumns({ headings, meanings, rows }, others, shop && knownPlaces(shop, named));
+  const choice = chooseColumns({ headings, meanings, rows }, others, shop && knownColumnIndexes(shop, named));
   if (typeof choice === "string") return { line, problem: choice, headings: offeredHeadings(headings) };
   const applied = shop?.format.applies?.flatMap((heading) => shop.placeOf(heading) ?? []) ?? [];
   const used = [...applied, ...choice.columns.values(), ...stores.map(({ place }) => place)];
@@ -98,7 +99,7 @@ export function findHeader(
  */
 function shopOf(headings: readonly string[], named: NamedColumns): ShopHeader | undefined {
   const shop = recognizeShop(headings);
-  const [place] = placesOf(named.get("name") ?? "", headings);
+  const [place] = headingIndexesOf(named.get("name") ?? "", headings);
   return place === undefined || shop?.format.columns.name?.some((own) => shop.placeOf(own) === place)
     ? shop
     : undefined;
@@ -112,7 +113,7 @@ function storeColumns(headings: readonly string[], shop: ShopHeader | undefined)
   });
 }
 
-function knownPlaces(
+function knownColumnIndexes(
   { format, placeOf }: ShopHeader,
   named: NamedColumns,
 ): ReadonlyMap<ItemColumn, readonly number[]> {

@@ -1,10 +1,10 @@
 /** How tables of unknown origin list variants. */
-import { formatOf, numbered } from "./shops/described-shops.ts";
+import { formatOf, numberedHeadings } from "./shops/described-shops.ts";
 import type { RowLayout } from "./shops/row-layout.ts";
 import { type ShopHeader, shopHeader } from "./shops/shop-header.ts";
 import type { TableHeader } from "./table-header.ts";
 
-const headed = (...lines: readonly string[]) =>
+const optionColumns = (...lines: readonly string[]) =>
   lines
     .join(" ")
     .split(" ")
@@ -12,13 +12,13 @@ const headed = (...lines: readonly string[]) =>
 
 /** The usual option columns, in the order in which they appear in a variant's name. */
 const usualOptions = [
-  ...numbered("Option # Name", "Option # Value", [..."123"]),
-  ...numbered("Option Name #", "Option Value #", [..."123"]),
-  ...headed("Variant Variation Size Color Colour Variante Größe Farbe Taille Couleur"),
+  ...numberedHeadings("Option # Name", "Option # Value", [..."123"]),
+  ...numberedHeadings("Option Name #", "Option Value #", [..."123"]),
+  ...optionColumns("Variant Variation Size Color Colour Variante Größe Farbe Taille Couleur"),
 ];
 
 /** Size and colour in more languages. `--column options=` leaves them out. */
-const otherOptions = headed(
+const otherOptions = optionColumns(
   "Talla Tamaño Taglia Misura Tamanho Maat Grösse Groesse Pointure Storlek Størrelse Koko Rozmiar Velikost",
   "Méret Mărime Beden Ukuran Μέγεθος Размер Розмір サイズ 尺码 사이즈",
   "Colore Cor Kleur Färg Farve Farge Väri Kolor Barva Szín Culoare Renk Warna Χρώμα Цвет Колір カラー 颜色 색상",

@@ -1,11 +1,11 @@
 /** Identifies a row of a plain table that has columns such as `Size`, by its own cells alone. */
 import type { ItemSource } from "../../features/imports/sources.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { shortened } from "./cells/fitted-text.ts";
+import { shortenText } from "./cells/fitted-text.ts";
 import type { Pair } from "./cells/pair-list.ts";
 import type { TableVariant } from "./columns/item-row.ts";
 import { digest } from "./file-sources.ts";
-import { possibleNames, storedName, tidy } from "./item-names.ts";
+import { possibleNames, storedName, tidyText } from "./item-names.ts";
 
 export const tableSystem = "table";
 
@@ -25,7 +25,10 @@ export function tableVariant(product: string, given: readonly Pair[], handle: st
   const name = storedName(product);
   const options = given
     .slice(0, requestLimits.optionsPerItem)
-    .map((option) => ({ name: shortened(tidy(option.name)), value: shortened(tidy(option.value)) }));
+    .map((option) => ({
+      name: shortenText(tidyText(option.name)),
+      value: shortenText(tidyText(option.value)),
+    }));
   const variant = optionDigests(options)
     .map((option) => option.name + option.value)
     .join("");

@@ -8,7 +8,7 @@ import type { ProcessMetrics, Sample } from "../../protocol/metrics.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { count } from "../../protocol/process-events.ts";
 import { accessStatus } from "../../ui/model/access-status.ts";
-import { keepsLog, strengthOf } from "../../ui/model/majority.ts";
+import { keepsLog, quorumStatusOf } from "../../ui/model/majority.ts";
 import {
   bySeverity,
   hostText,
@@ -80,7 +80,7 @@ const gaugesOf = (facts: Facts, name: string) =>
 
 /** Checks whether the market can survive a failure. A total outage is already reported by the cluster status. */
 const redundancy: Check = ({ cluster }) => {
-  if (strengthOf(cluster).spare !== 0) return [];
+  if (quorumStatusOf(cluster).spare !== 0) return [];
   if (cluster.standalone) {
     const meaning =
       "It has one copy of its data, and no failover. docs/standalone.md shows how to add replicas.";

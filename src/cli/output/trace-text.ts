@@ -1,5 +1,5 @@
 /** Formats the trace of a request for `watch --requests` and `demo`. Pure. */
-import { disturbanceIn, slowMs } from "../../ui/model/trace.ts";
+import { describeDelayCause, slowMs } from "../../ui/model/trace.ts";
 import { eventLine, eventParts, timeOfDay } from "./event-text.ts";
 import { ofKind, type RequestTrace } from "./request-traces.ts";
 
@@ -19,7 +19,7 @@ export function stepLines(trace: RequestTrace, coloured: boolean): readonly stri
   });
   // A request without intermediate steps may have waited on purpose, as a long poll of the change feed does.
   const isDelayed = steps.length > 1 && (answerOf(trace)?.tookMs ?? 0) >= slowMs;
-  const reason = isDelayed ? disturbanceIn(trace.events.map(eventParts)) : undefined;
+  const reason = isDelayed ? describeDelayCause(trace.events.map(eventParts)) : undefined;
   return reason === undefined ? lines : [...lines, `${" ".repeat(timeWidth)}  ${reason}`];
 }
 

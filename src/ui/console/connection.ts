@@ -6,9 +6,9 @@ export interface ConnectionEvents {
   changed(connection: "live" | "lost" | "refused"): void;
 }
 
-const againAfterMs = 1_000;
+const reconnectDelayMs = 1_000;
 /** The server sends at least an empty line every ten seconds. Without it, the connection is dead. */
-const silenceMs = 25_000;
+const silenceTimeoutMs = 25_000;
 
 const parse = (line: string): readonly Frame[] => (line === "" ? [] : [JSON.parse(line) as Frame]);
 
@@ -42,15 +42,15 @@ export async function connect(headers: HeadersInit, events: ConnectionEvents): P
   for (;;) {
     const silence = new AbortController();
     const giveUp = (): void => silence.abort();
-    let timer = setTimeout(giveUp, silenceMs);
+    let timer = setTimeout(giveUp, silenceTimeoutMs);
     const heard = (): void => {
       clearTimeout(timer);
-      timer = setTimeout(giveUp, silenceMs);
+      timer = setTimeout(giveUp, silenceTimeoutMs);
     };
     const next = await receive(headers, events, silence.signal, heard).catch(() => "again" as const);
     clearTimeout(timer);
     if (next === "stop") return;
     events.changed("lost");
-    await new Promise((resolve) => setTimeout(resolve, againAfterMs));
+    await new Promise((resolve) => setTimeout(resolve, reconnectDelayMs));
   }
 }

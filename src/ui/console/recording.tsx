@@ -8,12 +8,12 @@ import { Replay } from "./screens/replay-screen.tsx";
 const recording = JSON.parse(document.getElementById("recording")?.textContent ?? "{}") as Recording;
 
 /** A recording is read-only, so every action is rejected. */
-const nothing = (): Promise<never> => Promise.reject(new Error("This is a recording."));
+const rejectAction = (): Promise<never> => Promise.reject(new Error("This is a recording."));
 const actions: Actions = {
   go: () => undefined,
-  fault: nothing,
-  market: nothing,
-  ask: nothing,
+  fault: rejectAction,
+  market: rejectAction,
+  ask: rejectAction,
   confirmSimulation: () => undefined,
 };
 

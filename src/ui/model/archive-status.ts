@@ -24,13 +24,13 @@ function lossAdvice(advice: string, isAcknowledged = false): Pick<ArchiveNote, "
         advice: "This is acknowledged, and is shown until the archive deletes that period.",
         severity: "notice",
       }
-    : { advice: thenAcknowledge(advice) };
+    : { advice: acknowledgeAdvice(advice) };
 }
 
-const thenAcknowledge = (advice: string): string => `${advice} Then run \`bazaar archive acknowledge\`.`;
+const acknowledgeAdvice = (advice: string): string => `${advice} Then run \`bazaar archive acknowledge\`.`;
 
 /** Describes what the archive lacks. The lag covers only pending writes, so it is the answer only if the rest is restorable. */
-function lackText({ isRestorable, fullCopyAtMs, lagMs, problem }: ArchiveStatus): string {
+function missingDataText({ isRestorable, fullCopyAtMs, lagMs, problem }: ArchiveStatus): string {
   if (isRestorable === false)
     return fullCopyAtMs === undefined
       ? "It has no full copy, so nothing can be restored from it."
@@ -63,7 +63,7 @@ function notesOf(name: string, status: ArchiveStatus): ArchiveNote[] {
     notes.push({
       title: `${name} ${title}`,
       meaning,
-      advice: thenAcknowledge(advice),
+      advice: acknowledgeAdvice(advice),
     });
   if (damaged !== undefined) {
     notes.push({
@@ -75,12 +75,12 @@ function notesOf(name: string, status: ArchiveStatus): ArchiveNote[] {
       ),
     });
   }
-  const lack = `${lackText(status)} Orders do not wait for it.`;
+  const lack = `${missingDataText(status)} Orders do not wait for it.`;
   if (problem !== undefined && isSourceFailure(problem)) {
     notes.push({
       topic: "processes",
       title: "No database can be copied",
-      meaning: `${name} gets no new full copy. ${lackText(status)}`,
+      meaning: `${name} gets no new full copy. ${missingDataText(status)}`,
       advice: problem.replace(/^bazaar: /, "").replaceAll(/ +/g, " "),
     });
   } else if (problem !== undefined) {

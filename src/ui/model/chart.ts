@@ -14,14 +14,20 @@ export interface Mark {
   readonly text: string;
 }
 
-const ends = new Set(["process-ready", "process-resumed", "links-healed", "disk-freed", "recovery-finished"]);
+const faultEndKinds = new Set([
+  "process-ready",
+  "process-resumed",
+  "links-healed",
+  "disk-freed",
+  "recovery-finished",
+]);
 
 /** The events that explain a change of the curves. */
 export function marksOf(events: readonly ShownEvent[]): readonly Mark[] {
   return events.flatMap(({ at, kind, tone, process, text }): Mark[] => {
     const mark = { at, text: `${process} ${text}` };
     if (failureKinds.has(kind)) return [{ ...mark, kind: "fault" }];
-    if (ends.has(kind)) return [{ ...mark, kind: "end" }];
+    if (faultEndKinds.has(kind)) return [{ ...mark, kind: "end" }];
     return kind === "state-changed" && tone === "good" ? [{ ...mark, kind: "leader" }] : [];
   });
 }
@@ -29,7 +35,7 @@ export function marksOf(events: readonly ShownEvent[]): readonly Mark[] {
 export const width = 1_000;
 export const height = 100;
 /** A gap of more than this many periods interrupts the line. */
-const holePeriods = 2.5;
+const gapPeriods = 2.5;
 export const secondMs = 1_000;
 
 export const xOf = (at: number, { from, to }: Window): number => ((at - from) * width) / (to - from);
@@ -59,7 +65,7 @@ export function pathOf(
       lastAt = Number.NEGATIVE_INFINITY;
       continue;
     }
-    const isJoined = sample.at - lastAt <= holePeriods * everyMs;
+    const isJoined = sample.at - lastAt <= gapPeriods * everyMs;
     const point = `${xOf(sample.at, window).toFixed(1)},${(height - (y * height) / max).toFixed(1)}`;
     // A single measurement between two holes is drawn as a short line.
     path += isJoined ? `L${point}` : `M${point}h0.1`;
@@ -70,4 +76,4 @@ export function pathOf(
 
 /** The last measurement up to this time. */
 export const sampleAt = (samples: readonly Sample[], at: number, everyMs: number): Sample | undefined =>
-  samples.findLast((sample) => sample.at <= at + everyMs / 2 && sample.at > at - holePeriods * everyMs);
+  samples.findLast((sample) => sample.at <= at + everyMs / 2 && sample.at > at - gapPeriods * everyMs);

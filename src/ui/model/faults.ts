@@ -12,7 +12,7 @@ export type FaultRequest =
   /** End every fault: heal links, resume and start processes. */
   | { readonly verb: "heal-all" };
 
-function words(request: FaultRequest): readonly string[] {
+function subcommandsOf(request: FaultRequest): readonly string[] {
   switch (request.verb) {
     case "kill":
       return [`kill ${request.name}${request.stayDown ? " --stay-down" : ""}`];
@@ -40,7 +40,7 @@ export function commandLines(
   request: FaultRequest,
   { command, data }: { readonly command: string; readonly data: string },
 ): readonly string[] {
-  const lines = words(request).map((subcommand) => command.replace("VERB", () => subcommand));
+  const lines = subcommandsOf(request).map((subcommand) => command.replace("VERB", () => subcommand));
   if (request.verb !== "lose-disk") return lines;
   const [kill = "", start = ""] = lines;
   return [kill, `rm -r ${data}/${request.name}`, start];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { clusterOf } from "./cluster.test-support.ts";
-import { consequenceOf, strengthOf } from "./majority.ts";
+import { consequenceOf, quorumStatusOf } from "./majority.ts";
 
 const cut = (a: string, b: string) => [
   { from: a, to: b },
@@ -9,25 +9,25 @@ const cut = (a: string, b: string) => [
 ];
 
 test("only replicas that are running and connected count towards the majority", () => {
-  assert.deepEqual(strengthOf(clusterOf()), { replicas: 3, connected: 3, needed: 2, spare: 1 });
+  assert.deepEqual(quorumStatusOf(clusterOf()), { replicas: 3, connected: 3, needed: 2, spare: 1 });
   const cases = [
     [{ "order-1": { life: "paused" } }, 0],
     [{ "order-1": { life: "down" }, "order-2": { state: "recovering" } }, -1],
     [{ "order-1": { membership: "learner" } }, 0],
     [{ "frontend-1": { life: "down" } }, 1],
   ] as const;
-  for (const [changes, spare] of cases) assert.equal(strengthOf(clusterOf(changes)).spare, spare);
+  for (const [changes, spare] of cases) assert.equal(quorumStatusOf(clusterOf(changes)).spare, spare);
   const one = { cuts: cut("order-1", "order-2"), slows: [] };
-  assert.equal(strengthOf(clusterOf({}, { links: one })).spare, 1, "order-3 still reaches both");
+  assert.equal(quorumStatusOf(clusterOf({}, { links: one })).spare, 1, "order-3 still reaches both");
   const all = { cuts: [...one.cuts, ...cut("order-1", "order-3"), ...cut("order-2", "order-3")], slows: [] };
-  assert.equal(strengthOf(clusterOf({}, { links: all })).spare, -1);
+  assert.equal(quorumStatusOf(clusterOf({}, { links: all })).spare, -1);
 });
 
 test("with an external log, one working replica is enough", () => {
   const others = { engine: "etcd", links: { cuts: cut("order-1", "order-3"), slows: [] } };
   const changes = { "order-1": { life: "down" }, "order-2": { life: "down" } } as const;
-  assert.equal(strengthOf(clusterOf({}, others)).spare, 2);
-  assert.equal(strengthOf(clusterOf(changes, others)).spare, 0);
+  assert.equal(quorumStatusOf(clusterOf({}, others)).spare, 2);
+  assert.equal(quorumStatusOf(clusterOf(changes, others)).spare, 0);
   const kill = { verb: "kill", name: "order-3", stayDown: true } as const;
   assert.match(consequenceOf(clusterOf({}, others), kill), /^Orders pause for about two seconds/);
   assert.match(consequenceOf(clusterOf(changes, others), kill), /^Orders stop .* no order replica is left/);

@@ -5,7 +5,7 @@ import type { FaultRequest } from "./faults.ts";
 
 export type ProcessRow = ClusterStatus["processes"][number];
 
-export interface Strength {
+export interface QuorumStatus {
   readonly replicas: number;
   /** The number of working replicas. If they store the log themselves, only those connected through one common replica count. */
   readonly connected: number;
@@ -18,7 +18,7 @@ export interface Strength {
 const isVoter = ({ role, membership = "voter" }: ProcessRow): boolean =>
   role === "order" && membership === "voter";
 
-const works = ({ life, state, silent, diskFull, diskHangsMs }: ProcessRow): boolean =>
+const isWorking = ({ life, state, silent, diskFull, diskHangsMs }: ProcessRow): boolean =>
   life === "ready" && state !== "recovering" && !silent && !diskFull && diskHangsMs === undefined;
 
 /** The processes that a name stands for: one process, or a group. */
@@ -29,10 +29,10 @@ export function processesNamed(name: string, { processes, leader }: ClusterStatu
 /** Whether the replicas keep the log, so that orders need a majority of them. */
 export const keepsLog = ({ engine }: ClusterStatus): boolean => engine === "embedded";
 
-export function strengthOf(cluster: ClusterStatus): Strength {
+export function quorumStatusOf(cluster: ClusterStatus): QuorumStatus {
   const { processes, links } = cluster;
   const voters = processes.filter(isVoter);
-  const working = voters.filter(works);
+  const working = voters.filter(isWorking);
   // An external log has a majority of its own. The published protocol does not wait for one.
   if (!keepsLog(cluster))
     return { replicas: voters.length, connected: working.length, needed: 1, spare: working.length - 1 };
@@ -46,7 +46,7 @@ export function strengthOf(cluster: ClusterStatus): Strength {
 }
 
 /** The cluster as it will be just after the fault. */
-function after(cluster: ClusterStatus, request: FaultRequest): ClusterStatus {
+function clusterAfterFault(cluster: ClusterStatus, request: FaultRequest): ClusterStatus {
   switch (request.verb) {
     case "kill":
     case "pause":
@@ -73,7 +73,7 @@ function after(cluster: ClusterStatus, request: FaultRequest): ClusterStatus {
   }
 }
 
-const othersMayFail = (spare: number): string => {
+const spareReplicasText = (spare: number): string => {
   if (spare === 0) return "no other replica may fail meanwhile";
   return spare === 1 ? "one more replica may fail" : `${spare} more replicas may fail`;
 };
@@ -84,8 +84,8 @@ export function consequenceOf(cluster: ClusterStatus, request: FaultRequest): st
     return "Orders continue. They get slower if a majority needs the slow process.";
   if (cluster.engine === "course")
     return "Nothing is safe: the published protocol can lose and duplicate orders when its leader fails.";
-  const then = after(cluster, request);
-  const { spare } = strengthOf(then);
+  const then = clusterAfterFault(cluster, request);
+  const { spare } = quorumStatusOf(then);
   const left = keepsLog(cluster) ? "majority" : "order replica";
   if (spare < 0) return `Orders stop until this is healed: no ${left} is left. Nothing is lost.`;
   const isLost = (row: ProcessRow): boolean => row.life !== "ready";
@@ -98,5 +98,5 @@ export function consequenceOf(cluster: ClusterStatus, request: FaultRequest): st
   const orders = pauses
     ? `Orders pause for about ${keepsLog(cluster) ? "a second" : "two seconds"}, until another replica leads, and continue`
     : "Orders continue";
-  return `${orders}; ${othersMayFail(spare)}.`;
+  return `${orders}; ${spareReplicasText(spare)}.`;
 }

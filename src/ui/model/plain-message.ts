@@ -10,11 +10,11 @@ export interface ApiError {
 const unknownOutcome = "It is not known whether this was done. Try again: it will not be done twice.";
 export const keyRefused =
   "The market does not accept this key. Check that it is complete, and was not revoked.";
-const busy = "The market does not answer at the moment. Try again in a few seconds.";
+const busyMessage = "The market does not answer at the moment. Try again in a few seconds.";
 
-const byReason: Readonly<Record<string, string>> = {
-  unavailable: busy,
-  "too-many-requests": busy,
+const messagesByReason: Readonly<Record<string, string>> = {
+  unavailable: busyMessage,
+  "too-many-requests": busyMessage,
   "outcome-unknown": unknownOutcome,
   internal: unknownOutcome,
   "import-unknown":
@@ -26,7 +26,7 @@ const byReason: Readonly<Record<string, string>> = {
 };
 
 /** Matches text that names a route, a parameter, a header, a flag or a command. */
-const forPrograms = /`|[?&]\w+=|\b(GET|POST|PATCH|DELETE) \/|Idempotency-Key|(^|\s)--[a-z]/;
+const technicalAdvicePattern = /`|[?&]\w+=|\b(GET|POST|PATCH|DELETE) \/|Idempotency-Key|(^|\s)--[a-z]/;
 
 const fieldNames: Readonly<Record<string, string>> = {
   availableFrom: "“On sale from”",
@@ -38,7 +38,7 @@ const fieldNames: Readonly<Record<string, string>> = {
 };
 
 /** Rewrites a message with the labels of forms instead of the names of fields, and with local times. */
-const reworded = (message: string): string =>
+const withFormLabels = (message: string): string =>
   message
     .replace("say --similar same", "choose “are the same item” above")
     .replace("say --similar new", "choose “are new items” above")
@@ -47,6 +47,9 @@ const reworded = (message: string): string =>
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => new Date(time).toLocaleString());
 
 export function plainMessage({ reason = "", message }: ApiError): string {
-  const [first = "", ...others] = reworded(message).split(/(?<=[.?]) (?=[A-Z`])/);
-  return byReason[reason] ?? [first, ...others.filter((sentence) => !forPrograms.test(sentence))].join(" ");
+  const [first = "", ...others] = withFormLabels(message).split(/(?<=[.?]) (?=[A-Z`])/);
+  return (
+    messagesByReason[reason] ??
+    [first, ...others.filter((sentence) => !technicalAdvicePattern.test(sentence))].join(" ")
+  );
 }

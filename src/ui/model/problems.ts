@@ -4,7 +4,7 @@ import type { ClusterStatus } from "../../protocol/process.ts";
 import { accessStatus } from "./access-status.ts";
 import { archiveStatus } from "./archive-status.ts";
 import type { FaultRequest } from "./faults.ts";
-import { keepsLog, type ProcessRow, strengthOf } from "./majority.ts";
+import { keepsLog, type ProcessRow, quorumStatusOf } from "./majority.ts";
 
 export const topics = [
   "processes",
@@ -37,7 +37,7 @@ export interface Problem {
 /** A replica that applies entries normally is at most this many commands behind, even under full load. */
 const normalLag = 10_000;
 
-const isOrder = ({ role }: ProcessRow): boolean => role === "order";
+const isOrderReplica = ({ role }: ProcessRow): boolean => role === "order";
 
 /**
  * Whether every replica reports an intact log. A stopped replica's files are unknown, and it may be one of the few that
@@ -45,12 +45,12 @@ const isOrder = ({ role }: ProcessRow): boolean => role === "order";
  */
 const areLogsIntact = ({ processes }: ClusterStatus): boolean =>
   processes
-    .filter(isOrder)
+    .filter(isOrderReplica)
     .every(({ state, inDoubt }) => state !== undefined && state !== "recovering" && !inDoubt);
 
 /** Whether the replicas that still have their logs are fewer than a majority, so that the others can never recover theirs. */
 export function hasLostLog(cluster: ClusterStatus): boolean {
-  const { replicas, needed } = strengthOf(cluster);
+  const { replicas, needed } = quorumStatusOf(cluster);
   return (
     cluster.leader === null &&
     cluster.processes.filter(({ awaits }) => awaits === "log").length > replicas - needed &&
@@ -62,13 +62,13 @@ export function hasLostLog(cluster: ClusterStatus): boolean {
 export function stalledRecovery(cluster: ClusterStatus): string | undefined {
   if (hasLostLog(cluster))
     return "Too many replicas have lost their logs to recover them. `bazaar status` prints the commands that restore the market.";
-  if (cluster.processes.some(({ awaits }) => awaits === "state") && strengthOf(cluster).connected === 0)
+  if (cluster.processes.some(({ awaits }) => awaits === "state") && quorumStatusOf(cluster).connected === 0)
     return "A replica waits for a copy of the state. If no replica on any host has an intact database, stop the market, and run `bazaar restore SOURCE --keep-log` with its archive or a backup.";
   return undefined;
 }
 
 function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
-  const { spare, connected, replicas, needed } = strengthOf(cluster);
+  const { spare, connected, replicas, needed } = quorumStatusOf(cluster);
   const remedy = { advice: stalledRecovery(cluster) ?? "End the faults listed below." };
   if (spare < 0 && (!keepsLog(cluster) || replicas === 1)) {
     return [
@@ -238,7 +238,7 @@ function effectOf({ role, name, life }: ProcessRow, cluster: ClusterStatus): str
     case "order": {
       const isStuck = life === "failed" || others.some(({ failedEntry }) => failedEntry !== undefined);
       const outlook = isStuck ? "" : " It catches up by itself when it is back.";
-      if (strengthOf(cluster).spare >= 0) return `The other replicas continue without it.${outlook}`;
+      if (quorumStatusOf(cluster).spare >= 0) return `The other replicas continue without it.${outlook}`;
       return keepsLog(cluster) && others.length > 0
         ? `It is missing for a majority.${outlook}`
         : "No other replica works.";
@@ -333,7 +333,7 @@ function replicaProblem(row: ProcessRow, leaderPosition: number): readonly Probl
       meaning: "The end of its log was damaged. Until it has caught up, its vote counts only if all agree.",
     });
   }
-  if (isOrder(row) && position !== undefined && leaderPosition - position > normalLag) {
+  if (isOrderReplica(row) && position !== undefined && leaderPosition - position > normalLag) {
     problems.push({
       severity: "notice",
       title: `${name} is ${leaderPosition - position} commands behind`,
@@ -376,9 +376,10 @@ function linkProblems({ links }: ClusterStatus): readonly Problem[] {
   ];
 }
 
-const weight = { critical: 0, warning: 1, notice: 2 } as const;
+const severityRank = { critical: 0, warning: 1, notice: 2 } as const;
 
-export const bySeverity = (a: Problem, b: Problem): number => weight[a.severity] - weight[b.severity];
+export const bySeverity = (a: Problem, b: Problem): number =>
+  severityRank[a.severity] - severityRank[b.severity];
 
 export function problemsOf(cluster: ClusterStatus): readonly Problem[] {
   const { processes, leader } = cluster;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type ListedSale, outsideQueues, salesByItem } from "./sales.ts";
+import { itemsWithoutQueue, type ListedSale, salesByItem } from "./sales.ts";
 
 const items = [
   { name: "Set", uses: [{ name: "Shoe 42" }] },
@@ -22,6 +22,6 @@ test("a sale covers its items, its products' variants, and the items that use th
 });
 
 test("an item counts as queued for if it shares stock with an item in a sale or with a waiting list", () => {
-  assert.deepEqual(outsideQueues(items, sales, new Set()), [{ name: "Cap" }]);
-  assert.deepEqual(outsideQueues(items, [], new Set(["Set", "Hall"])), [{ name: "Cap" }]);
+  assert.deepEqual(itemsWithoutQueue(items, sales, new Set()), [{ name: "Cap" }]);
+  assert.deepEqual(itemsWithoutQueue(items, [], new Set(["Set", "Hall"])), [{ name: "Cap" }]);
 });

@@ -36,7 +36,7 @@ export function salesByItem(
  * The items that can be ordered without taking units that buyers queue for, even through a shared stock. `awaited`
  * lists the items with a waiting list.
  */
-export function outsideQueues<Item extends SaleItem>(
+export function itemsWithoutQueue<Item extends SaleItem>(
   items: readonly Item[],
   sales: readonly ListedSale[],
   awaited: ReadonlySet<string>,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { leaseHolders, reasonFor } from "./trace.ts";
+import { explainOrderDelay, leaseHolders } from "./trace.ts";
 
 const timing = (tookMs: number) => ({ number: 1, item: "A", quantity: 1, sentAt: 0, tookMs, by: "Ana" });
 const killed = {
@@ -22,12 +22,12 @@ const elected = {
 test("the explanation of a slow order names the fault and the replica that finally answered", () => {
   const events = [killed, elected];
   assert.match(
-    reasonFor({ timing: timing(900), events }),
+    explainOrderDelay({ timing: timing(900), events }),
     /because order-3 was killed\. Then order-2 was elected/,
   );
-  assert.match(reasonFor({ timing: timing(20), events }), /usual way/);
-  assert.match(reasonFor({ timing: timing(900), events: [] }), /busy/);
-  assert.match(reasonFor({ events }), /client is unknown/);
+  assert.match(explainOrderDelay({ timing: timing(20), events }), /usual way/);
+  assert.match(explainOrderDelay({ timing: timing(900), events: [] }), /busy/);
+  assert.match(explainOrderDelay({ events }), /client is unknown/);
 });
 
 test("a lease counts as held from its grant until it ends or the granting replica restarts", () => {

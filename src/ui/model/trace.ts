@@ -56,23 +56,28 @@ export function leaseHolders(
   return [...new Set(sessions.values())].sort();
 }
 
-const orderly = new Set(["entries-committed", "items-invalidated", "lease-granted", "peer-connected"]);
+const routineEventKinds = new Set([
+  "entries-committed",
+  "items-invalidated",
+  "lease-granted",
+  "peer-connected",
+]);
 
 /** An order that takes longer than this counts as slow. */
 export const slowMs = 100;
 
 /** Why an order was slow, as one sentence. */
-export function reasonFor({ timing, events }: Pick<OrderTrace, "timing" | "events">): string {
+export function explainOrderDelay({ timing, events }: Pick<OrderTrace, "timing" | "events">): string {
   if (timing === undefined) return "Its client is unknown, so nobody knows how long it waited.";
   if (timing.tookMs < slowMs) return "It took its usual way: nothing delayed it.";
   return (
-    disturbanceIn(events) ?? "Nothing failed while it waited. The machine or its disk was probably busy."
+    describeDelayCause(events) ?? "Nothing failed while it waited. The machine or its disk was probably busy."
   );
 }
 
 /** The failure or election among these events that has delayed a request, as one sentence. */
-export function disturbanceIn(events: readonly ShownEvent[]): string | undefined {
-  const during = events.filter(({ kind }) => !orderly.has(kind));
+export function describeDelayCause(events: readonly ShownEvent[]): string | undefined {
+  const during = events.filter(({ kind }) => !routineEventKinds.has(kind));
   const cause = during.find(({ tone, kind }) => tone === "bad" || /paused|cut|slowed|transferred/.test(kind));
   const elected = during.find(({ kind, tone }) => kind === "state-changed" && tone === "good");
   if (cause !== undefined && elected !== undefined)

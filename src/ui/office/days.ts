@@ -1,9 +1,9 @@
 /** Days and times in the viewer's time zone. A day is written as in a date field: `2027-03-01`. */
 
-const two = (value: number): string => `${value}`.padStart(2, "0");
+const twoDigits = (value: number): string => `${value}`.padStart(2, "0");
 
 const dayOf = (date: Date): string =>
-  `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
+  `${date.getFullYear()}-${twoDigits(date.getMonth() + 1)}-${twoDigits(date.getDate())}`;
 
 export const isDay = (text: string | null): text is string =>
   /^\d{4}-\d\d-\d\d$/.test(text ?? "") && !Number.isNaN(Date.parse(`${text}T12:00`));
@@ -25,15 +25,17 @@ export function periodOf(from: string | null, to: string | null): { since?: stri
 /** Formats a time for a field of the type `datetime-local`. */
 export function localTime(iso: string | undefined): string {
   const date = new Date(iso ?? 0);
-  return iso === undefined ? "" : `${dayOf(date)}T${two(date.getHours())}:${two(date.getMinutes())}`;
+  return iso === undefined
+    ? ""
+    : `${dayOf(date)}T${twoDigits(date.getHours())}:${twoDigits(date.getMinutes())}`;
 }
 
-const moments = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+const dateTimeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
 
-export const when = (iso: string): string => moments.format(new Date(iso));
+export const formatDateTime = (iso: string): string => dateTimeFormat.format(new Date(iso));
 
-const shortDays = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
+const shortDayFormat = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
 
-export const shortDay = (iso: string): string => shortDays.format(new Date(iso));
+export const formatShortDay = (iso: string): string => shortDayFormat.format(new Date(iso));
 
-export const timeZone = moments.resolvedOptions().timeZone;
+export const timeZone = dateTimeFormat.resolvedOptions().timeZone;

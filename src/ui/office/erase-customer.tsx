@@ -5,11 +5,11 @@ import { DialogButton } from "./forms.tsx";
 import { type Api, useList, useOffice, withQuery } from "./office.ts";
 import { Await } from "./pieces.tsx";
 
-const ordersNamed = 20;
+const listedOrdersMax = 20;
 
 function UnshippedWarning({ customer }: { readonly customer: string }): JSX.Element {
-  const filter = { customer, fulfillment: "unfulfilled,partial", limit: ordersNamed };
-  const open = useList<Api["Order"]>((before) => withQuery("orders", { ...filter, before }), ordersNamed);
+  const filter = { customer, fulfillment: "unfulfilled,partial", limit: listedOrdersMax };
+  const open = useList<Api["Order"]>((before) => withQuery("orders", { ...filter, before }), listedOrdersMax);
   return (
     <Await loaded={open}>
       {({ rows, next }) =>

@@ -8,10 +8,10 @@ import { paymentParts, type Tax, taxesOf, taxKey } from "../../market/changes/pa
 import { withBreakdowns } from "../../market/changes/refund-breakdown.ts";
 import {
   type Adjustment,
-  type Carried,
+  type CarriedAdjustments,
   listPrice,
   type QuotedLine,
-  scaled,
+  scaleAmount,
   type TaxBase,
   taxOn,
 } from "./quote.ts";
@@ -33,7 +33,7 @@ const addedTax = (taxes: readonly Tax[]): number =>
   sum(taxes.map(({ included, amountMinor }) => (included ? 0 : amountMinor)));
 
 /** What was paid for the returned units, and the discount and taxes in that amount. */
-export function valued(order: PricedLines, returned: ReturnedLine): ValuedLine {
+export function valueReturnedLine(order: PricedLines, returned: ReturnedLine): ValuedLine {
   const { line, before, quantity } = returned;
   const [share, ordered] = [lineShares(order)[line] ?? 0, order.lines[line]?.quantity ?? 0];
   const step = (from: number, units: number) =>
@@ -74,7 +74,7 @@ function replacements(returned: readonly ValuedLine[], lines: readonly QuotedLin
   }));
 }
 
-function taxesLike(old: readonly ValuedLine[], bases: readonly TaxBase[]): readonly Adjustment[] {
+function taxesAtSameRates(old: readonly ValuedLine[], bases: readonly TaxBase[]): readonly Adjustment[] {
   const taxable = old.filter(({ paidMinor }) => paidMinor > 0);
   if (new Set(taxable.map(({ taxes }) => taxes.map(taxKey).join())).size > 1)
     throw new Error(
@@ -83,7 +83,7 @@ function taxesLike(old: readonly ValuedLine[], bases: readonly TaxBase[]): reado
   const oldValue = sum(taxable.map((line) => listPrice(line) - line.discountMinor));
   return (taxable[0]?.taxes ?? []).flatMap((tax, i) => {
     const amount = sum(taxable.map(({ taxes }) => taxes[i]?.amountMinor ?? 0));
-    return taxOn(bases, tax, (value) => scaled(amount, value, oldValue));
+    return taxOn(bases, tax, (value) => scaleAmount(amount, value, oldValue));
   });
 }
 
@@ -92,15 +92,15 @@ function shippingTaxes(order: PricedLines, bases: readonly TaxBase[]): readonly 
   const { paid, taxes: amounts } = present(paymentParts(order)[order.lines.length], "the shipping");
   const taxes = taxesOf(order).map((tax, i) => ({ ...tax, amountMinor: amounts[i] ?? 0 }));
   return taxes.flatMap((tax) =>
-    taxOn(bases, tax, (value) => scaled(tax.amountMinor, value, paid - addedTax(taxes))),
+    taxOn(bases, tax, (value) => scaleAmount(tax.amountMinor, value, paid - addedTax(taxes))),
   );
 }
 
-export function carriedOver(
+export function carryOverAdjustments(
   order: PricedLines,
   returned: readonly ValuedLine[],
   lines: readonly QuotedLine[],
-): Carried {
+): CarriedAdjustments {
   const pairs = replacements(returned, lines);
   const given = order.details?.adjustments?.filter(({ kind, of }) => kind === "discount" && of === undefined);
   const [label, ...otherLabels] = new Set(given?.map((discount) => discount.label));
@@ -109,12 +109,15 @@ export function carriedOver(
     discounts: pairs.flatMap(({ lines: indexes, old }) => {
       const prices = lines.filter((_, i) => indexes.includes(i)).map(listPrice);
       const before = sum(old.map(({ discountMinor }) => discountMinor));
-      const amounts = spread(Math.min(before, scaled(before, sum(prices), sum(old.map(listPrice)))), prices);
+      const amounts = spread(
+        Math.min(before, scaleAmount(before, sum(prices), sum(old.map(listPrice)))),
+        prices,
+      );
       return indexes.map((line, i) => ({ ...discount, line, amountMinor: -(amounts[i] ?? 0) }));
     }),
     taxesOn: (bases) => [
       ...pairs.flatMap(({ lines: indexes, old }) =>
-        taxesLike(
+        taxesAtSameRates(
           old.length > 0 ? old : returned,
           bases.filter((_, i) => indexes.includes(i)),
         ),

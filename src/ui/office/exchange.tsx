@@ -2,14 +2,14 @@
 import type { JSX } from "preact";
 import { present } from "../../lib/assert.ts";
 import { type PricedLines, sum } from "../../market/changes/line-shares.ts";
-import { carriedOver, valued } from "./exchange-quote.ts";
+import { carryOverAdjustments, valueReturnedLine } from "./exchange-quote.ts";
 import type { Values } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type Review } from "./forms.tsx";
 import { type Api, type Request, useOffice, withQuery } from "./office.ts";
-import { netPayment, returnedOf } from "./order-list.tsx";
+import { netPayment, returnedUnitsOf } from "./order-list.tsx";
 import { bodyOf, PurchaseFields, PurchaseSummary, readItem, readLines, totalOf } from "./purchase-form.tsx";
 import { adjustmentsOf, type QuotedLine } from "./quote.ts";
-import { ReturnFields, returnOf, toRefund } from "./returns.tsx";
+import { ReturnFields, refundInstruction, returnOf } from "./returns.tsx";
 
 type Order = Api["Order"];
 
@@ -38,18 +38,18 @@ async function quoteExchange(request: Request, shown: Order, values: Values, dec
   const priced = pricedLines(order);
   const returned = await Promise.all(
     units.map(async ({ line, quantity }) => {
-      const [bought, before] = [present(order.lines[line], "a returned line"), returnedOf(order, line)];
+      const [bought, before] = [present(order.lines[line], "a returned line"), returnedUnitsOf(order, line)];
       if (before + quantity > bought.quantity)
         throw new Error(`${bought.name} was returned meanwhile. Close this, and begin again.`);
       const { product } = await readItem(request, bought.id);
-      return valued(priced, { ...bought, product, line, quantity, before });
+      return valueReturnedLine(priced, { ...bought, product, line, quantity, before });
     }),
   );
   const typed = await readLines(request, values);
   const offer = await findOffer(request, typed, values.customer || order.customer);
   const lines = typed.map((line, i) => ({ ...line, priceMinor: (offer?.lines[i] ?? line).priceMinor }));
   const carried = {
-    ...carriedOver(priced, returned, lines),
+    ...carryOverAdjustments(priced, returned, lines),
     ...(!values.keepsDiscount && { discounts: [] }),
   };
   const purchase = { lines, adjustments: adjustmentsOf(lines, values, decimals, carried) };
@@ -80,7 +80,8 @@ export function Exchange({ order }: { readonly order: Order }): JSX.Element {
       ),
       async run() {
         const { data } = await request<Order>("POST", `orders/${order.number}/exchange`, body);
-        const settlement = difference < 0 ? toRefund(money(-difference)) : `Collect ${money(difference)}.`;
+        const settlement =
+          difference < 0 ? refundInstruction(money(-difference)) : `Collect ${money(difference)}.`;
         go(`/orders/${data.number}`);
         return `Exchanged for order #${data.number}. ${difference === 0 ? "Nothing is owed." : settlement}`;
       },

@@ -1,5 +1,5 @@
 /** Reads what was typed into a form. */
-import { minorOf } from "../shared/format.ts";
+import { parseMinorUnits } from "../shared/format.ts";
 
 /** The fields' texts, keyed by name, without spaces at the ends. A checkbox has `on` or nothing. */
 export type Values = Readonly<Record<string, string>>;
@@ -28,7 +28,7 @@ export function unitsOfLine(line: string): { readonly name: string; readonly uni
 
 /** An amount in the currency's smallest unit. Throws a message for people. */
 export function amountOf(what: string, text: string, decimals: number): number {
-  const minor = minorOf(text, decimals);
+  const minor = parseMinorUnits(text, decimals);
   if (minor === undefined)
     throw new Error(`Write the ${what} as a number, such as ${(12).toFixed(decimals)}.`);
   return minor;

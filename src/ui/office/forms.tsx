@@ -3,7 +3,7 @@
 import type { ComponentChildren, JSX, TargetedEvent } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type Values, valuesOf } from "./form-values.ts";
-import { Refused, useOffice, withQuery } from "./office.ts";
+import { RequestRefusedError, useOffice, withQuery } from "./office.ts";
 
 export interface FieldProps {
   readonly label: string;
@@ -175,7 +175,7 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
       }
     } catch (error) {
       // After an unknown outcome the review stays, so that the next try repeats the same request.
-      if (error instanceof Refused && error.facts.code === 409) setReview(undefined);
+      if (error instanceof RequestRefusedError && error.facts.code === 409) setReview(undefined);
       setFailure((error as Error).message);
     }
     setBusy(false);

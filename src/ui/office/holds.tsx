@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";
-import { when } from "./days.ts";
+import { formatDateTime } from "./days.ts";
 import { noteOf, restockOf, type Values } from "./form-values.ts";
 import { DialogButton, Filters, NoteField, WriteOffField } from "./forms.tsx";
 import { type Api, useList, useOffice, withQuery } from "./office.ts";
@@ -19,7 +19,7 @@ interface Holder {
   readonly totalMinor: number;
 }
 
-const holdsRead = 10_000;
+const loadedHoldsMax = 10_000;
 const shownMax = { holders: 20, holds: 100 } as const;
 const refreshMs = 15_000;
 
@@ -69,7 +69,7 @@ export function Holds(): JSX.Element {
   const { customer, item: name } = Object.fromEntries(query);
   const list = useList<Hold>(
     (after) => withQuery("holds", { customer, name, limit: 1_000, after }),
-    holdsRead,
+    loadedHoldsMax,
     refreshMs,
   );
   const mayRelease = may("checkout");
@@ -137,7 +137,7 @@ export function Holds(): JSX.Element {
                       </>
                     ),
                   ],
-                  ["Expires", ({ expiresAt }) => when(expiresAt), "extra"],
+                  ["Expires", ({ expiresAt }) => formatDateTime(expiresAt), "extra"],
                   ["Worth", ({ totalMinor }) => money(totalMinor), "number extra"],
                   mayRelease && [
                     "Actions",

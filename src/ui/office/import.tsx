@@ -5,8 +5,8 @@ import { plainMessage } from "../model/plain-message.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { useLoaded } from "../shared/market-data.ts";
 import { ActionButton, Section, Select } from "../shared/parts.tsx";
-import { when } from "./days.ts";
-import { type Api, Refused, useOffice, useRead } from "./office.ts";
+import { formatDateTime } from "./days.ts";
+import { type Api, RequestRefusedError, useOffice, useRead } from "./office.ts";
 import { Await, Badge, DescriptionList, Heading, List } from "./pieces.tsx";
 
 type Plan = Api["Imported"];
@@ -55,7 +55,7 @@ function otherChanges({ kind, values }: Row): string {
         .replace(/^delta/, "units added")
         .replace(/^\w+/, (word) => word.replace(/[A-Z]/g, " $&").toLowerCase());
       const isTime = name.startsWith("available") && typeof value === "number";
-      return `${label}: ${isTime ? when(new Date(value).toISOString()) : (value ?? "none")}`;
+      return `${label}: ${isTime ? formatDateTime(new Date(value).toISOString()) : (value ?? "none")}`;
     })
     .join("; ");
 }
@@ -151,7 +151,7 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
       setLatest(plan);
       return plan;
     } catch (error) {
-      const headings = error instanceof Refused ? error.facts.problems?.[0]?.headings : undefined;
+      const headings = error instanceof RequestRefusedError ? error.facts.problems?.[0]?.headings : undefined;
       if (headings === undefined) throw error;
       setLatest((before) => before ?? { columns: {}, ignoredColumns: headings, format: "table" });
       throw new Error(`${(error as Error).message} Choose above which column has what.`);

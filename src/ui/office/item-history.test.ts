@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { latestChanges, movedUnits } from "./item-history.ts";
-import { Refused, type Request } from "./office.ts";
+import { type Request, RequestRefusedError } from "./office.ts";
 
 test("the latest changes are found with few requests, also after a quiet time or a restore", async () => {
   const resumed = 2e14;
@@ -19,7 +19,8 @@ test("the latest changes are found with few requests, also after a quiet time or
     const request = (async (_, path) => {
       requests++;
       const after = Number(new URLSearchParams(path.split("?")[1]).get("after"));
-      if (end > resumed && after > 2_000 && after < resumed) throw new Refused({ message: "", next: "2000" });
+      if (end > resumed && after > 2_000 && after < resumed)
+        throw new RequestRefusedError({ message: "", next: "2000" });
       const data = positions.filter((position) => position > after).slice(0, 1_000);
       const next = data[999] ?? end;
       return { data: data.map((position) => ({ position })), next: `${next}`, position: next };

@@ -1,6 +1,6 @@
 /** Reads the latest changes of an item from the feed. */
 import { formatInteger } from "../shared/format.ts";
-import { type Api, Refused, type Request, withQuery } from "./office.ts";
+import { type Api, type Request, RequestRefusedError, withQuery } from "./office.ts";
 
 export interface FeedChange {
   readonly id: string;
@@ -25,7 +25,7 @@ export const asOriginal = (change: FeedChange): FeedChange => ({ ...change, ...c
 
 const shownMax = 50;
 /** The first search window spans `positions` log positions. A window that needs more than `pages` pages is too wide. */
-const search = { positions: 2_000, growth: 4, pages: 4, requests: 60 } as const;
+const searchLimits = { positions: 2_000, growth: 4, pages: 4, requests: 60 } as const;
 
 /**
  * The item's changes up to the position `end`, newest first. The feed reads only forwards, so this goes back window by
@@ -42,7 +42,7 @@ export async function latestChanges(
     const found: FeedChange[] = [];
     let [from, after, pages] = [start, start, 0];
     for (; after < high; requests++) {
-      if (pages++ === search.pages) return undefined;
+      if (pages++ === searchLimits.pages) return undefined;
       try {
         const { data, next } = await request<readonly FeedChange[]>(
           "GET",
@@ -51,22 +51,22 @@ export async function latestChanges(
         found.push(...data.filter(({ position }) => position <= high));
         after = Number(next) > after ? Number(next) : high;
       } catch (error) {
-        if (!(error instanceof Refused) || error.facts.next === undefined) throw error;
+        if (!(error instanceof RequestRefusedError) || error.facts.next === undefined) throw error;
         from = after = Number(error.facts.next);
       }
     }
     return { found, from, isQuick: pages === 1 };
   };
   const changes: FeedChange[] = [];
-  let [high, width]: [number, number] = [end, search.positions];
-  while (high > 0 && changes.length < shownMax && requests < search.requests) {
+  let [high, width]: [number, number] = [end, searchLimits.positions];
+  while (high > 0 && changes.length < shownMax && requests < searchLimits.requests) {
     const start = Math.max(0, high - width);
     const window = await readWindow(start, high);
-    if (window === undefined) width = Math.ceil((high - start) / search.growth);
+    if (window === undefined) width = Math.ceil((high - start) / searchLimits.growth);
     else {
       changes.push(...window.found.reverse());
       high = window.from;
-      width = high < start ? search.positions : width * (window.isQuick ? search.growth : 1);
+      width = high < start ? searchLimits.positions : width * (window.isQuick ? searchLimits.growth : 1);
     }
   }
   return { changes: changes.slice(0, shownMax), isAll: high === 0 && changes.length <= shownMax };

@@ -2,12 +2,12 @@
 import type { ComponentChildren, JSX } from "preact";
 import { formatInteger } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";
-import { when } from "./days.ts";
+import { formatDateTime } from "./days.ts";
 import type { Values } from "./form-values.ts";
 import { DialogButton, Field, Filters } from "./forms.tsx";
 import { changeOf } from "./item-change.ts";
 import { ItemFields, TermFields } from "./item-form.tsx";
-import { type Api, useCurrent, useList, useOffice, useRead, withQuery } from "./office.ts";
+import { type Api, useList, useOffice, useRead, useReloadedOnChange, withQuery } from "./office.ts";
 import {
   Await,
   Badge,
@@ -41,8 +41,8 @@ export const productLink = (product: string | undefined): ComponentChildren =>
 export const termPairs = (terms: NonNullable<Item["productTerms"]>): Pairs => [
   ["Most in one order", terms.maxPerOrder],
   ["Most for one customer", terms.maxPerCustomer],
-  ["On sale from", terms.availableFrom && when(terms.availableFrom)],
-  ["On sale until", terms.availableUntil && when(terms.availableUntil)],
+  ["On sale from", terms.availableFrom && formatDateTime(terms.availableFrom)],
+  ["On sale until", terms.availableUntil && formatDateTime(terms.availableUntil)],
   ["Bundles", terms.coversBundles && "Its limits and dates also apply to what uses it"],
   ["Retired", terms.retired && "It cannot be ordered"],
   ["Hidden", terms.hidden && "Buyers cannot see it, nor can strangers unless the market is open"],
@@ -91,18 +91,21 @@ export function ItemList(): JSX.Element {
     pageRows,
     refreshMs,
   );
-  const { data: defaults } = useCurrent("defaults", async () =>
+  const { data: defaults } = useReloadedOnChange("defaults", async () =>
     may("stock") ? (await request<Partial<Item>>("GET", "item-defaults")).data : {},
   );
   // A new variant inherits the shipping setting of the product's other variants, even if the list does not show them.
-  const { data: inherited } = useCurrent(`variants of ${product}`, async (): Promise<Partial<Item>> => {
-    if (!product) return {};
-    const { data } = await request<Item[]>("GET", withQuery("items", { product, limit: pageRows }));
-    return {
-      product,
-      ...(data.length > 0 && { requiresShipping: data.some((item) => item.requiresShipping) }),
-    };
-  });
+  const { data: inherited } = useReloadedOnChange(
+    `variants of ${product}`,
+    async (): Promise<Partial<Item>> => {
+      if (!product) return {};
+      const { data } = await request<Item[]>("GET", withQuery("items", { product, limit: pageRows }));
+      return {
+        product,
+        ...(data.length > 0 && { requiresShipping: data.some((item) => item.requiresShipping) }),
+      };
+    },
+  );
   const add = async (values: Values): Promise<string> => {
     const given = Object.fromEntries(Object.entries(values).filter(([, text]) => text !== ""));
     const body = {

@@ -101,14 +101,14 @@ function StockActions({ item }: { readonly item: Item }): JSX.Element {
   );
 }
 
-const missedShown = 50;
+const missedOrdersShownMax = 50;
 
 /** Orders from before the item required shipping never appear under "To ship". */
 function MissedOrders({ item }: { readonly item: Item }): JSX.Element | null {
   const filter = { uses: item.name, shippingMissed: "true" };
   const { data } = useList<Api["Order"]>(
-    (before) => withQuery("orders", { ...filter, limit: missedShown, before }),
-    missedShown,
+    (before) => withQuery("orders", { ...filter, limit: missedOrdersShownMax, before }),
+    missedOrdersShownMax,
   );
   if (!data?.rows.length) return null;
   return (

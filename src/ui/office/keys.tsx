@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { ActionButton, Section } from "../shared/parts.tsx";
-import { when } from "./days.ts";
+import { formatDateTime } from "./days.ts";
 import type { Values } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
 import { type Api, type Scope, useOffice, useRead } from "./office.ts";
@@ -24,7 +24,7 @@ const kinds: Readonly<Record<Api["Access"]["kind"], string>> = {
   private: "Private: strangers see nothing",
 };
 
-function Strangers(): JSX.Element {
+function AccessSettings(): JSX.Element {
   const { request } = useOffice();
   const access = useRead<Api["Access"]>("access");
   const run = async ({ kind }: Values, { figures }: Values): Promise<string> => {
@@ -168,14 +168,14 @@ export function Keys(): JSX.Element {
                 ],
                 ["Permissions", (key) => key.scopes.map((scope) => <div key={scope}>{scope}</div>), "plain"],
                 ["Status", ({ status }) => <Badge status={status} />, "plain"],
-                ["Added", ({ addedAt }) => when(addedAt), "extra"],
+                ["Added", ({ addedAt }) => formatDateTime(addedAt), "extra"],
                 ["Actions", actions, "actions"],
               ]}
             />
           )}
         </Await>
       </div>
-      <Strangers />
+      <AccessSettings />
     </div>
   );
 }

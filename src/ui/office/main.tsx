@@ -16,10 +16,10 @@ import { Sell, sellScreenAt, sellScreens } from "./sell.tsx";
 /** A proxy may put the market under a path of its own. */
 const base = location.pathname.replace(/(\/api)?(\/-)?\/office\/?$/, "/api/-/");
 const manual = base.replace("/api/-/", "/docs/back-office.md");
-const storedAs = `bazaar key for ${base}`;
+const storageKey = `bazaar key for ${base}`;
 
 /** A new tab asks the open ones for the key, so that the key is neither in an address nor kept when all tabs are closed. */
-const tabs = new BroadcastChannel(storedAs);
+const tabs = new BroadcastChannel(storageKey);
 type TabMessage = "ask" | { readonly secret: string | null };
 
 const addresses: Addresses = {
@@ -137,22 +137,22 @@ function SignedIn({ secret, signOut }: { readonly secret: string; signOut(why: s
 
 function BackOffice(): JSX.Element {
   const [{ secret, failure }, setSession] = useState({
-    secret: sessionStorage.getItem(storedAs),
+    secret: sessionStorage.getItem(storageKey),
     failure: "",
   });
   const signIn = (given: string): void => {
-    sessionStorage.setItem(storedAs, given);
+    sessionStorage.setItem(storageKey, given);
     setSession({ secret: given, failure: "" });
   };
   const signOut = (why: string): void => {
-    sessionStorage.removeItem(storedAs);
+    sessionStorage.removeItem(storageKey);
     // The next user to sign in may not have permission for this screen.
     if (why === "") addresses.go("/");
     setSession({ secret: null, failure: why });
   };
   useEffect(() => {
     tabs.onmessage = ({ data }: MessageEvent<TabMessage>): void => {
-      const own = sessionStorage.getItem(storedAs);
+      const own = sessionStorage.getItem(storageKey);
       if (data === "ask") {
         if (own !== null) tabs.postMessage({ secret: own });
       } else if (data.secret === null) signOut("");

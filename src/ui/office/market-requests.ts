@@ -1,14 +1,14 @@
 /** Sends the API requests of the Sell area. */
 import { isBazaarError } from "../../client/bazaar-error.ts";
-import { type MarketApi, Refused, type Reply } from "./office.ts";
+import { type MarketApi, type Reply, RequestRefusedError } from "./office.ts";
 
 /** The request timeout, needed because a paused front-end accepts requests but never answers. File transfers may take longer. */
-const answerMs = 15_000;
+const requestTimeoutMs = 15_000;
 
-function noAnswer(method: string, path: string, isFile: boolean): Refused {
+function noAnswer(method: string, path: string, isFile: boolean): RequestRefusedError {
   if (method === "GET" || path.includes("dryRun=true"))
-    return new Refused({ reason: "unavailable", message: "" });
-  return new Refused({ reason: isFile ? "import-unknown" : "outcome-unknown", message: "" });
+    return new RequestRefusedError({ reason: "unavailable", message: "" });
+  return new RequestRefusedError({ reason: isFile ? "import-unknown" : "outcome-unknown", message: "" });
 }
 
 /** `base` is the URL of the market's `/api/-/`. `onRefusal` is called with every error that the market returns. */
@@ -26,7 +26,7 @@ export function marketApi(base: string, secret: string, onRefusal?: (status: num
       keys?.set(change, headers["idempotency-key"]);
     }
     const isTable = /[?&]format=csv/.test(path);
-    const signal = isFile || isTable ? null : AbortSignal.timeout(answerMs);
+    const signal = isFile || isTable ? null : AbortSignal.timeout(requestTimeoutMs);
     const { response, answer } = await fetch(base + path, { method, headers, body: content ?? null, signal })
       .then(async (got) => ({
         response: got,
@@ -42,7 +42,9 @@ export function marketApi(base: string, secret: string, onRefusal?: (status: num
     if (response.ok) return { ...answer, position: Number(response.headers.get("bazaar-position")) };
     onRefusal?.(response.status);
     if (response.status >= 500 && response.status !== 503) throw noAnswer(method, path, isFile);
-    throw new Refused(answer.error ?? { message: `The server answered with status ${response.status}.` });
+    throw new RequestRefusedError(
+      answer.error ?? { message: `The server answered with status ${response.status}.` },
+    );
   };
   return {
     request,

@@ -2,9 +2,9 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { Section } from "../shared/parts.tsx";
-import { when } from "./days.ts";
+import { formatDateTime } from "./days.ts";
 import { asOriginal, type FeedChange, latestChanges, movedUnits } from "./item-history.ts";
-import { type Api, useCurrent, useOffice } from "./office.ts";
+import { type Api, useOffice, useReloadedOnChange } from "./office.ts";
 import { Await, actorText, ExportButton, Link, List } from "./pieces.tsx";
 
 const reasons: Readonly<Record<string, string>> = {
@@ -50,7 +50,7 @@ function reasonOf(change: FeedChange): ComponentChildren {
 
 export function Movements({ item: { id, name, committed } }: { readonly item: Api["Item"] }): JSX.Element {
   const { request } = useOffice();
-  const changes = useCurrent(name, async () =>
+  const changes = useReloadedOnChange(name, async () =>
     latestChanges(request, name, (await request("GET", `items/${id}`)).position),
   );
   const aside = (
@@ -67,7 +67,7 @@ export function Movements({ item: { id, name, committed } }: { readonly item: Ap
               empty={isAll ? "Nothing has moved since the market was created." : "Nothing has moved lately."}
               columns={[
                 ["Activity", reasonOf],
-                ["Date", ({ at }) => when(at)],
+                ["Date", ({ at }) => formatDateTime(at)],
                 ["By", ({ by }) => actorText(by), "wraps extra"],
                 ["Available", (change) => movedUnits(change, id, "quantity"), "number"],
                 ["Held", (change) => movedUnits(change, id, "held"), "number extra"],

@@ -21,13 +21,13 @@ export interface Reply<Data> {
 }
 
 /** A failed request. Its message can be shown to the user. */
-export class Refused extends Error {
+export class RequestRefusedError extends Error {
   readonly facts: ApiError & {
     readonly next?: string;
     readonly problems?: readonly { readonly headings?: readonly string[] }[];
   };
 
-  constructor(facts: Refused["facts"]) {
+  constructor(facts: RequestRefusedError["facts"]) {
     super(plainMessage(facts));
     this.facts = facts;
   }
@@ -82,7 +82,11 @@ export function withQuery(
 }
 
 /** Loads data with `useLoaded`, and reloads it after each change that this page makes. */
-export function useCurrent<Data>(key: string, load: () => Promise<Data>, everyMs?: number): Loaded<Data> {
+export function useReloadedOnChange<Data>(
+  key: string,
+  load: () => Promise<Data>,
+  everyMs?: number,
+): Loaded<Data> {
   const { changes } = useOffice();
   const loaded = useLoaded(key, load, everyMs);
   const seen = useRef(changes);
@@ -95,7 +99,7 @@ export function useCurrent<Data>(key: string, load: () => Promise<Data>, everyMs
 
 export function useRead<Data>(path: string, everyMs?: number): Loaded<Data> {
   const { request } = useOffice();
-  return useCurrent(path, async () => (await request<Data>("GET", path)).data, everyMs);
+  return useReloadedOnChange(path, async () => (await request<Data>("GET", path)).data, everyMs);
 }
 
 export interface Rows<Row> {
@@ -124,5 +128,5 @@ export function useList<Row>(
       path = pathOf(next);
     }
   };
-  return useCurrent(pathOf(), load, everyMs);
+  return useReloadedOnChange(pathOf(), load, everyMs);
 }

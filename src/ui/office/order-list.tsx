@@ -1,7 +1,7 @@
 /** Orders, newest first, and the search for them. */
 import type { JSX } from "preact";
 import { formatInteger } from "../shared/format.ts";
-import { periodOf, shortDay, when } from "./days.ts";
+import { formatDateTime, formatShortDay, periodOf } from "./days.ts";
 import { Filters } from "./forms.tsx";
 import { NewOrder } from "./new-order.tsx";
 import { type Api, useList, useOffice, withQuery } from "./office.ts";
@@ -11,9 +11,9 @@ type Order = Api["Order"];
 
 const pageRows = 50;
 const refreshMs = 10_000;
-const linesNamed = 3;
+const listedLinesMax = 3;
 
-export const returnedOf = ({ returns = [] }: Order, line: number): number =>
+export const returnedUnitsOf = ({ returns = [] }: Order, line: number): number =>
   returns
     .flatMap(({ lines }) => lines)
     .reduce((sum, each) => sum + (each.line === line ? each.quantity : 0), 0);
@@ -21,16 +21,18 @@ export const returnedOf = ({ returns = [] }: Order, line: number): number =>
 export function statusOf(order: Order): string {
   if (order.status === "cancelled") return "cancelled";
   if (order.returns === undefined) return order.type === "sell" ? "sold to us" : "placed";
-  return order.lines.every(({ quantity }, i) => returnedOf(order, i) === quantity)
+  return order.lines.every(({ quantity }, i) => returnedUnitsOf(order, i) === quantity)
     ? "returned"
     : "partly returned";
 }
 
 export function linesText({ lines }: Pick<Order, "lines">): string {
   const named = lines
-    .slice(0, linesNamed)
+    .slice(0, listedLinesMax)
     .map(({ quantity, name }) => `${formatInteger(quantity)} × ${name}`);
-  return named.join(", ") + (lines.length > linesNamed ? ` and ${lines.length - linesNamed} more` : "");
+  return (
+    named.join(", ") + (lines.length > listedLinesMax ? ` and ${lines.length - listedLinesMax} more` : "")
+  );
 }
 
 /** What was paid and not refunded. */
@@ -59,12 +61,12 @@ export function OrderTable({
           (order) => (
             <>
               <Link to={`/orders/${order.number}`}>#{order.number}</Link>
-              <small class="on-phone">{shortDay(order.at)}</small>
+              <small class="on-phone">{formatShortDay(order.at)}</small>
             </>
           ),
           "plain",
         ],
-        ["Placed", ({ at }) => when(at), "extra"],
+        ["Placed", ({ at }) => formatDateTime(at), "extra"],
         ["Customer", (order) => customerLink(order.customer)],
         ["Items", linesText, "wraps extra"],
         ["Status", (order) => <Badge status={statusOf(order)} />, "plain"],

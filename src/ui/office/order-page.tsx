@@ -3,14 +3,14 @@ import type { JSX } from "preact";
 import { formatInteger } from "../shared/format.ts";
 import { ActionButton, Section } from "../shared/parts.tsx";
 import { saveFile } from "../shared/save-file.ts";
-import { when } from "./days.ts";
+import { formatDateTime } from "./days.ts";
 import { EraseCustomer } from "./erase-customer.tsx";
 import { Exchange } from "./exchange.tsx";
 import { noteOf, restockOf, type Values } from "./form-values.ts";
 import { DialogButton, Field, NoteField, WriteOffField } from "./forms.tsx";
 import { asOriginal, type FeedChange } from "./item-history.ts";
 import { type Api, useOffice, useRead } from "./office.ts";
-import { fulfillmentBadge, netPayment, returnedOf, statusOf } from "./order-list.tsx";
+import { fulfillmentBadge, netPayment, returnedUnitsOf, statusOf } from "./order-list.tsx";
 import {
   Await,
   actorText,
@@ -24,7 +24,7 @@ import {
 } from "./pieces.tsx";
 import { adjustmentNames } from "./purchase-form.tsx";
 import { Refund, Refunds } from "./refunds.tsx";
-import { ReturnUnits, toRefund } from "./returns.tsx";
+import { ReturnUnits, refundInstruction } from "./returns.tsx";
 import { Fulfillments } from "./shipping.tsx";
 
 type Order = Api["Order"];
@@ -33,7 +33,7 @@ type Line = Api["OrderLine"] & { readonly line: number; readonly returned: numbe
 const refreshMs = 5_000;
 
 const linesOf = (order: Order): readonly Line[] =>
-  order.lines.map((each, line) => ({ ...each, line, returned: returnedOf(order, line) }));
+  order.lines.map((each, line) => ({ ...each, line, returned: returnedUnitsOf(order, line) }));
 
 /** What the customer gets back for this change. */
 function refundMinor(order: Order, { kind, returned, refund }: FeedChange): number | undefined {
@@ -151,7 +151,7 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
       ...noteOf(values),
       ...restockOf(values),
     });
-    return `Order #${number} is cancelled. ${order.type === "buy" ? toRefund(money(data.refundMinor ?? 0)) : `Reclaim ${money(data.totalMinor)}.`}`;
+    return `Order #${number} is cancelled. ${order.type === "buy" ? refundInstruction(money(data.refundMinor ?? 0)) : `Reclaim ${money(data.totalMinor)}.`}`;
   };
   const save = async (): Promise<void> => {
     const { data: history } = await request("GET", `orders/${number}/history`);
@@ -235,7 +235,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                   ["Hold reference", order.holdReference],
                   ["Exchanged from", orderLinks([order.exchange?.of])],
                   ["Exchanged for", orderLinks(order.returns?.map(({ exchangedFor }) => exchangedFor))],
-                  ["Placed", when(order.at)],
+                  ["Placed", formatDateTime(order.at)],
                   ["Cluster", trace && <a href={trace(order.number)}>Its way through the cluster</a>],
                 ]}
               />
@@ -282,7 +282,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                         "Activity",
                         (change) => [eventText(order, asOriginal(change)), refundOf(order, change)],
                       ],
-                      ["Date", ({ at }) => when(at)],
+                      ["Date", ({ at }) => formatDateTime(at)],
                       ["By", ({ by }) => actorText(by)],
                       rows.some(({ note }) => note) && ["Note", ({ note }) => note],
                     ]}

@@ -32,7 +32,7 @@ const cashNames = {
 } as const;
 
 const refreshMs = 15_000;
-const lowShown = 10;
+const lowStockRowsMax = 10;
 /** Preset date ranges. Each computes its first and last day from today's date. */
 const presets = {
   Today: (day) => [day, day],
@@ -145,7 +145,7 @@ export function Overview(): JSX.Element {
   const by = from === to ? "hour" : "day";
   const report = useRead<Report>(withQuery("reports/sales", { from, to, timeZone, by }), refreshMs);
   const low = useRead<readonly Api["Item"][]>(
-    `items?sort=stock&maxQuantity=${lowStock}&limit=${lowShown}`,
+    `items?sort=stock&maxQuantity=${lowStock}&limit=${lowStockRowsMax}`,
     refreshMs,
   );
   const names = new Intl.DateTimeFormat(

@@ -1,7 +1,7 @@
 /** Small components that the screens of the Sell area share. */
 import type { ComponentChildren, JSX } from "preact";
 import type { Loaded } from "../shared/market-data.ts";
-import { ActionButton, Empty, Outdated, Table } from "../shared/parts.tsx";
+import { ActionButton, Empty, StaleDataWarning, Table } from "../shared/parts.tsx";
 import { saveFile } from "../shared/save-file.ts";
 import { type Api, type Rows, useOffice, withQuery } from "./office.ts";
 
@@ -19,7 +19,7 @@ export function Link(props: {
 }
 
 /** An email address that is too long for its cell breaks before the `@`. */
-const breakable = (text: string): ComponentChildren =>
+const withEmailBreak = (text: string): ComponentChildren =>
   text.split(/(?=@)/).map((part, i) => (
     <>
       {i > 0 && <wbr />}
@@ -28,7 +28,7 @@ const breakable = (text: string): ComponentChildren =>
   ));
 
 export const customerLink = (customer: string | undefined, path = "/orders"): ComponentChildren =>
-  customer === undefined ? "–" : <Link to={withQuery(path, { customer })}>{breakable(customer)}</Link>;
+  customer === undefined ? "–" : <Link to={withQuery(path, { customer })}>{withEmailBreak(customer)}</Link>;
 
 export const itemLink = ({ id, name }: { readonly id: number; readonly name: string }): JSX.Element => (
   <Link to={`/items/${id}`}>{name}</Link>
@@ -43,7 +43,7 @@ export function Await<Data>(props: {
   if (data !== undefined)
     return (
       <>
-        <Outdated failure={failure} />
+        <StaleDataWarning failure={failure} />
         {props.children?.(data)}
       </>
     );

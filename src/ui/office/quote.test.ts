@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { sum } from "../../market/changes/line-shares.ts";
 import type { Adjustment } from "../../market/tables/order-details.ts";
-import { carriedOver, valued } from "./exchange-quote.ts";
+import { carryOverAdjustments, valueReturnedLine } from "./exchange-quote.ts";
 import type { Values } from "./form-values.ts";
 import { adjustmentsOf, type QuotedLine } from "./quote.ts";
 
@@ -20,8 +20,8 @@ const shipping = (amountMinor: number): Adjustment => ({ kind: "shipping", amoun
 /** Exchanges the whole order. */
 function exchange(old: QuotedLine[], adjustments: Adjustment[], lines: QuotedLine[], values: Values = {}) {
   const order = { lines: old, details: { adjustments } };
-  const returned = old.map((each, line) => valued(order, { ...each, line, before: 0 }));
-  return adjustmentsOf(lines, values, 2, carriedOver(order, returned, lines));
+  const returned = old.map((each, line) => valueReturnedLine(order, { ...each, line, before: 0 }));
+  return adjustmentsOf(lines, values, 2, carryOverAdjustments(order, returned, lines));
 }
 
 test("a manual order can have two included tax rates, each computed on its own discounted items", () => {
@@ -106,8 +106,8 @@ test("an exchange at an equal price costs nothing, however the amounts were roun
       lines: [{ ...line, quantity: 7 }, book],
       details: { adjustments: [code(-discount), ...taxes] },
     };
-    const returned = valued(order, { ...line, line: 0, before });
-    const adjustments = adjustmentsOf([line], {}, 2, carriedOver(order, [returned], [line]));
+    const returned = valueReturnedLine(order, { ...line, line: 0, before });
+    const adjustments = adjustmentsOf([line], {}, 2, carryOverAdjustments(order, [returned], [line]));
     assert.equal(
       priceMinor + sum(adjustments.map(({ included, amountMinor }) => (included ? 0 : amountMinor))),
       returned.paidMinor,

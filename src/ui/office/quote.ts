@@ -1,6 +1,6 @@
 /** Computes the amounts of an order that staff enter. Every tax gets its line, so that a later return refunds it exactly. */
 import { spread, sum } from "../../market/changes/line-shares.ts";
-import { minorOf } from "../shared/format.ts";
+import { parseMinorUnits } from "../shared/format.ts";
 import type { Api } from "../shared/market-data.ts";
 import { amountOf, linesOf, type Values } from "./form-values.ts";
 
@@ -23,7 +23,7 @@ export interface TaxBase {
 }
 
 /** The adjustments that an exchange carries over from the returned units. */
-export interface Carried {
+export interface CarriedAdjustments {
   readonly discounts: readonly Adjustment[];
   taxesOn(bases: readonly TaxBase[]): readonly Adjustment[];
 }
@@ -32,7 +32,7 @@ export const listPrice = ({ priceMinor, quantity }: Pick<QuotedLine, "priceMinor
   priceMinor * quantity;
 
 /** Multiplies an amount by a fraction. Halves are rounded up, and a denominator of 0 gives 0. */
-export function scaled(amount: number, numerator: number, denominator: number): number {
+export function scaleAmount(amount: number, numerator: number, denominator: number): number {
   const by = BigInt(denominator);
   return by === 0n ? 0 : Number((2n * BigInt(amount) * BigInt(numerator) + by) / (2n * by));
 }
@@ -50,7 +50,7 @@ export function taxOn(
 }
 
 /** Rates are counted in millionths, which is four decimals of a percentage. */
-const wholeRate = 1_000_000;
+const rateDenominator = 1_000_000;
 
 /** Reads an amount, or a percentage such as “8,875 %”. `isIncluded`: the value already contains the amount. */
 function amountOrRate(
@@ -60,13 +60,13 @@ function amountOrRate(
   isIncluded = false,
 ): (valueMinor: number) => number {
   if (!text.endsWith("%")) return () => amountOf(what, text, decimals);
-  const rate = minorOf(text.slice(0, -1).trim(), 4);
-  if (rate === undefined || rate > wholeRate)
+  const rate = parseMinorUnits(text.slice(0, -1).trim(), 4);
+  if (rate === undefined || rate > rateDenominator)
     throw new Error(`Write the ${what} as a percentage up to 100, such as 19%.`);
-  return (value) => scaled(value, rate, isIncluded ? wholeRate + rate : wholeRate);
+  return (value) => scaleAmount(value, rate, isIncluded ? rateDenominator + rate : rateDenominator);
 }
 
-function basesNamed(bases: readonly TaxBase[], names: readonly string[]): readonly TaxBase[] {
+function findTaxBases(bases: readonly TaxBase[], names: readonly string[]): readonly TaxBase[] {
   const found = names.flatMap((name) => {
     const named = bases.filter((base) => base.name.toLowerCase() === name.toLowerCase());
     if (named.length > 0) return named;
@@ -106,7 +106,7 @@ function refuseUnclearOverlap(bases: readonly TaxBase[], rows: readonly TaxRow[]
       `“${named}” would be taxed twice. Under “only for”, list what “${general.label || general.text}” applies to, with “shipping” if that is taxed.`,
     );
   const rated = rows.flatMap(({ text, included, names }) =>
-    included && text.endsWith("%") ? basesNamed(bases, names) : [],
+    included && text.endsWith("%") ? findTaxBases(bases, names) : [],
   );
   const repeated = rated.find((base, i) => rated.indexOf(base) < i);
   if (repeated)
@@ -119,7 +119,7 @@ function typedTaxes(bases: readonly TaxBase[], values: Values, decimals: number)
   const rows = taxRows(values);
   refuseUnclearOverlap(bases, rows);
   return rows.flatMap((row) =>
-    taxOn(basesNamed(bases, row.names), row, amountOrRate("tax", row.text, decimals, row.included)),
+    taxOn(findTaxBases(bases, row.names), row, amountOrRate("tax", row.text, decimals, row.included)),
   );
 }
 
@@ -128,7 +128,7 @@ export function adjustmentsOf(
   lines: readonly QuotedLine[],
   values: Values,
   decimals: number,
-  carried?: Carried,
+  carried?: CarriedAdjustments,
 ): readonly Adjustment[] {
   const kept = carried?.discounts ?? [];
   const prices = lines.map(

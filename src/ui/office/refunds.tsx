@@ -2,16 +2,16 @@
 import type { JSX } from "preact";
 import type { TaxName } from "../../market/changes/payment-parts.ts";
 import { Section } from "../shared/parts.tsx";
-import { when } from "./days.ts";
+import { formatDateTime } from "./days.ts";
 import { amountOf, noteOf, type Values } from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";
 import { type Api, useOffice } from "./office.ts";
 import { netPayment } from "./order-list.tsx";
 import { List } from "./pieces.tsx";
-import { toRefund } from "./returns.tsx";
+import { refundInstruction } from "./returns.tsx";
 
 type Order = Api["Order"];
-type OfOrder = { readonly order: Order };
+type OrderProps = { readonly order: Order };
 
 export const taxText = ({ label = "Tax", included }: TaxName): string =>
   included ? `${label}, included` : label;
@@ -29,7 +29,7 @@ function purposesOf({
   ];
 }
 
-export function Refund({ order }: OfOrder): JSX.Element {
+export function Refund({ order }: OrderProps): JSX.Element {
   const { request, money, caller } = useOffice();
   const purposes = purposesOf(order);
   const run = async (values: Values): Promise<string> => {
@@ -42,7 +42,7 @@ export function Refund({ order }: OfOrder): JSX.Element {
       reference: values.reference || undefined,
       ...noteOf(values),
     });
-    return `The refund is recorded. ${values.reference ? "Do not pay it again." : toRefund(money(refundMinor))}`;
+    return `The refund is recorded. ${values.reference ? "Do not pay it again." : refundInstruction(money(refundMinor))}`;
   };
   return (
     <DialogButton label="Refund" title="Refund without a return" run={run}>
@@ -92,7 +92,7 @@ function refundRows(order: Order): readonly RefundRow[] {
     .sort((a, b) => (a.refundId ?? 0) - (b.refundId ?? 0));
 }
 
-export function Refunds({ order }: OfOrder): JSX.Element | false {
+export function Refunds({ order }: OrderProps): JSX.Element | false {
   const { request, money, may } = useOffice();
   const partsText = (breakdown: Api["RefundBreakdown"]): string =>
     (
@@ -107,7 +107,7 @@ export function Refunds({ order }: OfOrder): JSX.Element | false {
       .flatMap(([name, minor]) => (minor === 0 ? [] : `${name} ${money(minor)}`))
       .join("; ");
   const reversal = ({ refundId, refundMinor = 0, reversedAt, exchangedFor }: RefundRow) => {
-    if (reversedAt !== undefined) return `reversed ${when(reversedAt)}`;
+    if (reversedAt !== undefined) return `reversed ${formatDateTime(reversedAt)}`;
     const run = async (values: Values): Promise<string> => {
       await request("POST", `orders/${order.number}/refunds/reverse`, { refundId, ...noteOf(values) });
       return "The refund is reversed. If you still owe the buyer money, record a new refund.";
@@ -135,7 +135,7 @@ export function Refunds({ order }: OfOrder): JSX.Element | false {
           empty=""
           columns={[
             ["Refund", ({ cause, breakdown }) => [cause, breakdown && <small>{partsText(breakdown)}</small>]],
-            ["Date", ({ at }) => at && when(at), "extra"],
+            ["Date", ({ at }) => at && formatDateTime(at), "extra"],
             ["Amount", ({ refundMinor = 0 }) => money(refundMinor), "number"],
             ["Reversal", reversal],
           ]}

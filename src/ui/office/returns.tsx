@@ -4,13 +4,13 @@ import { formatInteger, plural } from "../shared/format.ts";
 import { amountOf, noteOf, type Values } from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";
 import { type Api, useOffice, useRead } from "./office.ts";
-import { returnedOf } from "./order-list.tsx";
+import { returnedUnitsOf } from "./order-list.tsx";
 
 type Order = Api["Order"];
-type OfOrder = { readonly order: Order };
+type OrderProps = { readonly order: Order };
 
 /** The units that the buyer still has. A line with shipped and unshipped units appears twice. */
-function returnable(order: Order) {
+function returnableLines(order: Order) {
   return order.lines
     .flatMap(({ name, quantity, fulfilled = 0, unfulfilled = 0 }, line) =>
       fulfilled > 0 && unfulfilled > 0
@@ -22,7 +22,7 @@ function returnable(order: Order) {
             {
               line,
               label: name,
-              max: quantity - returnedOf(order, line),
+              max: quantity - returnedUnitsOf(order, line),
               fulfilled: undefined as boolean | undefined,
             },
           ],
@@ -30,13 +30,13 @@ function returnable(order: Order) {
     .filter(({ max }) => max > 0);
 }
 
-export function ReturnFields({ order }: OfOrder): JSX.Element {
+export function ReturnFields({ order }: OrderProps): JSX.Element {
   const { data: locations = [] } = useRead<readonly Api["Location"][]>("locations");
   const others =
     locations.length > 1 ? locations.map(({ name }) => [`at ${name}`, `at ${name}`] as const) : [];
   return (
     <>
-      {returnable(order).map(({ label, max }, i) => (
+      {returnableLines(order).map(({ label, max }, i) => (
         <Field
           key={i}
           label={label}
@@ -57,7 +57,7 @@ export function ReturnFields({ order }: OfOrder): JSX.Element {
 }
 
 export function returnOf(order: Order, values: Values) {
-  const lines = returnable(order)
+  const lines = returnableLines(order)
     .map(({ line, fulfilled }, i) => ({ line, fulfilled, quantity: Number(values[`line-${i}`]) }))
     .filter(({ quantity }) => quantity > 0);
   if (lines.length === 0) throw new Error("Say how many units come back.");
@@ -68,10 +68,10 @@ export function returnOf(order: Order, values: Values) {
   return { lines, ...where, ...noteOf(values) };
 }
 
-export const toRefund = (amount: string): string =>
+export const refundInstruction = (amount: string): string =>
   `Refund ${amount} with your payment provider, unless your shop does that by itself.`;
 
-export function ReturnUnits({ order }: OfOrder): JSX.Element {
+export function ReturnUnits({ order }: OrderProps): JSX.Element {
   const { request, money, caller } = useOffice();
   const run = async (values: Values): Promise<string> => {
     const body = {
@@ -80,7 +80,7 @@ export function ReturnUnits({ order }: OfOrder): JSX.Element {
     };
     const { data } = await request<Order>("POST", `orders/${order.number}/return`, body);
     const units = body.lines.reduce((sum, { quantity }) => sum + quantity, 0);
-    return `${plural(units, "unit")} returned. ${toRefund(money(data.returns?.at(-1)?.refundMinor ?? 0))}`;
+    return `${plural(units, "unit")} returned. ${refundInstruction(money(data.returns?.at(-1)?.refundMinor ?? 0))}`;
   };
   return (
     <DialogButton label="Return units" submit="Return them" run={run}>

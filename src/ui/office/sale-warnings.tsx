@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { useCurrent, useOffice, withQuery } from "./office.ts";
+import { useOffice, useReloadedOnChange, withQuery } from "./office.ts";
 
 type Warning = Readonly<Record<"kind" | "name" | "title" | "meaning" | "advice", string>>;
 
@@ -16,7 +16,7 @@ export function SaleWarnings({
 }): JSX.Element | null {
   const { request, may } = useOffice();
   const path = withQuery("sale-warnings", { item });
-  const { data = [] } = useCurrent(
+  const { data = [] } = useReloadedOnChange(
     path,
     async () => (may("stock") || may("read") ? (await request<readonly Warning[]>("GET", path)).data : []),
     sale === undefined ? undefined : refreshMs,

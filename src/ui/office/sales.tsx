@@ -4,10 +4,10 @@ import { useState } from "preact/hooks";
 import { greatestLimit } from "../../market/items/greatest-limit.ts";
 import { formatInteger } from "../shared/format.ts";
 import { ActionButton, Section } from "../shared/parts.tsx";
-import { localTime, when } from "./days.ts";
+import { formatDateTime, localTime } from "./days.ts";
 import { linesOf, type Values } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
-import { type Api, useCurrent, useOffice, useRead, withQuery } from "./office.ts";
+import { type Api, useOffice, useRead, useReloadedOnChange, withQuery } from "./office.ts";
 import { Await, Badge, DescriptionList, Heading, Link, List, markedItemLink } from "./pieces.tsx";
 import { SaleWarnings } from "./sale-warnings.tsx";
 
@@ -16,9 +16,9 @@ type Item = Api["Item"];
 
 const refreshMs = { sale: 1_000, items: 3_000, list: 5_000 } as const;
 /** Maximum number of a sale's items and products that are looked up, because each takes a request. */
-const namesRead = 20;
+const nameLookupsMax = 20;
 
-interface SaleOf {
+interface SaleTarget {
   readonly item?: string;
   readonly product?: string;
 }
@@ -30,15 +30,15 @@ function useItems(items: readonly string[], products: readonly string[], everyMs
     ...products.map((product) => withQuery("items", { product })),
   ];
   const load = async (): Promise<readonly Item[]> => {
-    const replies = paths.slice(0, namesRead).map((path) => request<Item | Item[]>("GET", path));
+    const replies = paths.slice(0, nameLookupsMax).map((path) => request<Item | Item[]>("GET", path));
     const all = (await Promise.all(replies)).flatMap(({ data }) => data);
     return [...new Map(all.map((item) => [item.id, item])).values()];
   };
-  return useCurrent(paths.join(), load, everyMs);
+  return useReloadedOnChange(paths.join(), load, everyMs);
 }
 
 /** The items' limit is proposed as the units per buyer, until the user types a number. */
-function GoodsFields({ item, product }: Required<SaleOf>): JSX.Element {
+function GoodsFields({ item, product }: Required<SaleTarget>): JSX.Element {
   const [items, setItems] = useState(item);
   const [products, setProducts] = useState(product);
   const { data = [] } = useItems(linesOf(items), linesOf(products));
@@ -90,7 +90,7 @@ const PacingField = ({ value }: { readonly value?: string }): JSX.Element => (
   />
 );
 
-export function NewSale({ item, product }: SaleOf): JSX.Element | null {
+export function NewSale({ item, product }: SaleTarget): JSX.Element | null {
   const { request, may, go } = useOffice();
   const run = async (values: Values): Promise<string> => {
     const { name, opensAt, seconds } = values;
@@ -146,7 +146,7 @@ function SaleItems({ sale: { items, products } }: { readonly sale: Sale }): JSX.
   const loaded = useItems(items, products, refreshMs.items);
   const names = items.length + products.length;
   return (
-    <Section title="Its items" aside={names > namesRead && `the first ${namesRead} of ${names}`}>
+    <Section title="Its items" aside={names > nameLookupsMax && `the first ${nameLookupsMax} of ${names}`}>
       <Await loaded={loaded}>
         {(rows) => (
           <List<Item>
@@ -180,7 +180,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
     if (new Date(opensAt).getTime() < Date.now())
       throw new Error("This time has passed. Choose a later one.");
     const { data } = await request<Sale>("PATCH", path, { opensAt: new Date(opensAt).toISOString() });
-    return `The opening of ${name} is moved to ${when(data.opensAt)}.`;
+    return `The opening of ${name} is moved to ${formatDateTime(data.opensAt)}.`;
   };
   const pace = async ({ pacing }: Values): Promise<string> => {
     await request("PATCH", path, { pacing });
@@ -250,7 +250,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
                         ` Admissions wait ${formatInteger(sale.admitsIn)} s, until all waiting buyers have checked their places.`}
                     </>,
                   ],
-                  ["Opening", when(sale.opensAt)],
+                  ["Opening", formatDateTime(sale.opensAt)],
                   ["An admission lasts", `${sale.admissionSeconds} seconds`],
                   ["Units per buyer", known(sale.unitsPerBuyer)],
                   ["Pacing", sale.pacing && pacings[sale.pacing]],
@@ -295,7 +295,7 @@ function SaleList(): JSX.Element {
                     ),
                 ],
                 ["Status", ({ status }) => <Badge status={status} />, "plain"],
-                ["Opening", ({ opensAt }) => when(opensAt), "extra"],
+                ["Opening", ({ opensAt }) => formatDateTime(opensAt), "extra"],
                 ["Items", ({ items, products }) => [...products, ...items].join(", "), "wraps extra"],
                 ["Buyers", ({ buyers = 0 }) => formatInteger(buyers), "number"],
               ]}

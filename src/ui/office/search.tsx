@@ -3,7 +3,7 @@ import type { JSX, TargetedEvent } from "preact";
 import { Section } from "../shared/parts.tsx";
 import { valuesOf } from "./form-values.ts";
 import { productLink, unitsOf } from "./item-list.tsx";
-import { type Api, Refused, useCurrent, useOffice, withQuery } from "./office.ts";
+import { type Api, RequestRefusedError, useOffice, useReloadedOnChange, withQuery } from "./office.ts";
 import { OrderTable } from "./order-list.tsx";
 import { Await, Heading, Link, List, markedItemLink } from "./pieces.tsx";
 
@@ -30,17 +30,18 @@ export function SearchBox(): JSX.Element {
 }
 
 /** Merges the rows that the requests find, without duplicates. A malformed query, such as an invalid SKU, finds none. */
-function useFound<Row>(paths: readonly string[], keyOf: (row: Row) => number) {
+function useSearchResults<Row>(paths: readonly string[], keyOf: (row: Row) => number) {
   const { request } = useOffice();
   const find = (path: string): Promise<readonly Row[]> =>
     request<Row | Row[]>("GET", path).then(
       ({ data }) => (Array.isArray(data) ? data : [data]),
       (error: unknown) => {
-        if (error instanceof Refused && /not-found$|^malformed$/.test(error.facts.reason ?? "")) return [];
+        if (error instanceof RequestRefusedError && /not-found$|^malformed$/.test(error.facts.reason ?? ""))
+          return [];
         throw error;
       },
     );
-  return useCurrent(paths.join(), async () => {
+  return useReloadedOnChange(paths.join(), async () => {
     const rows = (await Promise.all(paths.map(find))).flat();
     return [...new Map(rows.map((row) => [keyOf(row), row])).values()];
   });
@@ -58,8 +59,11 @@ export function Search(): JSX.Element {
     ...numbered,
     ...by("orders", may("read") ? ["customer", "reference", "q"] : ["customer", "reference"]),
   ];
-  const orders = useFound<Api["Order"]>(may("read", "checkout") ? orderPaths : [], ({ number }) => number);
-  const items = useFound<Api["Item"]>(by("items", ["sku", "product", "q"]), ({ id }) => id);
+  const orders = useSearchResults<Api["Order"]>(
+    may("read", "checkout") ? orderPaths : [],
+    ({ number }) => number,
+  );
+  const items = useSearchResults<Api["Item"]>(by("items", ["sku", "product", "q"]), ({ id }) => id);
   return (
     <div class="stack">
       <Heading title={`Results for “${text}”`} />

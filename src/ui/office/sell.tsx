@@ -52,7 +52,7 @@ const screens: readonly SellScreen[] = [
 ];
 
 /** Only the search box leads to this screen. */
-const results: SellScreen = { path: "/search", title: "Search", scopes: anyScope, Page: Search };
+const searchResultsScreen: SellScreen = { path: "/search", title: "Search", scopes: anyScope, Page: Search };
 
 const messageMs = { here: 10_000, elsewhere: 3_000 } as const;
 
@@ -68,7 +68,7 @@ export function sellScreenAt(
   scopes: readonly Scope[],
 ): { screen: SellScreen | undefined; id: string | undefined } {
   const [, path, id] = /^(\/[a-z]*)(?:\/(\d+))?(?:\?|$)/.exec(place) ?? [];
-  const allowed = [...sellScreens(scopes), results];
+  const allowed = [...sellScreens(scopes), searchResultsScreen];
   return {
     screen: allowed.find((each) => each.path === path) ?? (path === "/" ? allowed[0] : undefined),
     id,

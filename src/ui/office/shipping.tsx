@@ -1,7 +1,7 @@
 /** The fulfillments of one order. */
 import type { JSX } from "preact";
 import { Section } from "../shared/parts.tsx";
-import { when } from "./days.ts";
+import { formatDateTime } from "./days.ts";
 import type { Values } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
 import { type Api, useOffice, useRead } from "./office.ts";
@@ -9,7 +9,7 @@ import { Badge, List } from "./pieces.tsx";
 
 type Order = Pick<Api["PackingOrder"], "number" | "lines" | "fulfillments">;
 
-export const unshipped = ({ lines }: Order) =>
+export const unshippedLines = ({ lines }: Order) =>
   lines.flatMap((each, line) => (each.unfulfilled ? { ...each, line, quantity: each.unfulfilled } : []));
 
 /** Asks from which location a parcel ships, if the market has several locations. `unnamed`: the text of the empty choice. */
@@ -25,7 +25,7 @@ export function Fulfillments({ order }: { readonly order: Order }): JSX.Element 
   const { request, may } = useOffice();
   const path = `to-ship/${order.number}/fulfillments`;
   const locationField = useLocationField("Where the units are booked");
-  const open = unshipped(order);
+  const open = unshippedLines(order);
   const fulfill = async ({ tracking, location, ...values }: Values): Promise<string> => {
     const lines = open
       .map(({ line }) => ({ line, quantity: Number(values[`line-${line}`]) }))
@@ -87,7 +87,7 @@ export function Fulfillments({ order }: { readonly order: Order }): JSX.Element 
           ],
           (order.fulfillments ?? []).some(({ location }) => location) && ["From", ({ location }) => location],
           ["Tracking", ({ tracking }) => tracking],
-          ["Date", ({ at }) => when(at), "extra"],
+          ["Date", ({ at }) => formatDateTime(at), "extra"],
           ["Actions", actions, "actions"],
         ]}
       />

@@ -3,12 +3,12 @@ import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import { formatInteger, plural } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";
-import { when } from "./days.ts";
+import { formatDateTime } from "./days.ts";
 import type { Values } from "./form-values.ts";
 import { DialogButton, Filters } from "./forms.tsx";
 import { type Api, useList, useOffice, useRead, withQuery } from "./office.ts";
 import { Await, ExportButton, Heading, Link, List, Pager } from "./pieces.tsx";
-import { Fulfillments, unshipped, useLocationField } from "./shipping.tsx";
+import { Fulfillments, unshippedLines, useLocationField } from "./shipping.tsx";
 import { TrackingImport } from "./tracking-import.tsx";
 
 type Order = Api["PackingOrder"];
@@ -23,7 +23,7 @@ const recipient = ({ customer = "–", metadata = {} }: Order): ComponentChildre
 ];
 
 const contents = (order: Order): ComponentChildren => [
-  unshipped(order)
+  unshippedLines(order)
     .map(({ quantity, name }) => `${quantity} × ${name}`)
     .join(", "),
   order.fullyRefunded && <small>{refundedMark}</small>,
@@ -103,7 +103,7 @@ function OpenOrders(): JSX.Element {
   const left = new Set(selected);
   const run = async (values: Values): Promise<string> => {
     for (const order of left) {
-      const lines = unshipped(order).map(({ line, quantity }) => ({ line, quantity }));
+      const lines = unshippedLines(order).map(({ line, quantity }) => ({ line, quantity }));
       const location = values.location === "" ? locationOf(order) : values.location;
       await request("POST", `to-ship/${order.number}/fulfillments`, { lines, location }).catch(
         ({ message }: Error) => {
@@ -165,7 +165,7 @@ function OpenOrders(): JSX.Element {
               empty="There is nothing to ship. Orders appear here if their items require shipping."
               columns={[
                 ["Order", choice, "plain"],
-                ["Placed", ({ at }) => when(at), "extra"],
+                ["Placed", ({ at }) => formatDateTime(at), "extra"],
                 ["Customer", recipient],
                 ["Items", contents],
               ]}

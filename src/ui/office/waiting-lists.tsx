@@ -1,7 +1,7 @@
 /** The screen that lists the customers who wait for sold-out items, oldest first. */
 import type { JSX } from "preact";
 import { formatInteger, plural } from "../shared/format.ts";
-import { when } from "./days.ts";
+import { formatDateTime } from "./days.ts";
 import { DialogButton, Filters } from "./forms.tsx";
 import { type Api, useList, useOffice, useRead, withQuery } from "./office.ts";
 import { Await, customerLink, Heading, List, Pager } from "./pieces.tsx";
@@ -102,7 +102,7 @@ export function WaitingLists(): JSX.Element {
                   ["Customer", (entry) => customerLink(entry.customer)],
                   ["Item", (entry) => entry.name],
                   ["Units", ({ quantity }) => formatInteger(quantity), "number"],
-                  ["Since", ({ createdAt }) => when(createdAt), "extra"],
+                  ["Since", ({ createdAt }) => formatDateTime(createdAt), "extra"],
                   may("checkout") && ["Actions", remove, "actions"],
                 ]}
               />

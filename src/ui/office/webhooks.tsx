@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { ActionButton } from "../shared/parts.tsx";
-import { when } from "./days.ts";
+import { formatDateTime } from "./days.ts";
 import { DialogButton, Field } from "./forms.tsx";
 import { type Api, useOffice, useRead } from "./office.ts";
 import { Await, Badge, Heading, Link, List, Secret } from "./pieces.tsx";
@@ -93,7 +93,7 @@ export function Webhooks(): JSX.Element {
                       {error && (
                         <small class="bad">
                           Last error: {networkErrors[error] ?? error}.
-                          {failingSince && ` Failing since ${when(failingSince)}.`}
+                          {failingSince && ` Failing since ${formatDateTime(failingSince)}.`}
                         </small>
                       )}
                     </>

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { minorOf } from "./format.ts";
+import { parseMinorUnits } from "./format.ts";
 
 test("a typed price is refused if it is empty or has more decimals than its currency", () => {
   const cases = [
@@ -15,5 +15,5 @@ test("a typed price is refused if it is empty or has more decimals than its curr
     ["-1", 2, undefined],
     ["1e3", 2, undefined],
   ] as const;
-  for (const [text, decimals, minor] of cases) assert.equal(minorOf(text, decimals), minor, text);
+  for (const [text, decimals, minor] of cases) assert.equal(parseMinorUnits(text, decimals), minor, text);
 });

@@ -7,14 +7,14 @@ export function timeOfDay(at: number, withMilliseconds = true): string {
   return withMilliseconds ? `${seconds}.${String(date.getMilliseconds()).padStart(3, "0")}` : seconds;
 }
 
-const grouped = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
+const integerFormat = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 
-export const formatInteger = (value: number): string => grouped.format(value);
+export const formatInteger = (value: number): string => integerFormat.format(value);
 
 /** Formats a rate, with one decimal place if it is below 10. */
-export const rate = (value: number): string => (value < 10 ? value.toFixed(1) : formatInteger(value));
+export const formatRate = (value: number): string => (value < 10 ? value.toFixed(1) : formatInteger(value));
 
-export function duration(ms: number): string {
+export function formatDuration(ms: number): string {
   if (ms >= 1_000) return `${(ms / 1_000).toFixed(ms < 10_000 ? 2 : 1)} s`;
   return `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`;
 }
@@ -26,11 +26,11 @@ export const plural = (count: number, one: string, many = `${one}s`): string =>
  * Parses a typed price, with a decimal point or comma, into minor units. Returns `undefined` if it is invalid for this
  * many decimals.
  */
-export function minorOf(text: string, decimals: number): number | undefined {
+export function parseMinorUnits(text: string, decimals: number): number | undefined {
   const [, units, fraction = ""] = /^(\d+)(?:[.,](\d+))?$/.exec(text.trim()) ?? [];
   if (units === undefined || fraction.length > decimals) return undefined;
   return Number(units + fraction.padEnd(decimals, "0"));
 }
 
 const mebibyte = 1024 * 1024;
-export const memory = (bytes: number): string => `${Math.round(bytes / mebibyte)} MiB`;
+export const formatMemory = (bytes: number): string => `${Math.round(bytes / mebibyte)} MiB`;

@@ -24,7 +24,7 @@ export function Frame(props: {
   return (
     <div class="app framed">
       {/* biome-ignore lint/a11y/useValidAnchor: screen readers expect a link here. */}
-      <a class="skip" href="#main" onClick={skip}>
+      <a class="skip" href="#main" onClick={skipToContent}>
         Skip to the content
       </a>
       <header>
@@ -56,7 +56,7 @@ export function Frame(props: {
 }
 
 /** The fragment of the address is in use, so the link must not change it. */
-function skip(event: MouseEvent): void {
+function skipToContent(event: MouseEvent): void {
   event.preventDefault();
   document.getElementById("main")?.focus();
 }

@@ -139,7 +139,7 @@ export function Table(props: {
 }
 
 /** Warns that the data below could not be refreshed. `failure` is the reason, and is empty while the data is current. */
-export function Outdated({ failure }: { readonly failure: string }): JSX.Element | null {
+export function StaleDataWarning({ failure }: { readonly failure: string }): JSX.Element | null {
   return failure === "" ? null : (
     <p class="failure" role="alert">
       Not up to date: {failure}
@@ -152,7 +152,7 @@ export function Empty({ children }: { readonly children?: ComponentChildren }): 
 }
 
 /** Explains how to open a console with a permission that this console lacks. `text` introduces the command. */
-export function MissingRight(props: {
+export function MissingPermission(props: {
   readonly state: ViewState;
   readonly right: keyof Rights;
   readonly text: string;

@@ -6,7 +6,7 @@ import { formatInteger, plural } from "./format.ts";
 import { dataOf, type Item, useLoaded } from "./market-data.ts";
 
 const refreshMs = 3_000;
-const entriesCounted = 100;
+const countedEntriesMax = 100;
 
 interface QueuesProps {
   readonly actions: Actions;
@@ -15,15 +15,15 @@ interface QueuesProps {
   readonly items: readonly Item[];
 }
 
-async function sentences({ actions, item, items }: QueuesProps): Promise<string[]> {
+async function describeQueues({ actions, item, items }: QueuesProps): Promise<string[]> {
   const [ofSales, ofList] = await Promise.all([
     actions.market("GET", "-/sales"),
-    actions.market("GET", `-/waiting-list?name=${encodeURIComponent(item.name)}&limit=${entriesCounted}`),
+    actions.market("GET", `-/waiting-list?name=${encodeURIComponent(item.name)}&limit=${countedEntriesMax}`),
   ]);
   const sale = salesByItem(items, dataOf<readonly ListedSale[]>(ofSales)).get(item.name);
   const { length } = dataOf<readonly unknown[]>(ofList);
   const customers =
-    length === entriesCounted ? `${formatInteger(length)} or more customers` : plural(length, "customer");
+    length === countedEntriesMax ? `${formatInteger(length)} or more customers` : plural(length, "customer");
   return [
     sale &&
       `It is in the sale "${sale.name}", which is ${sale.status}. Buyers wait in its queue; orders of this console pass them.`,
@@ -34,6 +34,6 @@ async function sentences({ actions, item, items }: QueuesProps): Promise<string[
 
 /** Shows nothing after a failure: the screen reports an outage, and an older market has no queues. */
 export function QueuesNote(props: QueuesProps): JSX.Element | null {
-  const { data = [] } = useLoaded(props.item.name, () => sentences(props), refreshMs);
+  const { data = [] } = useLoaded(props.item.name, () => describeQueues(props), refreshMs);
   return data.length === 0 ? null : <p class="hint">{data.join(" ")}</p>;
 }

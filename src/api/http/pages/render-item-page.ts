@@ -2,12 +2,12 @@
 
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import type { Content } from "../reads/item-read.ts";
+import type { ItemReadResult } from "../reads/item-read.ts";
 
 /** The body of a page. With `more`, the next page begins after the last row. */
 export function renderItemPage(
   renderer: Renderer,
-  { rows, more }: Omit<Content, "position">,
+  { rows, more }: Omit<ItemReadResult, "position">,
   cursorOf: (last: ItemRow) => string = ({ id }) => writeCursor(id),
 ): string {
   const last = more ? rows.at(-1) : undefined;

@@ -32,20 +32,20 @@ export function readOrders(rows: Uint8Array): readonly OrderState[] {
 
 /** Decodes the requested order. Returns undefined if there is none, or if the replica's answer is corrupt. */
 export function tryReadOrder(rows: Uint8Array): OrderState | undefined {
-  return unlessDamaged(() => readOrders(rows))?.[0];
+  return tryDecode(() => readOrders(rows))?.[0];
 }
 
 /** Decodes a replica's rows. Returns undefined if they are corrupt, which callers treat as no answer. */
 export function tryReadRows<Row>(rows: Uint8Array, codec: RowCodec<Row>): readonly Row[] | undefined {
-  return unlessDamaged(() => readRows(rows, codec));
+  return tryDecode(() => readRows(rows, codec));
 }
 
 /** The market's reply. Undefined if it is damaged: the market did reply, but its answer is not known. */
 export function tryReadReply(reply: Uint8Array): Reply | undefined {
-  return unlessDamaged(() => decodeReply(reply));
+  return tryDecode(() => decodeReply(reply));
 }
 
-function unlessDamaged<T>(read: () => T): T | undefined {
+function tryDecode<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch (error) {

@@ -25,7 +25,7 @@ export interface CacheablePage {
 }
 
 /** The result of a read: an item's row (if found) or a page's rows, and the log position that they reflect. */
-export interface Content {
+export interface ItemReadResult {
   readonly position: Position;
   readonly rows: readonly ItemRow[];
   readonly more: boolean;
@@ -42,5 +42,5 @@ export interface ItemRead {
   readonly cacheable: CacheableRead | undefined;
   readonly consistency: Consistency;
   /** Sends the answer. `headers` are those that every read has. */
-  readonly show: (content: Content, headers: string[]) => void;
+  readonly show: (content: ItemReadResult, headers: string[]) => void;
 }

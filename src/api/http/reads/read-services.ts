@@ -121,7 +121,7 @@ export function failWith(http: NodeHttpContext, unavailable: Problem): void {
  * deadline. Call this before requesting a list: a process that waited for a made-up position would appear to be
  * stalled.
  */
-export function whenReached(
+export function whenPositionReached(
   { replicas, now }: ReadServices,
   lease: HeldLease,
   http: NodeHttpContext,

@@ -46,13 +46,13 @@ export interface FoundRow<Row> {
   readonly aged: boolean;
 }
 
-type Decoded<Row> = Omit<FoundRow<Row>, "aged">;
+type DecodedAnswer<Row> = Omit<FoundRow<Row>, "aged">;
 
 /** Undefined if there is no answer. Rows that cannot be decoded count as none. */
 function decodeAnswer<Row>(
   { decode, http, query }: RowLookup<Row>,
   found: ReadResult,
-): Decoded<Row> | undefined {
+): DecodedAnswer<Row> | undefined {
   if (found.kind === "failed") return undefined;
   try {
     const row = decode(found.rows);

@@ -4,7 +4,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { connect } from "node:net";
 import { test } from "node:test";
 import { listenerFor } from "../../../processes/frontend/testing/listener.test-support.ts";
-import { clientEnded, onAbandoned } from "./abandoned-request.ts";
+import { clientEndedEvent, onAbandoned } from "./abandoned-request.ts";
 
 for (const [what, close, isAnswered] of [
   ["closes its connection before the reply has abandoned", "destroy", false],
@@ -25,7 +25,7 @@ for (const [what, close, isAnswered] of [
       await once(client, "data");
     }
     client[close]();
-    await new Promise((resolve) => request.socket.once(clientEnded, resolve).once("close", resolve));
+    await new Promise((resolve) => request.socket.once(clientEndedEvent, resolve).once("close", resolve));
     assert.equal(calls, isAnswered ? 0 : 1);
   });
 }

@@ -1,7 +1,7 @@
 import type { NodeHttpContext } from "./http-context.ts";
 
 /** Emitted on `request.socket` when the client closes its sending side. `end` follows only after the replies. */
-export const clientEnded = "clientEnded";
+export const clientEndedEvent = "clientEnded";
 
 /**
  * Calls `abandoned` at most once, if the client stops waiting for the reply to a complete request. A client that has only
@@ -15,10 +15,10 @@ export function onAbandoned(
   if (response.socket === null) return;
   const { socket } = request;
   const ended = (): void => {
-    socket.off(clientEnded, ended);
+    socket.off(clientEndedEvent, ended);
     response.off("close", ended);
     if (request.complete && !response.headersSent) abandoned();
   };
-  socket.on(clientEnded, ended);
+  socket.on(clientEndedEvent, ended);
   response.on("close", ended);
 }

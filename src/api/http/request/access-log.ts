@@ -18,7 +18,7 @@ const rangesMax = 100;
 /** A change whose client has left may still be executed. Its record waits this long for the result. */
 const lateResultMs = 60_000;
 /** The status that nginx logs for a client that left before the reply. HTTP does not define it. */
-const clientLeft = 499;
+const clientClosedStatus = 499;
 
 /** Collects the fields of a request's log record while the request is served. */
 export class LoggedRequest {
@@ -77,7 +77,7 @@ function rangesOf(numbers: readonly number[]): Pick<RequestRecord, "orders" | "m
 }
 
 /** The value of a header in the head of a direct reply. */
-function valueIn(head: string, name: string): string | undefined {
+function headerValueIn(head: string, name: string): string | undefined {
   const at = head.indexOf(`\n${name}: `);
   return at === -1 ? undefined : head.slice(at + name.length + 3, head.indexOf("\r", at));
 }
@@ -114,7 +114,7 @@ export class AccessLog {
   /** Logs a request that is answered directly, with the head of its reply. */
   answered(logged: LoggedRequest, url: string, head: string): void {
     const status = Number(head.slice("HTTP/1.1 ".length, "HTTP/1.1 200".length));
-    this.#write(logged, url, status, (name) => valueIn(head, name));
+    this.#write(logged, url, status, (name) => headerValueIn(head, name));
   }
 
   /**
@@ -145,8 +145,8 @@ export class AccessLog {
       return response;
     }) as typeof writeHead;
     response.on("close", () => {
-      if (isWritten || !logged.isChange || !request.complete) write(clientLeft);
-      else timer = setTimeout(write, lateResultMs, clientLeft).unref();
+      if (isWritten || !logged.isChange || !request.complete) write(clientClosedStatus);
+      else timer = setTimeout(write, lateResultMs, clientClosedStatus).unref();
     });
     return logged;
   }

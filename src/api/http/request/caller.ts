@@ -18,18 +18,18 @@ export interface Allow {
   readonly strangers: "private" | "shop" | "open" | "tokenless" | "never";
 }
 
-export const everybody: Allow = { keys: "any", buyers: true, strangers: "private" };
+export const allowEverybody: Allow = { keys: "any", buyers: true, strangers: "private" };
 /** Allows every key, buyers, and a shop's anonymous visitors. */
 export const visitors: Allow = { keys: "any", buyers: true, strangers: "shop" };
 /** The callers who see hidden items and sales figures. */
-export const staff: Allow = { keys: ["read", "checkout", "stock"], strangers: "open" };
+export const allowStaff: Allow = { keys: ["read", "checkout", "stock"], strangers: "open" };
 /** Allows keys with one of these scopes, and anonymous callers if the market is open and has no token. */
 export const operators = (...keys: readonly Scope[]): Allow => ({ keys, strangers: "tokenless" });
 /** Allows keys with one of these scopes, and anonymous callers if the market is open. */
 export const openly = (...keys: readonly Scope[]): Allow => ({ keys, strangers: "open" });
 
-const amountReaders = operators("read", "checkout");
-const packers = operators("fulfill");
+const allowAmountReaders = operators("read", "checkout");
+const allowPackers = operators("fulfill");
 
 export interface Caller {
   /** The actor that is recorded in the caller's commands. Undefined for an anonymous caller. */
@@ -45,22 +45,22 @@ export interface Caller {
 }
 
 /** Whether the caller is a buyer, a packer, or a stranger in a market that is not open. */
-export const isPublic = (caller: Caller): boolean => caller.lacks(staff) !== undefined;
+export const isPublic = (caller: Caller): boolean => caller.lacks(allowStaff) !== undefined;
 
 /** Whether the caller has a key that may ship orders but may not see their amounts. */
 const isPacker = (caller: Caller): boolean =>
-  caller.lacks(amountReaders) !== undefined && caller.lacks(packers) === undefined;
+  caller.lacks(allowAmountReaders) !== undefined && caller.lacks(allowPackers) === undefined;
 
 export function audienceOf(caller: Caller): Audience {
   if (!isPublic(caller)) return "staff";
   return caller.market?.hidesFigures || isPacker(caller) ? "public-without-figures" : "public";
 }
 
-export const lacksByNow = async (caller: Caller, allow: Allow): Promise<Problem | undefined> =>
+export const recheckPermission = async (caller: Caller, allow: Allow): Promise<Problem | undefined> =>
   caller.stillLacks === undefined ? caller.lacks(allow) : await caller.stillLacks(allow);
 
 /** A request's head, and the connection that it came on. */
-export interface Arrival {
+export interface RequestHead {
   readonly rawHeaders: readonly string[];
 }
 export interface Peer {
@@ -75,16 +75,16 @@ export interface Peer {
 }
 
 /** The caller of a request that the gate has not checked yet. It has no permissions. */
-export const nobody: Caller = {
+export const uncheckedCaller: Caller = {
   actor: undefined,
   lacks: () => ({ status: 401, reason: "unauthorized", message: "The request was not checked." }),
 };
 
 export interface Gate {
   /** Returns the caller if it can be admitted without waiting. Otherwise the request is not counted, and needs `decide`. */
-  pass(request: Arrival, peer: Peer, allow: Allow): Caller | undefined;
+  pass(request: RequestHead, peer: Peer, allow: Allow): Caller | undefined;
   /** Calls `then` exactly once: usually at once, or within a few seconds. */
-  decide(request: Arrival, peer: Peer, allow: Allow, then: (verdict: Caller | Problem) => void): void;
+  decide(request: RequestHead, peer: Peer, allow: Allow, then: (verdict: Caller | Problem) => void): void;
   /** Whether the market is known to be open. */
   readonly isOpen: boolean;
 }

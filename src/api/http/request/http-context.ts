@@ -11,7 +11,7 @@ import { decimal } from "../../../market/values/money.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import type { AccessLog, LoggedRequest } from "./access-log.ts";
 import type { Allow, Caller, Gate, Peer } from "./caller.ts";
-import { nobody } from "./caller.ts";
+import { uncheckedCaller } from "./caller.ts";
 import { countDuration, countError, type MeteredRoute, type Metrics } from "./metrics.ts";
 import { changeFailed, internalError, type Problem, renderProblem } from "./problem.ts";
 import { admitReply, isDisconnected, tooManyUnreadReplies } from "./unread-replies.ts";
@@ -65,7 +65,7 @@ export class NodeHttpContext implements HttpContext {
   readonly now: () => number;
   readonly startedMs: number;
   route: MeteredRoute | undefined;
-  caller: Caller = nobody;
+  caller: Caller = uncheckedCaller;
   readers: Allow | undefined;
   onAnswered: (() => void) | undefined;
   translator: DialectTranslator | undefined;
@@ -267,7 +267,7 @@ export function respondData(http: HttpContext, data: string, headers: string[] =
 }
 
 /** Builds `WWW-Authenticate`. RFC 6750, section 3, requires a parameter, and allows `error` only if the request had a token. */
-function challenge({ reason }: Problem): string {
+function bearerChallenge({ reason }: Problem): string {
   return `Bearer realm="bazaar"${reason === "invalid-token" ? ', error="invalid_token"' : ""}`;
 }
 
@@ -276,7 +276,7 @@ export function respondProblem(http: HttpContext, problem: Problem, headers: str
   if (http.logged !== undefined) http.logged.reason = problem.reason;
   if (problem.headers !== undefined) headers.push(...problem.headers);
   else if (problem.status === 503 || problem.status === 429) headers.push("retry-after", "1");
-  if (problem.status === 401) headers.push("www-authenticate", challenge(problem));
+  if (problem.status === 401) headers.push("www-authenticate", bearerChallenge(problem));
   respond(http, problem.status, renderProblem(problem), headers);
 }
 
@@ -323,12 +323,12 @@ export function header(request: HttpContext["request"], name: string): string | 
 }
 
 /** The precomputed decimal fraction for each number of microseconds, because formatting fractions is slow. */
-const fractions = Array.from({ length: 1_000 }, (_, microseconds) => decimal(microseconds, 3).slice(1));
+const fractionTexts = Array.from({ length: 1_000 }, (_, microseconds) => decimal(microseconds, 3).slice(1));
 
 /** Milliseconds with up to three decimals, for `Server-Timing`. */
-function duration(ms: number): string {
+function formatDuration(ms: number): string {
   const microseconds = Math.max(0, Math.round(ms * 1_000));
-  return `${Math.floor(microseconds / 1_000)}${fractions[microseconds % 1_000]}`;
+  return `${Math.floor(microseconds / 1_000)}${fractionTexts[microseconds % 1_000]}`;
 }
 
 /** Milliseconds spent in the tiers behind the front-end. Undefined: that tier was not involved. */
@@ -342,9 +342,9 @@ export interface TierTimes {
  * its processes can answer: without a leader it is the order tier that is slow.
  */
 export function serverTiming(nowMs: number, startedMs: number, { orderMs, catalogMs }: TierTimes): string {
-  let timing = `frontend;dur=${duration(nowMs - startedMs - (orderMs ?? 0) - (catalogMs ?? 0))}`;
-  if (orderMs !== undefined) timing += `, order;dur=${duration(orderMs)}`;
-  if (catalogMs !== undefined) timing += `, catalog;dur=${duration(catalogMs)}`;
+  let timing = `frontend;dur=${formatDuration(nowMs - startedMs - (orderMs ?? 0) - (catalogMs ?? 0))}`;
+  if (orderMs !== undefined) timing += `, order;dur=${formatDuration(orderMs)}`;
+  if (catalogMs !== undefined) timing += `, catalog;dur=${formatDuration(catalogMs)}`;
   return timing;
 }
 

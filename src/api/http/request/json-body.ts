@@ -19,10 +19,12 @@ import { describeValue, malformed, type Problem, problem, tooManyRequests } from
 
 const jsonType = /^application\/json[ \t]*(;[ \t]*charset[ \t]*=[ \t]*"?utf-8"?[ \t]*)?$/i;
 
-const tooLarge = (bytesMax: number): Problem =>
+const bodyTooLarge = (bytesMax: number): Problem =>
   problem("too-large", `The body is larger than ${bytesMax} bytes; split the request into smaller ones.`);
 
-const tooDeep = malformed(`The body nests lists and objects more than ${httpLimits.nesting} levels deep.`);
+const bodyTooDeep = malformed(
+  `The body nests lists and objects more than ${httpLimits.nesting} levels deep.`,
+);
 
 /** The content type that `curl -d` and browsers' forms send. */
 const formType = /^application\/x-www-form-urlencoded[ \t]*(;|$)/i;
@@ -32,7 +34,7 @@ function isJsonType(type: string | undefined): boolean {
 }
 
 /** Checks the content type. `acceptsForms` also allows JSON that is sent with a form's content type, or with none. */
-function typeProblem({ request }: HttpContext, acceptsForms: boolean): Problem | undefined {
+function contentTypeProblem({ request }: HttpContext, acceptsForms: boolean): Problem | undefined {
   const type = header(request, "content-type");
   if (!isJsonType(type) && !(acceptsForms && (type === undefined || formType.test(type))))
     return problem(
@@ -82,11 +84,11 @@ export function readJson(
   };
   if ("body" in http) {
     if (http.body.length === 0 && empty !== undefined) return read(empty);
-    const wrongType = typeProblem(http, acceptsForms);
+    const wrongType = contentTypeProblem(http, acceptsForms);
     return wrongType === undefined ? handleBody(http.body) : respondProblem(http, wrongType);
   }
   const handleEmpty = empty === undefined ? undefined : () => read(empty);
-  return receive(http, typeProblem(http, acceptsForms), handleBody, handleEmpty);
+  return receive(http, contentTypeProblem(http, acceptsForms), handleBody, handleEmpty);
 }
 
 /**
@@ -100,7 +102,7 @@ export type HandleBody = (bytes: Buffer) => Promise<void> | void;
  * request, answers it with the error instead.
  */
 export function readJsonBytes(http: NodeHttpContext, handleBody: HandleBody): void {
-  receive(http, typeProblem(http, false), handleBody);
+  receive(http, contentTypeProblem(http, false), handleBody);
 }
 
 function receive(
@@ -117,12 +119,12 @@ function receive(
   let length = 0;
   const bytesMax =
     http.caller.actor?.buyer === undefined ? requestLimits.bodyBytes : httpLimits.buyerBodyBytes;
-  let wrong = wrongType ?? (announced > bytesMax ? tooLarge(bytesMax) : undefined);
+  let wrong = wrongType ?? (announced > bytesMax ? bodyTooLarge(bytesMax) : undefined);
   let refused = false;
   request.on("data", (chunk: Buffer) => {
     const before = length;
     length += chunk.length;
-    if (length > bytesMax) wrong ??= tooLarge(bytesMax);
+    if (length > bytesMax) wrong ??= bodyTooLarge(bytesMax);
     else if (before > 0) wrong ??= setPartialBytes(length);
     if (wrong === undefined) {
       bytes = appendBytes(bytes, before, chunk);
@@ -155,10 +157,10 @@ function queueLargeBody(http: NodeHttpContext, bytes: Buffer, handleBody: Handle
     if (!request.socket.destroyed && !isLastReplySent(http)) await handleBody(bytes);
   };
   const waits = metrics.bodies.large.enqueue({ bytes: bytes.length, startedMs, read });
-  if (!waits) respondProblem(http, busyFor(request));
+  if (!waits) respondProblem(http, busyProblem(request));
 }
 
-function busyFor(request: IncomingMessage): Problem {
+function busyProblem(request: IncomingMessage): Problem {
   return header(request, "idempotency-key") === undefined
     ? tooManyRequests.withoutKey
     : tooManyRequests.withKey;
@@ -181,7 +183,7 @@ function trackPartialBody({ request, metrics }: NodeHttpContext): (length: numbe
     bodies.partialBytes += length - (held ?? 0);
     held = length;
     if (bodies.partialBytes <= httpLimits.partialBodyBytes) return undefined;
-    return busyFor(request);
+    return busyProblem(request);
   };
   return hold;
 }
@@ -208,7 +210,7 @@ export function parseJson(bytes: Buffer): { readonly body: unknown } | Problem {
     bytes.length > httpLimits.nestingUncheckedBytes &&
     new JsonNesting(httpLimits.nesting).exceedsLimit(bytes)
   ) {
-    return tooDeep;
+    return bodyTooDeep;
   }
   try {
     if (!isUtf8(bytes)) throw new SyntaxError("it is not UTF-8");

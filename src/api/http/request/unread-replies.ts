@@ -9,7 +9,7 @@ import { httpLimits } from "./limits.ts";
 import type { Metrics } from "./metrics.ts";
 import { problem } from "./problem.ts";
 
-interface Asked {
+interface RequestAndResponse {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
 }
@@ -57,7 +57,7 @@ class UnreadReplies {
 const connections = new WeakMap<Socket, UnreadReplies>();
 
 /** Whether the connection is closed: no reply can arrive any more. */
-export function isDisconnected({ request, response }: Asked): boolean {
+export function isDisconnected({ request, response }: RequestAndResponse): boolean {
   return response.destroyed || request.socket.destroyed;
 }
 
@@ -65,7 +65,7 @@ export function isDisconnected({ request, response }: Asked): boolean {
  * Whether a reply of this size may be sent. If so, it counts until the client has read all of it or is gone.
  * Replies to changes are always sent, because the change was executed.
  */
-export function admitReply(http: Asked & { readonly metrics: Metrics }, bytes: number): boolean {
+export function admitReply(http: RequestAndResponse & { readonly metrics: Metrics }, bytes: number): boolean {
   const { request, response, metrics } = http;
   const { replies } = metrics;
   // A reply that is queued behind another stays entirely in memory. Otherwise the kernel's buffer takes its first part.

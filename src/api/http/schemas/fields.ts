@@ -15,30 +15,31 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { describeValue } from "../request/problem.ts";
 import { type Fields, field, Invalid, invalid, mustBe, type Reader } from "./reader.ts";
 
-const longest = requestLimits.nameCodePoints;
-const aText = `a text of 1 to ${longest} characters`;
+const textLengthMax = requestLimits.nameCodePoints;
+const textRequirement = `a text of 1 to ${textLengthMax} characters`;
 
 /** Nearly all texts are printable ASCII, and no further rule can refuse them. */
-const plain = new RegExp(`^[ -~]{1,${longest}}$`);
+const printableAscii = new RegExp(`^[ -~]{1,${textLengthMax}}$`);
 
 function readText(value: unknown): string | Invalid {
-  if (typeof value !== "string") return mustBe(aText, value);
-  if (plain.test(value)) return value;
+  if (typeof value !== "string") return mustBe(textRequirement, value);
+  if (printableAscii.test(value)) return value;
   // Oversized text is not normalised, because a client could make that arbitrarily expensive.
-  const text = value.length <= longest * 8 && value.isWellFormed() ? value.normalize("NFC") : value;
-  const wrong = text.length > longest * 8 ? `is longer than ${longest} code points` : textProblem(text);
-  return wrong === undefined ? text : invalid(`${wrong}; it must be ${aText}`);
+  const text = value.length <= textLengthMax * 8 && value.isWellFormed() ? value.normalize("NFC") : value;
+  const wrong =
+    text.length > textLengthMax * 8 ? `is longer than ${textLengthMax} code points` : textProblem(text);
+  return wrong === undefined ? text : invalid(`${wrong}; it must be ${textRequirement}`);
 }
 
 /** No control characters. Unpaired surrogates are refused too, which a pattern cannot express. */
 const textJson = {
   type: "string",
   minLength: 1,
-  maxLength: longest,
+  maxLength: textLengthMax,
   pattern: "^[^\\u0000-\\u001f\\u007f-\\u009f]*$",
 } as const;
 
-function textWith(
+function textSchemaWith(
   json: Fields,
   prepare: (value: unknown) => unknown,
   problemOf: (text: string) => string | undefined,
@@ -51,12 +52,12 @@ function textWith(
   });
 }
 
-const cleaned = (value: unknown): unknown => (typeof value === "string" ? cleanName(value) : value);
+const cleanedText = (value: unknown): unknown => (typeof value === "string" ? cleanName(value) : value);
 
 export const text = field(textJson, readText);
 
 /** An item's sku, as printed on the goods. */
-export const sku = textWith(
+export const sku = textSchemaWith(
   { maxLength: requestLimits.skuCodePoints },
   (value) =>
     typeof value === "number"
@@ -66,12 +67,16 @@ export const sku = textWith(
 );
 
 /** A text to be stored. Surplus white space is removed, and something must be left. */
-export const newText = textWith({ not: { type: "string", pattern: "^\\s*$" } }, cleaned, newTextProblem);
+export const newText = textSchemaWith(
+  { not: { type: "string", pattern: "^\\s*$" } },
+  cleanedText,
+  newTextProblem,
+);
 
 /** A name to be stored. It is cleaned like `newText`, must be usable in a URL, and must not look like an id. */
-export const newName = textWith(
+export const newName = textSchemaWith(
   { not: { pattern: "^\\s*([0-9]*|\\.{1,2})\\s*$" } },
-  cleaned,
+  cleanedText,
   (name) => newTextProblem(name) ?? nameProblem(name) ?? newNameProblem(name),
 );
 

@@ -39,7 +39,7 @@ export const mustBe = (what: string, value: unknown): Invalid =>
 const fieldPath = (path: string, name: string): string => (path === "" ? name : `${path}.${name}`);
 
 /** The error for a field that the object at the path lacks. The message says what the field must be. */
-export function missing(name: string, schema: v.GenericSchema): Invalid {
+export function missingField(name: string, schema: v.GenericSchema): Invalid {
   return new Invalid((path) => {
     const read = readValue(schema, undefined, fieldPath(path, name));
     return "status" in read ? read.message : `${fieldPath(path, name)} is missing`;
@@ -52,15 +52,15 @@ type Read<T> = (value: unknown) => T | Invalid;
  * The read function of each schema made by `field`. Enclosing schemas call it directly, because Valibot's pipes would
  * add 5 % to the processor time of each order in a batch.
  */
-const reads = new WeakMap<object, Read<unknown>>();
+const readFunctions = new WeakMap<object, Read<unknown>>();
 
 /** Wraps a member's validation error so that its path starts at the enclosing object or list. */
-const within = (key: string | number, { explain }: Invalid): Invalid =>
+const nestedProblem = (key: string | number, { explain }: Invalid): Invalid =>
   new Invalid((path) => explain(typeof key === "number" ? `${path}[${key}]` : fieldPath(path, key)));
 
 const firstIssue = { abortEarly: true } as const;
 
-function readOf<T>(schema: v.GenericSchema<unknown, T>): Read<T> {
+function readFunctionOf<T>(schema: v.GenericSchema<unknown, T>): Read<T> {
   const byValibot = (value: unknown): T | Invalid => {
     const read = v.safeParse(schema, value, firstIssue);
     if (read.success) return read.output;
@@ -68,9 +68,9 @@ function readOf<T>(schema: v.GenericSchema<unknown, T>): Read<T> {
     const problem = input instanceof Invalid ? input : invalid(message);
     return path
       .map(({ key }) => key as string | number)
-      .reduceRight((inner, key) => within(key, inner), problem);
+      .reduceRight((inner, key) => nestedProblem(key, inner), problem);
   };
-  return (reads.get(schema) as Read<T> | undefined) ?? byValibot;
+  return (readFunctions.get(schema) as Read<T> | undefined) ?? byValibot;
 }
 
 /** Makes a schema from a read function. `json` is the JSON Schema of what `read` accepts, and may contain other readers. */
@@ -82,13 +82,13 @@ export function field<T>(json: Fields, read: Read<T>): Reader<T> {
     return NEVER;
   });
   const schema = v.pipe(v.unknown(), v.metadata(json), step);
-  reads.set(schema, read);
+  readFunctions.set(schema, read);
   return schema;
 }
 
 /** Checks or converts what the schema has read, for example a combination of fields. */
 export function convert<T, U>(schema: Reader<T>, read: (value: T) => U | Invalid): Reader<U> {
-  const readFirst = readOf(schema);
+  const readFirst = readFunctionOf(schema);
   return field({ extends: schema }, (value) => {
     const first = readFirst(value);
     return first instanceof Invalid ? first : read(first);
@@ -102,7 +102,7 @@ export function annotate<T>(schema: Reader<T>, json: Fields): Reader<T> {
 
 /** Publishes `json` instead of the schema's own description. A test must show that both accept the same. */
 export function publishAs<T>(schema: Reader<T>, json: Fields): Reader<T> {
-  return field(json, readOf(schema));
+  return field(json, readFunctionOf(schema));
 }
 
 export const describe = <T>(description: string, schema: Reader<T>): Reader<T> =>
@@ -119,7 +119,7 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
     return {
       name,
       bit: 1 << i,
-      read: readOf((isOptional ? Reflect.get(schema, "wrapped") : schema) as Reader),
+      read: readFunctionOf((isOptional ? Reflect.get(schema, "wrapped") : schema) as Reader),
     };
   });
   return field({ extends: v.strictObject(entries) }, (value) => {
@@ -138,12 +138,12 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
       const given = describeValue(name);
       return new Invalid((path) => `${given} is not a field of ${path || what}; leave it out (${listed})`);
     }
-    for (const [name, schema] of required) if (value[name] === undefined) return missing(name, schema);
+    for (const [name, schema] of required) if (value[name] === undefined) return missingField(name, schema);
     const fields: Record<string, unknown> = {};
     for (const { name, bit, read } of members) {
       if ((givenBits & bit) === 0 || value[name] === undefined) continue;
       const member = read(value[name]);
-      if (member instanceof Invalid) return within(name, member);
+      if (member instanceof Invalid) return nestedProblem(name, member);
       fields[name] = member;
     }
     return fields as ValuesOf<E>;
@@ -152,7 +152,7 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
 
 /** A list of `min` to `max` members. `what` names them in messages, such as "lines". The length is checked before any member. */
 export function list<T>(what: string, member: Reader<T>, max: number, min = 1): Reader<readonly T[]> {
-  const read = readOf(member);
+  const read = readFunctionOf(member);
   return field({ type: "array", minItems: min, maxItems: max, items: member }, (value) => {
     if (!Array.isArray(value) || value.length < min || value.length > max) {
       const got = Array.isArray(value) ? `${value.length} ${what}` : describeValue(value);
@@ -161,7 +161,7 @@ export function list<T>(what: string, member: Reader<T>, max: number, min = 1): 
     const members: T[] = [];
     for (const given of value) {
       const next = read(given);
-      if (next instanceof Invalid) return within(members.length, next);
+      if (next instanceof Invalid) return nestedProblem(members.length, next);
       members.push(next);
     }
     return members;
@@ -174,6 +174,6 @@ export function readValue<T>(
   value: unknown,
   name = "",
 ): { readonly value: T } | Problem {
-  const read = readOf(schema)(value);
+  const read = readFunctionOf(schema)(value);
   return read instanceof Invalid ? malformed(read.explain(name)) : { value: read };
 }

@@ -20,11 +20,12 @@ export function reply(required: Entries, optional: Entries = {}): Reader {
 export const named = <T>(title: string, schema: Reader<T>): Reader<T> => annotate(schema, { title });
 
 /** Wraps a JSON Schema that is published exactly as given. It may contain other schemas. */
-export const described = (json: Readonly<Record<string, unknown>>): Reader => field(json, (value) => value);
+export const rawJsonSchema = (json: Readonly<Record<string, unknown>>): Reader =>
+  field(json, (value) => value);
 
 export const data = (schema: Reader): Reader => reply({ data: schema });
 export const page = (row: Reader): Reader => reply({ data: array(row) }, { next: string });
 
 /** These two schemas refer to unions that are assembled from the declarations of all features. */
-export const anyError = described({ $ref: "#/components/schemas/Error" });
-export const anyChange = described({ $ref: "#/components/schemas/Change" });
+export const anyError = rawJsonSchema({ $ref: "#/components/schemas/Error" });
+export const anyChange = rawJsonSchema({ $ref: "#/components/schemas/Change" });

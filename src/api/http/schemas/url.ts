@@ -104,11 +104,11 @@ export const repeated = <T>(description: string, schema: Reader<T>): ReturnType<
 export const allDigits = /^[0-9]+$/;
 
 /** Integers have one spelling: `1`, neither `01` nor `+1`. */
-const canonical = /^(?:0|[1-9][0-9]{0,15})$/;
+const canonicalInteger = /^(?:0|[1-9][0-9]{0,15})$/;
 
 /** The number that has these decimal digits. Undefined if the spelling is wrong, or the number too large. */
 export function parseDigits(digits: string): number | undefined {
-  const number = canonical.test(digits) ? Number(digits) : Number.NaN;
+  const number = canonicalInteger.test(digits) ? Number(digits) : Number.NaN;
   return Number.isSafeInteger(number) ? number : undefined;
 }
 

@@ -60,7 +60,7 @@ export function orderNumberOf(result: ChangeResult): number | undefined {
   return result.kind === "done" && "order" in result.reply ? result.reply.order.number : undefined;
 }
 
-function failed(problem: Problem): ChangeResult {
+function failedResult(problem: Problem): ChangeResult {
   return { kind: "problem", problem, replayed: false };
 }
 
@@ -121,7 +121,7 @@ export function determineResult(
       // If the reply cannot be completed, the change was still executed. A retry with the same key returns its result.
       then(
         whole === undefined
-          ? failed(outcomeUnknown)
+          ? failedResult(outcomeUnknown)
           : { ...resultOf(context, identity, whole), position, replayed: true },
       );
     if (earlier.kind !== "reply")
@@ -133,7 +133,7 @@ export function determineResult(
     then(tooOldResult(context, identity, reply.position, pending.maybeExecuted));
   else if (reply?.kind === "refused" && schema.isTransient(reply)) {
     // This refusal says nothing about an earlier attempt, and the same key may succeed later.
-    then(failed(pending.maybeExecuted ? outcomeUnknown : explainRefusal(context, reply.refusal)));
+    then(failedResult(pending.maybeExecuted ? outcomeUnknown : explainRefusal(context, reply.refusal)));
   } else if (reply !== undefined) {
     const { position } = reply;
     const order = earlierOrder(context, { kind: "reply", reply });
@@ -142,13 +142,13 @@ export function determineResult(
       fetchOrder(context, order, position, { kind: "at-least", position }, showsCurrentOrder, (placed) =>
         then(
           placed === undefined
-            ? failed(outcomeUnknown)
+            ? failedResult(outcomeUnknown)
             : { ...resultOf(context, identity, placed), isEarlier: true },
         ),
       );
   } else if (outcome.kind === "failed" && outcome.code === "unavailable")
-    then(failed(identity.keySent ? notSubmitted.withKey : notSubmitted.withoutKey));
-  else then(failed(outcomeUnknown));
+    then(failedResult(identity.keySent ? notSubmitted.withKey : notSubmitted.withoutKey));
+  else then(failedResult(outcomeUnknown));
 }
 
 function earlierOrder(
@@ -172,7 +172,7 @@ function resultOf(
     return { kind: "problem", problem, position, replayed: false };
   }
   // Without a view, the leader answered a different command, which says nothing about the fate of this one.
-  if (!(reply.kind in context.views.replies)) return failed(outcomeUnknown);
+  if (!(reply.kind in context.views.replies)) return failedResult(outcomeUnknown);
   return { kind: "done", reply: reply as Decision, position, replayed: false };
 }
 
@@ -187,10 +187,10 @@ function tooOldResult(
   position: Position,
   maybeExecuted: boolean,
 ): ChangeResult {
-  if (identity.usesFirstRules === true) return failed(rulesChanged.withKey);
+  if (identity.usesFirstRules === true) return failedResult(rulesChanged.withKey);
   if (identity.keySent) return { kind: "problem", problem: keyExpired, position, replayed: false };
   if (identity.session !== undefined) context.sessionKeeper.forget(identity.session.id);
-  return failed(maybeExecuted ? outcomeUnknown : sessionLost);
+  return failedResult(maybeExecuted ? outcomeUnknown : sessionLost);
 }
 
 /**

@@ -4,7 +4,7 @@ import { SignJWT } from "jose";
 import type { World } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 
 /** The token of local subcommands, as configured in the test front-end. */
-export const local = bearer("local-token");
+export const localTokenHeaders = bearer("local-token");
 
 export interface Key {
   readonly id: number;
@@ -19,7 +19,7 @@ export async function addKey(world: Pick<World, "post">, name: string, ...scopes
   const { status, body } = await world.post(
     "/api/-/keys",
     { name, scopes: scopes.length > 0 ? scopes : [name] },
-    local,
+    localTokenHeaders,
   );
   assert.equal(status, 200, body.error?.message);
   return body.data as unknown as Key;
@@ -39,7 +39,7 @@ export async function buyerOf(
 }
 
 /** A request with a JSON body, or without one. */
-export function sending(method: string, headers: Record<string, string>, body?: object): RequestInit {
+export function jsonRequest(method: string, headers: Record<string, string>, body?: object): RequestInit {
   return {
     method,
     headers: { ...headers, "content-type": "application/json" },
@@ -48,5 +48,5 @@ export function sending(method: string, headers: Record<string, string>, body?: 
 }
 
 export async function setAccess(world: Pick<World, "get">, changes: object): Promise<void> {
-  assert.equal((await world.get("/access", sending("PATCH", local, changes))).status, 200);
+  assert.equal((await world.get("/access", jsonRequest("PATCH", localTokenHeaders, changes))).status, 200);
 }

@@ -3,7 +3,7 @@
  * through trusted proxies.
  */
 import ipaddr from "ipaddr.js";
-import type { Arrival, Peer } from "../../http/request/caller.ts";
+import type { Peer, RequestHead } from "../../http/request/caller.ts";
 import { header } from "../../http/request/http-context.ts";
 import { RecentMap } from "./recent-map.ts";
 
@@ -29,7 +29,7 @@ interface Hop {
 
 export interface ClientAddresses {
   /** Returns the address that identifies the request's client. */
-  readonly addressOf: (request: Arrival, peer: Peer) => string;
+  readonly addressOf: (request: RequestHead, peer: Peer) => string;
   /** Whether the connection comes from a trusted proxy. */
   readonly isProxy: (peer: Peer) => boolean;
 }
@@ -54,7 +54,7 @@ export function clientAddresses(trusted: readonly string[]): ClientAddresses {
     known.set(Buffer.from(text).toString(), { client, isTrusted });
     return { client, isTrusted };
   };
-  const addressOf = (request: Arrival, { remoteAddress = "" }: Peer): string => {
+  const addressOf = (request: RequestHead, { remoteAddress = "" }: Peer): string => {
     let hop = hopAt(remoteAddress) ?? { client: "an unknown address", isTrusted: false };
     const forwarded = hop.isTrusted ? (header(request, "x-forwarded-for")?.split(",") ?? []) : [];
     while (hop.isTrusted && forwarded.length > 0)

@@ -17,7 +17,7 @@ import { RecentMap } from "./recent-map.ts";
 /** The longest lifetime of a buyer's token: one day, plus a minute for clock skew. */
 const tokenLifetimeMsMax = (24 * 60 + 1) * 60_000;
 const tokenCharactersMax = 4_096;
-const rememberedMax = 50_000;
+const cachedCredentialsMax = 50_000;
 
 /** `actor.key.id` is 0 for the operator, who may do everything. */
 export interface Identity {
@@ -27,7 +27,7 @@ export interface Identity {
 }
 
 /** A header that names one of the market's keys, and is still to be verified. */
-export interface Claim {
+export interface UnverifiedCredential {
   readonly keyId: number;
   readonly text: string;
   readonly isBuyer: boolean;
@@ -57,7 +57,7 @@ export class Credentials {
   readonly #keys: RouteContext["idempotencyKeys"];
   /** Tokens are compared by their hashes and in constant time, which reveals nothing about either. */
   readonly #operators: readonly (readonly [digest: Buffer, name: string])[];
-  readonly #verified = new RecentMap<Identity>(rememberedMax);
+  readonly #verified = new RecentMap<Identity>(cachedCredentialsMax);
   readonly #signers = new WeakMap<KeyRow, Hmac>();
 
   constructor({
@@ -74,7 +74,7 @@ export class Credentials {
   }
 
   /** Parses the header. Returns `none` if it has no bearer token, and `foreign` if the token does not belong to this market. */
-  read(authorization: string): Identity | Claim | "none" | "foreign" {
+  read(authorization: string): Identity | UnverifiedCredential | "none" | "foreign" {
     const known = this.#verified.get(authorization);
     if (known !== undefined && (known.actor.buyer === undefined || Date.now() < known.expiresMs))
       return known;
@@ -94,14 +94,14 @@ export class Credentials {
   }
 
   /** Verifies a buyer's token of the usual form synchronously. Any other claim must go through `verify`. */
-  verifyAtOnce(authorization: string, claim: Claim, key: KeyRow): Identity | undefined {
+  verifyAtOnce(authorization: string, claim: UnverifiedCredential, key: KeyRow): Identity | undefined {
     const claims = claim.isBuyer && readPlainToken(claim.text, this.#signerOf(key), Date.now());
     const identity = claims && this.#buyerOf(authorization, claims, key);
     return typeof identity === "object" ? identity : undefined;
   }
 
   /** Verifies a claim against the key that it names. Resolves to the identity, or to an error message. */
-  async verify(authorization: string, claim: Claim, key: KeyRow): Promise<Identity | string> {
+  async verify(authorization: string, claim: UnverifiedCredential, key: KeyRow): Promise<Identity | string> {
     const secret = keySecret(this.#keys, key);
     if (!claim.isBuyer)
       return timingSafeEqual(digest(claim.text), digest(secret))

@@ -10,7 +10,7 @@ import {
   type WorldOptions,
   worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { addKey, bearer, buyerOf, local, sending, setAccess } from "./access.test-support.ts";
+import { addKey, bearer, buyerOf, jsonRequest, localTokenHeaders, setAccess } from "./access.test-support.ts";
 
 const fish = { name: "FishCo", quantity: 1 };
 const ok = [200, undefined];
@@ -99,7 +99,10 @@ describe("the gate", { concurrency: true }, () => {
     assert.deepEqual(fateOf(await world.get("/stocks", { headers: ann })), ok);
     const first = await world.post("/orders", fish, { ...web, ...under("basket") });
     const next = await addKey(world, "web", "checkout");
-    assert.equal((await world.get(`/keys/${key.id}`, sending("DELETE", local))).body.data.status, "revoked");
+    assert.equal(
+      (await world.get(`/keys/${key.id}`, jsonRequest("DELETE", localTokenHeaders))).body.data.status,
+      "revoked",
+    );
     assert.deepEqual(fateOf(await world.post("/orders", fish, { ...web, ...under("basket") })), [
       401,
       "invalid-token",
@@ -109,7 +112,10 @@ describe("the gate", { concurrency: true }, () => {
       (await world.post("/orders", fish, { ...bearer(next.secret), ...under("basket") })).body,
       first.body,
     );
-    assert.doesNotMatch(JSON.stringify((await world.get("/keys", { headers: local })).body), /bzk_|nonce/);
+    assert.doesNotMatch(
+      JSON.stringify((await world.get("/keys", { headers: localTokenHeaders })).body),
+      /bzk_|nonce/,
+    );
   });
 
   test("answers 503 to keys while no leader can confirm them, but still serves the operator's token and anonymous callers", async (t) => {
@@ -134,7 +140,7 @@ describe("the gate", { concurrency: true }, () => {
     const asked = leader.questions;
     const poll = world.get(`/changes?after=${next}&wait=30&name=FishCo`, { headers });
     await until("the poll", () => leader.questions >= asked + 2);
-    await world.get(`/keys/${reader.id}`, sending("DELETE", local));
+    await world.get(`/keys/${reader.id}`, jsonRequest("DELETE", localTokenHeaders));
     await world.post("/orders", fish, web);
     assert.deepEqual(fateOf(await poll), [401, "invalid-token"]);
   });
@@ -193,10 +199,10 @@ describe("the gate", { concurrency: true }, () => {
     const world = await worldFor(t, { rules: 5, token: "sesame", config: { access: "shop", run: 1 } });
     assert.deepEqual(fateOf(await world.post("/orders", fish)), [401, "unauthorized"]);
     assert.deepEqual(fateOf(await world.post("/orders", fish, bearer("sesame"))), ok);
-    assert.deepEqual(fateOf(await world.post("/keys", { name: "web", scopes: ["read"] }, local)), [
-      503,
-      "unavailable",
-    ]);
+    assert.deepEqual(
+      fateOf(await world.post("/keys", { name: "web", scopes: ["read"] }, localTokenHeaders)),
+      [503, "unavailable"],
+    );
     assert.match(world.frontend.status().warnings?.join() ?? "", /holds only on this host/);
   });
 
@@ -211,15 +217,18 @@ describe("the gate", { concurrency: true }, () => {
       web,
     );
     await world.post(`/orders/${number}/cancel`, { note: "ann moved" }, web);
-    await world.get("/stocks/FishCo", sending("PATCH", local, { delta: -1, note: "=broken" }));
+    await world.get(
+      "/stocks/FishCo",
+      jsonRequest("PATCH", localTokenHeaders, { delta: -1, note: "=broken" }),
+    );
     const file = {
       method: "POST",
-      headers: { ...local, "content-type": "text/csv" },
+      headers: { ...localTokenHeaders, "content-type": "text/csv" },
       body: "name,price,quantity\nTea,2,9\n",
     };
     assert.deepEqual(fateOf(await world.get("/stocks/import?note=spring", file)), ok);
     const feed = async (query = "") => {
-      const changes = (await world.get(`/changes?${query}`, { headers: local })).body
+      const changes = (await world.get(`/changes?${query}`, { headers: localTokenHeaders })).body
         .list as unknown as Record<string, unknown>[];
       return changes.map(({ kind, by, note }) => [kind, by, note]);
     };
@@ -241,12 +250,12 @@ describe("the gate", { concurrency: true }, () => {
     ]);
     assert.deepEqual(await feed("name=FishCo"), before);
     const exported = async () =>
-      await (await fetch(`${world.url}/changes?format=csv`, { headers: local })).text();
+      await (await fetch(`${world.url}/changes?format=csv`, { headers: localTokenHeaders })).text();
     assert.match(await exported(), /,key,key_id,buyer,note\r\n.*hold-made.*,web,\d+,ann,\r\n/);
     assert.match(await exported(), /,local,,,'=broken\r\n/);
     for (let after: string | undefined = "0"; after !== undefined; )
       after = (
-        (await world.post("/customers/forget", { customer: "ann", after }, local)).body.data as {
+        (await world.post("/customers/forget", { customer: "ann", after }, localTokenHeaders)).body.data as {
           next?: string;
         }
       ).next;

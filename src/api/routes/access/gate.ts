@@ -2,19 +2,19 @@
 
 import { accessSettings } from "../../../features/access/operation.ts";
 import { settingsOf } from "../../../lib/command-line/setting.ts";
-import type { Allow, Arrival, Caller, Gate, Peer } from "../../http/request/caller.ts";
+import type { Allow, Caller, Gate, Peer, RequestHead } from "../../http/request/caller.ts";
 import { header } from "../../http/request/http-context.ts";
 import { type Problem, problem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import type { AccessCopy } from "./access-copy.ts";
 import { type ClientAddresses, clientAddresses } from "./client-address.ts";
-import { type Claim, Credentials, type Identity, unknownKey } from "./credentials.ts";
-import { keyLacks, strangerLacks, tokenWrong } from "./permissions.ts";
-import { RateLimit, tooFast } from "./rate-limit.ts";
+import { Credentials, type Identity, type UnverifiedCredential, unknownKey } from "./credentials.ts";
+import { keyPermissionProblem, strangerPermissionProblem, tokenWrong } from "./permissions.ts";
+import { RateLimit, rateLimitProblem } from "./rate-limit.ts";
 
 /** Replies to wrong credentials are delayed by this long. An address that sends too many per second gets 429. */
-const wrongDelayMs = 250;
-const wrongPerSecond = 10;
+const wrongCredentialsDelayMs = 250;
+const wrongCredentialsPerSecond = 10;
 const reportEveryMs = 10_000;
 
 const accessUnknown = problem(
@@ -52,7 +52,8 @@ export class AccessGate implements Gate {
     this.#copy = copy;
     this.#credentials = new Credentials(context);
     this.#addresses = clientAddresses(settingsOf(accessSettings, context.config).trustedProxies);
-    const lacks = (allow: Allow): Problem | undefined => strangerLacks(allow, copy.kind, context.hasToken);
+    const lacks = (allow: Allow): Problem | undefined =>
+      strangerPermissionProblem(allow, copy.kind, context.hasToken);
     this.#stranger = { actor: undefined, market: copy, lacks };
     this.#pretender = { actor: undefined, market: copy, lacks: (allow) => lacks(allow) && tokenWrong };
     this.#presumed = { actor: undefined, market: copy, lacks: (allow) => lacks(allow) && accessUnknown };
@@ -62,7 +63,7 @@ export class AccessGate implements Gate {
     return this.#copy.isKnown && this.#copy.kind === "open";
   }
 
-  pass(request: Arrival, peer: Peer, allow: Allow): Caller | undefined {
+  pass(request: RequestHead, peer: Peer, allow: Allow): Caller | undefined {
     if (allow.strangers === "private") {
       peer.spare?.();
       return this.#stranger;
@@ -74,7 +75,7 @@ export class AccessGate implements Gate {
     return this.#exceeds(caller, request, peer) === undefined ? caller : undefined;
   }
 
-  decide(request: Arrival, peer: Peer, allow: Allow, then: (verdict: Verdict) => void): void {
+  decide(request: RequestHead, peer: Peer, allow: Allow, then: (verdict: Verdict) => void): void {
     const passed = this.pass(request, peer, allow);
     if (passed !== undefined) return then(passed);
     const copy = this.#copy;
@@ -127,12 +128,12 @@ export class AccessGate implements Gate {
    * Whether to treat the token as a gateway's own JWT, in an open market that has no keys. A front-end may not have
    * heard of the keys yet, so it assumes this only for reads that are the same for buyers and strangers.
    */
-  #isForeign({ isBuyer }: Claim, { strangers }: Allow): boolean {
+  #isForeign({ isBuyer }: UnverifiedCredential, { strangers }: Allow): boolean {
     return isBuyer && strangers === "shop" && this.isOpen && !this.#copy.mayHaveKeys;
   }
 
   /** Identifies the caller. Returns undefined if that is not possible without waiting. */
-  #identify(request: Arrival, allow: Allow): Caller | undefined {
+  #identify(request: RequestHead, allow: Allow): Caller | undefined {
     const authorization = header(request, "authorization");
     const read = authorization === undefined ? "none" : this.#credentials.read(authorization);
     if (read === "none") return this.#copy.isKnown ? this.#stranger : undefined;
@@ -143,7 +144,7 @@ export class AccessGate implements Gate {
     return id === 0 || this.#copy.knowsKey(id, 0) ? this.#callerOf(read) : undefined;
   }
 
-  #verifyAtOnce(authorization: string, claim: Claim): Caller | undefined {
+  #verifyAtOnce(authorization: string, claim: UnverifiedCredential): Caller | undefined {
     const key = this.#copy.key(claim.keyId);
     if (key === undefined || !this.#copy.knowsKey(key.id, this.#context.now())) return undefined;
     const identity = this.#credentials.verifyAtOnce(authorization, claim, key);
@@ -157,7 +158,7 @@ export class AccessGate implements Gate {
     const { id } = actor.key;
     const copy = this.#copy;
     const lacks = (allow: Allow): Problem | undefined =>
-      id === 0 ? undefined : keyLacks(allow, actor, copy.key(id));
+      id === 0 ? undefined : keyPermissionProblem(allow, actor, copy.key(id));
     const stillLacks = async (allow: Allow): Promise<Problem | undefined> => {
       const isKnown = (): boolean => id === 0 || copy.knowsKey(id, 0);
       const isCurrent = isKnown() || (await new Promise((resolve) => copy.when(isKnown, resolve)));
@@ -175,7 +176,7 @@ export class AccessGate implements Gate {
   }
 
   /** Counts the request against its rate limit, or returns the error if it exceeds the limit. Keys are not rate-limited. */
-  #exceeds({ actor }: Caller, request: Arrival, peer: Peer): Problem | undefined {
+  #exceeds({ actor }: Caller, request: RequestHead, peer: Peer): Problem | undefined {
     const { kind, access } = this.#copy;
     if (kind === "open" || (actor !== undefined && actor.buyer === undefined)) return undefined;
     const nowMs = this.#context.now();
@@ -183,27 +184,29 @@ export class AccessGate implements Gate {
     if (actor?.buyer !== undefined)
       return this.#rates.buyers.take(actor.buyer, perBuyer, nowMs)
         ? undefined
-        : tooFast("buyer", perBuyer, "of this buyer");
+        : rateLimitProblem("buyer", perBuyer, "of this buyer");
     if (
       perAddress === 0 ||
       this.#rates.strangers.take(this.#addresses.addressOf(request, peer), perAddress, nowMs)
     )
       return undefined;
-    return tooFast("address", perAddress, "from this address");
+    return rateLimitProblem("address", perAddress, "from this address");
   }
 
   /** Refuses wrong credentials. They have a separate rate limit, so they cannot lock out other callers at the same address. */
-  #refuseWrong(request: Arrival, peer: Peer, why: Problem, then: (verdict: Verdict) => void): void {
+  #refuseWrong(request: RequestHead, peer: Peer, why: Problem, then: (verdict: Verdict) => void): void {
     const address = this.#addresses.addressOf(request, peer);
     this.counts["wrong-credentials"]++;
     this.#unreported = { count: this.#unreported.count + 1, address };
     if (this.isOpen) return then(why);
-    const isAllowed = this.#rates.wrong.take(address, wrongPerSecond, this.#context.now());
-    const refusal = isAllowed ? why : tooFast("wrong-credentials", wrongPerSecond, "with wrong credentials");
-    return void setTimeout(() => then(refusal), wrongDelayMs);
+    const isAllowed = this.#rates.wrong.take(address, wrongCredentialsPerSecond, this.#context.now());
+    const refusal = isAllowed
+      ? why
+      : rateLimitProblem("wrong-credentials", wrongCredentialsPerSecond, "with wrong credentials");
+    return void setTimeout(() => then(refusal), wrongCredentialsDelayMs);
   }
 
-  #lookForProxy(request: Arrival): void {
+  #lookForProxy(request: RequestHead): void {
     this.#looksForProxy = false;
     if (["x-forwarded-for", "forwarded", "x-real-ip"].every((name) => header(request, name) === undefined))
       return;

@@ -9,7 +9,7 @@ import { byDepth } from "../../../lib/depth.test-support.ts";
 import { operationRoutes } from "../../../processes/frontend/server/operations.ts";
 import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { featureApis } from "../index.ts";
-import { addKey, bearer, buyerOf, local, sending, setAccess } from "./access.test-support.ts";
+import { addKey, bearer, buyerOf, jsonRequest, localTokenHeaders, setAccess } from "./access.test-support.ts";
 
 const page = readFileSync(new URL("../../../../docs/access.md", import.meta.url), "utf8");
 const rows = Array.from(
@@ -63,7 +63,7 @@ describe("each caller may do exactly what the table says", () => {
         stock: bearer((await addKey(world, "stock")).secret),
         fulfill: bearer((await addKey(world, "fulfill")).secret),
         admin: bearer((await addKey(world, "admin")).secret),
-        local,
+        local: localTokenHeaders,
         ...(hasToken && { token: bearer("sesame") }),
       };
       await setAccess(world, { kind, requestsPerBuyer: 0, requestsPerAddress: 0 });
@@ -82,7 +82,7 @@ describe("each caller may do exactly what the table says", () => {
           for (const url of [spellings[0], spellings[(i + j) % spellings.length]].slice(
             byDepth(1, kind === "private" ? 0 : 1, 0),
           )) {
-            const response = await fetch(world.url + url, sending(row.method, headers, body));
+            const response = await fetch(world.url + url, jsonRequest(row.method, headers, body));
             await response.arrayBuffer();
             const may =
               name === "stranger" ? strangers.includes(row.strangers) : Reflect.get(row.may, name) !== "";

@@ -30,7 +30,7 @@ const notForBuyers = problem(
   "A buyer may not make this call. The shop's server makes it, with its key.",
 );
 
-export function strangerLacks(
+export function strangerPermissionProblem(
   { strangers, keys }: Allow,
   kind: AccessKind,
   hasToken: boolean,
@@ -52,7 +52,11 @@ function statusProblem(key: KeyRow | undefined): Problem | undefined {
 }
 
 /** Checks the permissions of a key, or of a buyer whose token it has signed. They are the same in every kind of access. */
-export function keyLacks(allow: Allow, { buyer }: Actor, key: KeyRow | undefined): Problem | undefined {
+export function keyPermissionProblem(
+  allow: Allow,
+  { buyer }: Actor,
+  key: KeyRow | undefined,
+): Problem | undefined {
   if (key?.status !== "active") return buyer === undefined ? statusProblem(key) : signerInvalid;
   if (buyer !== undefined) return allow.buyers ? undefined : notForBuyers;
   const { keys: needed } = allow;

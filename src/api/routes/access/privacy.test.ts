@@ -5,7 +5,7 @@ import { parseSale } from "../../../client/parse-sales.ts";
 import type { WorldOptions } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 import { openPage } from "../live/page.test-support.ts";
-import { addKey, buyerOf, local, setAccess } from "./access.test-support.ts";
+import { addKey, buyerOf, localTokenHeaders, setAccess } from "./access.test-support.ts";
 
 type Headers = Record<string, string>;
 
@@ -23,7 +23,7 @@ async function closedShop(t: TestContext, options?: WorldOptions) {
   await shop.add("Plain", { ...variant, options: { size: "2" } });
   const buyer = await buyerOf(await addKey(shop.world, "checkout"), "ann");
   await setAccess(shop.world, { kind: "shop", requestsPerBuyer: 0, requestsPerAddress: 0 });
-  const admin = (request: string, body?: object) => shop.ok(request, body, local);
+  const admin = (request: string, body?: object) => shop.ok(request, body, localTokenHeaders);
   const read = async (path: string, headers: Headers = {}) =>
     (await fetch(shop.world.url + path, { headers })).text();
   const warm = async (path: string, headers: Headers = {}) => {
@@ -54,11 +54,11 @@ describe("privacy", { concurrency: true }, () => {
       "?maxQuantity=5",
     ];
     const paths = [...pages, ...others.map((rest) => `/stocks${rest}`), "/sales/drop"];
-    for (const path of [...pages, "/stocks/Secret"]) await warm(path, local);
+    for (const path of [...pages, "/stocks/Secret"]) await warm(path, localTokenHeaders);
     for (const path of pages) await warm(path);
     for (const path of [...paths, "/stocks?retired=true"]) {
       for (const headers of [{}, buyer]) assert.doesNotMatch(await read(path, headers), /Secret/, path);
-      assert.match(await read(path, local), /Secret/, path);
+      assert.match(await read(path, localTokenHeaders), /Secret/, path);
     }
     assert.equal(await read("/stocks/Secret"), (await read("/stocks/Absent")).replaceAll("Absent", "Secret"));
     for (const sort of ["", "&sort=stock"])
@@ -71,7 +71,7 @@ describe("privacy", { concurrency: true }, () => {
     await admin("PATCH /product-groups/Air", { hidden: true });
     for (const path of paths) assert.doesNotMatch(await read(path), /Secret|Plain/, path);
     await refused("product-not-found", "GET /product-groups/Air");
-    await send("PATCH /stocks/Plain", { product: null }, local);
+    await send("PATCH /stocks/Plain", { product: null }, localTokenHeaders);
     await refused("item-not-found", "GET /stocks/Plain");
   });
 
@@ -124,7 +124,7 @@ describe("privacy", { concurrency: true }, () => {
     assert.doesNotMatch(JSON.stringify([made, repeated, short, await read("/holds", buyer)]), /Secret/);
     const { number } = await admin(`POST /holds/${made.id}/confirm`, {});
     for (const path of ["/stocks/Box", `/holds/${made.id}`, `/orders/${number}`, "/orders"]) {
-      assert.match(await read(path, local), /Secret/, path);
+      assert.match(await read(path, localTokenHeaders), /Secret/, path);
       assert.match(await read(path, buyer), /^(?!.*Secret).*Box/, path);
     }
   });
@@ -144,7 +144,7 @@ describe("privacy", { concurrency: true }, () => {
   test("live stock omits hidden items, and an anonymous stream ends once the market requires keys", async (t) => {
     const { world, admin, refused } = await closedShop(t);
     const open = (headers?: Headers) => openPage(`${world.url}/live?product=Air`, headers);
-    const [own, strangers] = [await open(local), await open()];
+    const [own, strangers] = [await open(localTokenHeaders), await open()];
     assert.equal((await own.next())?.items.length, 2);
     assert.equal((await strangers.next())?.items.length, 1);
     await refused("item-not-found", "GET /live?name=Secret");
@@ -170,9 +170,10 @@ describe("privacy", { concurrency: true }, () => {
       "/sales/drop",
     ];
     await setAccess(world, { hideSalesFigures: true });
-    for (const path of paths.slice(0, 2)) for (const headers of [local, {}]) await warm(path, headers);
+    for (const path of paths.slice(0, 2))
+      for (const headers of [localTokenHeaders, {}]) await warm(path, headers);
     for (const path of paths) {
-      assert.match(await read(path, local), figures, path);
+      assert.match(await read(path, localTokenHeaders), figures, path);
       for (const headers of [{}, buyer]) assert.doesNotMatch(await read(path, headers), figures, path);
     }
     await refused("forbidden", "GET /stocks?sort=sales");
@@ -216,6 +217,9 @@ describe("privacy", { concurrency: true }, () => {
       ["PATCH /access", { hideSalesFigures: true }],
     ] as const;
     for (const [request, body] of requests)
-      assert.match((await send(request, body, local)).error.message, /does not support this request yet/);
+      assert.match(
+        (await send(request, body, localTokenHeaders)).error.message,
+        /does not support this request yet/,
+      );
   });
 });

@@ -1,6 +1,6 @@
 /** The feed of changes over HTTP. */
 
-import { period, withExport } from "../../http/exported.ts";
+import { periodParameters, withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { operators } from "../../http/request/caller.ts";
 import { route } from "../../http/route.ts";
@@ -11,14 +11,14 @@ import {
   fulfillment,
   orderInPath,
   orderReply,
-  returnedTo,
+  returnDestinationFields,
   returnedUnits,
 } from "../orders/schemas.ts";
 import { ChangeReads, changeFilters } from "./change-reads.ts";
 import { exportMovements } from "./export-movements.ts";
 import { readOrderHistory } from "./order-history.ts";
 
-const list = route("GET /changes", {
+const listRoute = route("GET /changes", {
   summary:
     "Everything that changed the market, oldest first, each change once. The feed has no end: to continue, send `next` as `after`.",
   allow: operators("read"),
@@ -29,7 +29,7 @@ const list = route("GET /changes", {
   handle: (call, reads: ChangeReads) => reads.list(call),
 });
 
-const history = route("GET /orders/:number/history", {
+const historyRoute = route("GET /orders/:number/history", {
   summary:
     "The changes of the feed that concern one order, oldest first: its placing, its returns and its cancellation.",
   allow: operators("read", "checkout"),
@@ -40,7 +40,7 @@ const history = route("GET /orders/:number/history", {
   handle: readOrderHistory,
 });
 
-const original = reply(
+const originalChangeSchema = reply(
   {
     position: describe("The position at which an earlier market made the change.", integer),
     kind: string,
@@ -48,7 +48,7 @@ const original = reply(
   },
   {
     order: orderReply,
-    returned: reply({ number: integer, ...returnedUnits }, returnedTo),
+    returned: reply({ number: integer, ...returnedUnits }, returnDestinationFields),
     ...eventSchemas["order-refunded"],
     ...eventSchemas["refund-reversed"],
     fulfillment: reply(
@@ -60,12 +60,12 @@ const original = reply(
 
 export const api = featureApi({
   start: (context) => new ChangeReads(context, context.lease, context.pages),
-  routes: [withExport(list, period, exportMovements), history],
+  routes: [withExport(listRoute, periodParameters, exportMovements), historyRoute],
   changes: {
     "change-carried": {
       original: describe(
         "A change of an order that a restore has carried over. Do not pay or ship it again.",
-        original,
+        originalChangeSchema,
       ),
     },
   },

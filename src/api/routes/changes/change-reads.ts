@@ -19,7 +19,7 @@ import {
   uncachedHeaders,
   whenCurrent,
 } from "../../http/reads/read-services.ts";
-import { lacksByNow, operators } from "../../http/request/caller.ts";
+import { operators, recheckPermission } from "../../http/request/caller.ts";
 import {
   type NodeHttpContext,
   reject,
@@ -93,7 +93,7 @@ export class ChangeReads {
     const { after = 0, limit = requestLimits.pageDefault, name: item, wait = 0 } = query;
     const { restorations } = this.#services;
     if (isLostPosition(restorations, after))
-      return reject(http, changesLost(after, lastKept(restorations, after)));
+      return reject(http, changesLost(after, lastSurvivingPosition(restorations, after)));
     if (this.#reading >= changeLimits.concurrent) return respondProblem(http, tooManyLists);
     this.#reading++;
     http.onAnswered = () => this.#reading--;
@@ -156,14 +156,14 @@ export class ChangeReads {
     replicas.ask({ kind: "position" }, freshness, "replica", deadlineMs, ({ kind }) => {
       if (kind === "rows") this.#ask(read, freshness);
       else if (now() < this.#waitUntilMs(read) && !this.#stopping) this.#awaitNext(read, seen);
-      else this.#show(read.http, nothing, seen);
+      else this.#show(read.http, emptyRows, seen);
     });
   }
 
   #show(http: NodeHttpContext, rows: Uint8Array, next: Position): void {
     void this.#pages.render({ rows, next }).then(async (page) => {
       if (page === undefined) return failRead(http, linearizable);
-      const lacking = await lacksByNow(http.caller, operators("read"));
+      const lacking = await recheckPermission(http.caller, operators("read"));
       if (lacking !== undefined) return respondProblem(http, lacking);
       return respond(http, 200, page, withPosition(uncachedHeaders(this.#services, http, false), next));
     });
@@ -171,9 +171,9 @@ export class ChangeReads {
 }
 
 /** The highest position up to the given one that no restore has lost. `restorations` is sorted oldest first. */
-function lastKept(restorations: readonly Restoration[], after: number): number {
+function lastSurvivingPosition(restorations: readonly Restoration[], after: number): number {
   return restorations.reduceRight((at, one) => (isLostPosition([one], at) ? one.backupPosition : at), after);
 }
 
 /** The encoding of an empty list of rows. */
-const nothing = new Uint8Array([0]);
+const emptyRows = new Uint8Array([0]);

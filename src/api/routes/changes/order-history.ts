@@ -16,7 +16,7 @@ import { olderReplicas, orderNotFound, problem } from "../../http/request/proble
 import type { Call } from "../../http/route.ts";
 
 /** The kinds of change that the history shows. Side effects, such as an ended hold or a waiting-list offer, are left out. */
-const shownKinds: ReadonlySet<string> = new Set([
+const historyKinds: ReadonlySet<string> = new Set([
   orderPlaced.name,
   unitsReturned.name,
   orderCancelled.name,
@@ -24,7 +24,7 @@ const shownKinds: ReadonlySet<string> = new Set([
   ...eventChanges.map(({ name }) => name),
 ]);
 
-const noHistory = problem("unavailable", "No replica could answer in time. Try again shortly.");
+const historyUnavailable = problem("unavailable", "No replica could answer in time. Try again shortly.");
 
 export function readOrderHistory({ context, http, parameter: order }: Call<OrderNumber>): void {
   if (!context.replicas.understand(protocolSince.reports)) return reject(http, olderReplicas);
@@ -34,7 +34,7 @@ export function readOrderHistory({ context, http, parameter: order }: Call<Order
     const query = { kind: "changes", order, after, limit: requestLimits.pageMax, withinMs } as const;
     context.replicas.askList(query, freshness, deadlineMs, (found) => {
       const page = found.kind === "rows" ? renderPage(context.renderer, order, found.rows) : undefined;
-      if (found.kind === "failed" || page === undefined) return failWith(http, noHistory);
+      if (found.kind === "failed" || page === undefined) return failWith(http, historyUnavailable);
       shown.push(...page);
       const { next, position } = found;
       if (next !== undefined && next < position) return readPage(freshness, next, deadlineMs);
@@ -46,7 +46,7 @@ export function readOrderHistory({ context, http, parameter: order }: Call<Order
   };
   return whenCurrent(context, context.lease, (freshness) =>
     freshness === undefined
-      ? failWith(http, noHistory)
+      ? failWith(http, historyUnavailable)
       : readPage(freshness, 0, context.now() + orderTimes.readDeadlineMs),
   );
 }
@@ -56,7 +56,9 @@ function renderPage(renderer: Renderer, order: OrderNumber, rows: Uint8Array): r
   try {
     // An exchange returns units of one order and places another.
     return [...renderChanges(renderer, rows)].flatMap(({ change, json }) =>
-      shownKinds.has(change.kind) && (change.kind !== "units-returned" || change.order === order) ? json : [],
+      historyKinds.has(change.kind) && (change.kind !== "units-returned" || change.order === order)
+        ? json
+        : [],
     );
   } catch (error) {
     if (error instanceof DecodeError) return undefined;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
-import { addKey, buyerOf, local, setAccess } from "../access/access.test-support.ts";
+import { addKey, buyerOf, localTokenHeaders, setAccess } from "../access/access.test-support.ts";
 
 const priced = ({ lines }: { lines: Record<string, unknown>[] }): string[] =>
   lines.map(({ name, quantity, priceMinor }) => `${quantity} ${name} at ${priceMinor}`);
@@ -142,23 +142,23 @@ describe("a basket", { concurrency: true }, () => {
       const ann = await buyerOf(await addKey(world, "web", "checkout"), "ann");
       await setAccess(world, { secondsPerItem });
       const long = `PATCH /holds/${(await ok("POST /holds", linesOf({ FishCo: 1 }), ann)).id}`;
-      const { expiresAt } = await ok(long, { expiresIn: 13 * 86_400 }, local);
+      const { expiresAt } = await ok(long, { expiresIn: 13 * 86_400 }, localTokenHeaders);
       assert.partialDeepStrictEqual(await refused("hold-cannot-grow", long, linesOf({ FishCo: 10 }), ann), {
         secondsLeft,
       });
-      await ok(long, linesOf({ FishCo: 3 }), local);
+      await ok(long, linesOf({ FishCo: 3 }), localTokenHeaders);
       assert.equal((await ok(long, linesOf({ FishCo: 2 }), ann)).expiresAt, expiresAt);
       await refused("hold-cannot-grow", long, linesOf({ FishCo: 3 }), ann);
 
-      await ok("POST /stocks", { name: "Rare", priceMinor: 1, quantity: 0 }, local);
-      await ok("POST /stocks", { name: "Socks", priceMinor: 1, quantity: 9 }, local);
+      await ok("POST /stocks", { name: "Rare", priceMinor: 1, quantity: 0 }, localTokenHeaders);
+      await ok("POST /stocks", { name: "Socks", priceMinor: 1, quantity: 9 }, localTokenHeaders);
       const offer = `PATCH /holds/${(await ok("POST /waiting-list", { name: "Rare" }, ann)).id}`;
-      await ok("PATCH /stocks/Rare", { delta: 1 }, local);
+      await ok("PATCH /stocks/Rare", { delta: 1 }, localTokenHeaders);
       for (const Socks of [1, 2]) {
         const changed = await ok(offer, linesOf({ Rare: 1, Socks }), ann);
         assert.equal(Date.parse(changed.expiresAt) - Date.parse(changed.at), 1_000 * secondsLeft);
       }
-      await ok(offer, { expiresIn: 86_400 }, local);
+      await ok(offer, { expiresIn: 86_400 }, localTokenHeaders);
       await refused("hold-cannot-grow", offer, linesOf({ Rare: 1, Socks: 3 }), ann);
     });
 
@@ -166,7 +166,7 @@ describe("a basket", { concurrency: true }, () => {
     const { ok, refused } = await shopFor(t, { token: "the-shop-s-token" });
     const change = `PATCH /holds/${(await ok("POST /holds", { ...linesOf({ FishCo: 1 }), expiresIn: 900 })).id}`;
     await ok(change, linesOf({ FishCo: 2 }));
-    await ok(change, { expiresIn: 86_400 }, local);
+    await ok(change, { expiresIn: 86_400 }, localTokenHeaders);
     await refused("hold-cannot-grow", change, linesOf({ FishCo: 3 }));
   });
 
@@ -183,7 +183,7 @@ describe("a basket", { concurrency: true }, () => {
     );
     await refused("buyer-limit", `PATCH /holds/${id}`, linesOf({ FishCo: 4 }), ann);
     await ok(`PATCH /holds/${id}`, linesOf({ FishCo: 3 }), ann);
-    await ok(`POST /holds/release`, { ids: [id] }, local);
+    await ok(`POST /holds/release`, { ids: [id] }, localTokenHeaders);
     const again = await ok("POST /holds", { lines: [{ id: 2, quantity: 1 }], expiresIn: 100 }, ann);
     assert.ok(
       Date.parse(again.expiresAt) - Date.parse(again.at) > 90_000,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import type { WorldOptions } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
-import { local } from "../access/access.test-support.ts";
+import { localTokenHeaders } from "../access/access.test-support.ts";
 
 async function withHold(t: TestContext, options?: WorldOptions) {
   const shop = await shopFor(t, options);
@@ -176,7 +176,7 @@ describe("a payment", { concurrency: true }, () => {
   test("that is late needs no ticket if its hold was made during the sale", async (t) => {
     const { ok } = await shopFor(t);
     await ok("POST /sales", { name: "drop", items: ["FishCo"] });
-    const { id } = await ok("POST /holds", { name: "FishCo", quantity: 1 }, local);
+    const { id } = await ok("POST /holds", { name: "FishCo", quantity: 1 }, localTokenHeaders);
     await ok(`DELETE /holds/${id}`);
     await ok(`POST /holds/${id}/confirm`, { ifExpired: "retake" });
   });

@@ -15,7 +15,7 @@ import {
   Invalid,
   invalid,
   list,
-  missing,
+  missingField,
   mustBe,
   object,
   optional,
@@ -78,7 +78,7 @@ export const holdChange = publishAs(
           ? { metadata }
           : invalid("a change of metadata has no other field; send two requests");
       if (body.lines === undefined) {
-        if (seconds === undefined) return missing("expiresIn", expiresIn);
+        if (seconds === undefined) return missingField("expiresIn", expiresIn);
         const extra = (["version", "ticket"] as const).find((name) => body[name] !== undefined);
         return extra === undefined ? { seconds } : invalid(`${extra} goes with lines; leave it out`);
       }

@@ -10,7 +10,7 @@ import { problem, unsupported } from "../../http/request/problem.ts";
 import { type AnyCall, submit } from "../../http/route.ts";
 import { findRecordedHold } from "./recorded-hold.ts";
 
-const notSearched = problem(
+const holdLookupTimedOut = problem(
   "unavailable",
   "No replica could look the hold up in time. This request has changed nothing; send it again.",
 );
@@ -41,10 +41,12 @@ export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" |
     deadlineMs,
     (found) => {
       const rows = found.kind === "rows" ? tryReadRows(found.rows, holdRow) : undefined;
-      if (found.kind !== "rows" || rows === undefined) return respondProblem(http, notSearched);
+      if (found.kind !== "rows" || rows === undefined) return respondProblem(http, holdLookupTimedOut);
       if (rows.length > 0) return send(0, 0);
       return findRecordedHold(context, http, request.hold, found.position, (search) =>
-        search === undefined ? respondProblem(http, notSearched) : send(search.searched, search.recorded),
+        search === undefined
+          ? respondProblem(http, holdLookupTimedOut)
+          : send(search.searched, search.recorded),
       );
     },
   );

@@ -8,9 +8,9 @@ import {
   array,
   boolean,
   data,
-  described,
   integer,
   named,
+  rawJsonSchema,
   reply,
   string,
   words,
@@ -40,7 +40,7 @@ const summary = named(
           line: integer,
           name: string,
           kind: words("added", "changed"),
-          values: described({ type: "object", additionalProperties: true }),
+          values: rawJsonSchema({ type: "object", additionalProperties: true }),
         }),
       ),
       warningCount: integer,
@@ -53,7 +53,7 @@ const summary = named(
         string,
       ),
       encoding: string,
-      columns: described({
+      columns: rawJsonSchema({
         description: "Which heading was read as which column.",
         type: "object",
         additionalProperties: string,
@@ -75,7 +75,7 @@ export const api = featureApi({
       query: importOptions,
       unreadBody: {
         "text/csv": annotate(string, { examples: ["name,price,quantity\nSomething else,17.99,10\n"] }),
-        "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet": described({
+        "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet": rawJsonSchema({
           type: "string",
           format: "binary",
         }),

@@ -3,7 +3,14 @@ import { test } from "node:test";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { CorrectedTitles } from "./corrected-titles.ts";
-import { allItems, asking, exportOf, imported, refusal, warningsOf } from "./import.test-support.ts";
+import {
+  allItems,
+  askSimilarOptions,
+  exportOf,
+  importSuccessfully,
+  refusal,
+  warningsOf,
+} from "./import.test-support.ts";
 import { importLimits } from "./limits.ts";
 import type { FindItems } from "./source-lookup.ts";
 import { spellingIndex } from "./spelling-index.ts";
@@ -30,10 +37,10 @@ test("a title matches a different spelling, but not a different number, size or 
 });
 
 test("the import asks about a new row if the file omits an item that is spelt almost the same", async (t) => {
-  const world = await worldFor(t, asking);
+  const world = await worldFor(t, askSimilarOptions);
   const headings = "name,color,sku,price,quantity,retired\n";
   const others = Array.from({ length: 260 }, (_, i) => `Pin ${i},,,1,1\n`).join("");
-  await imported(
+  await importSuccessfully(
     world,
     `${headings}${others}Kettel,,,9,5\nPolo,gren,,9,1\nPolo,red,,9,1\nLantren,,,9,1,yes\nTaepot,,A,9,1`,
   );
@@ -43,19 +50,19 @@ test("the import asks about a new row if the file omits an item that is spelt al
   assert.match(await answer("Polo,green,,9,1"), /"Polo - green" may be "Polo - gren"/);
   for (const rows of ["Kettle,,,9,5\nKettel,,,9,5", "Teapot,,B,9,5", "Lantern,,,9,1", "Polo,blue,,9,1"])
     assert.doesNotMatch(
-      JSON.stringify(await imported(world, headings + rows, "?dryRun=true")),
+      JSON.stringify(await importSuccessfully(world, headings + rows, "?dryRun=true")),
       /added beside|--similar/,
       rows,
     );
   for (const query of ["?similar=same", ""])
-    assert.equal((await imported(world, `${headings}Polo,green,,9,1`, query)).added, 0);
-  assert.equal((await imported(world, `${headings}Kettle,,,9,5`, "?similar=new")).added, 1);
+    assert.equal((await importSuccessfully(world, `${headings}Polo,green,,9,1`, query)).added, 0);
+  assert.equal((await importSuccessfully(world, `${headings}Kettle,,,9,5`, "?similar=new")).added, 1);
   assert.match(await refusal(world, `${headings}Kettl,,,9,5`, "?similar=same"), /"Kettel" or "Kettle"/);
 });
 
 test("unless questions are turned on, a similar row is added with a warning that names the option", async (t) => {
   const world = await worldFor(t);
-  await imported(world, "name,price\nShirt,9\nBlue LP,9");
+  await importSuccessfully(world, "name,price\nShirt,9\nBlue LP,9");
   for (const name of ["Skirt", "Ｂｌｕｅ ＬＰ", "Blue LP."]) {
     const file = `name,price\n${name},9`;
     assert.match(await refusal(world, file, "?similar=ask"), /with a corrected title/);
@@ -65,19 +72,20 @@ test("unless questions are turned on, a similar row is added with a warning that
 });
 
 test("a trailing period or full-width letters in one row do not split a product", async (t) => {
-  const world = await worldFor(t, asking);
+  const world = await worldFor(t, askSimilarOptions);
   for (const stray of ["Vest.", "Ｖｅｓｔ"]) {
     const file = `name,size,price\n${stray},S,9\nVest,XL,12`;
     assert.match(await refusal(world, file), /Line 2: The file has both .* and "Vest"/);
     assert.match(await warningsOf(world, file, "?similar=warn&dryRun=true"), /has both .*--similar same/);
-    assert.deepEqual((await imported(world, file, "?similar=new&dryRun=true")).problems, []);
-    await imported(world, file, "?similar=same");
+    assert.deepEqual((await importSuccessfully(world, file, "?similar=new&dryRun=true")).problems, []);
+    await importSuccessfully(world, file, "?similar=same");
     assert.deepEqual(
       (await allItems(world)).slice(-2).map(({ name }) => name),
       ["Vest - S", "Vest - XL"],
     );
   }
-  for (const query of ["?similar=new", ""]) await imported(world, "name,price\nCap,1\nCap.,2", query);
+  for (const query of ["?similar=new", ""])
+    await importSuccessfully(world, "name,price\nCap,1\nCap.,2", query);
 });
 
 test("the import never silently compares only some titles of a large market or file", async () => {
@@ -97,53 +105,58 @@ test("the import never silently compares only some titles of a large market or f
 });
 
 test("a new size under a corrected title joins the existing product", async (t) => {
-  const world = await worldFor(t, asking);
-  await imported(world, "name,size,price\nCalender,S,5\nCalender,M,6");
+  const world = await worldFor(t, askSimilarOptions);
+  await importSuccessfully(world, "name,size,price\nCalender,S,5\nCalender,M,6");
   const file = "name,size,price\nCalendar,XL,9\nCalendar,M,6";
-  assert.partialDeepStrictEqual(await imported(world, file, "?similar=same"), { added: 1, changed: 0 });
+  assert.partialDeepStrictEqual(await importSuccessfully(world, file, "?similar=same"), {
+    added: 1,
+    changed: 0,
+  });
   assert.equal((await allItems(world)).at(-1)?.product, "Calender");
 });
 
 test("new goods with similar titles are added without a question", async (t) => {
-  const world = await worldFor(t, asking);
+  const world = await worldFor(t, askSimilarOptions);
   const file = (...rows: readonly string[]) => `name,size,price\n${rows.map((row) => `${row},9`).join("\n")}`;
-  await imported(
+  await importSuccessfully(
     world,
     file("Row AB,", "Part VII,", "Grade A,", "红色衬衫,", "Shirt,S", "Shirt,M", "Skirt,S"),
   );
   assert.equal(
-    (await imported(world, file("Row BA,", "Part VIII,", "Grade A+,", "蓝色衬衫,", "Skirt,M"))).added,
+    (await importSuccessfully(world, file("Row BA,", "Part VIII,", "Grade A+,", "蓝色衬衫,", "Skirt,M")))
+      .added,
     5,
   );
 });
 
 test("a reworded listing of Etsy is recognised by its description and price", async (t) => {
-  const world = await worldFor(t, asking);
+  const world = await worldFor(t, askSimilarOptions);
   const file = (title: string) =>
     `TITLE,DESCRIPTION,PRICE,CURRENCY_CODE,MATERIALS,IMAGE1\n${title},Thrown by hand,9`;
-  await imported(world, file("Mug"));
+  await importSuccessfully(world, file("Mug"));
   assert.match(await refusal(world, file("Stoneware cup")), /"Stoneware cup" may be "Mug"/);
-  assert.equal((await imported(world, file("Stoneware cup"), "?similar=same")).added, 0);
-  await imported(world, (await exportOf(world)).replace("Mug", "Stoneware cup"));
-  assert.equal((await imported(world, file("Stoneware cup"))).added, 0);
+  assert.equal((await importSuccessfully(world, file("Stoneware cup"), "?similar=same")).added, 0);
+  await importSuccessfully(world, (await exportOf(world)).replace("Mug", "Stoneware cup"));
+  assert.equal((await importSuccessfully(world, file("Stoneware cup"))).added, 0);
 });
 
 test("a variant is recognised if its options are reformatted or missing, or its product is respelt", async (t) => {
-  const world = await worldFor(t, asking);
-  await imported(world, "product,options,sku,price\nShoe,size=42; color=red,A,9");
+  const world = await worldFor(t, askSimilarOptions);
+  await importSuccessfully(world, "product,options,sku,price\nShoe,size=42; color=red,A,9");
   for (const file of [
     "product,options,price\nShoe,color=red; size=42,9",
     "name,size,color,price\nShoe,42.0,red,9",
   ])
-    assert.equal((await imported(world, file, "?dryRun=true")).added, 0, file);
+    assert.equal((await importSuccessfully(world, file, "?dryRun=true")).added, 0, file);
   for (const file of ["name,price\nShoe,9", "product,options,sku,price\nShoes,size=43; color=red,B,9"])
     assert.match(await warningsOf(world, file, "?dryRun=true"), /added beside "Shoe - 42 \/ red"/, file);
 });
 
 test("the import asks before a shop's row duplicates an item whose shop id was never stored", async (t) => {
-  const world = await worldFor(t, asking);
-  await imported(world, "name,size,price\nKettel,S,2\nKettel,L,3");
+  const world = await worldFor(t, askSimilarOptions);
+  await importSuccessfully(world, "name,size,price\nKettel,S,2\nKettel,L,3");
   const file = "Token,Item Name,Variation Name,Price\nA,Kettle,S,2\nB,Kettle,L,3";
   assert.match(await refusal(world, file), /may be "Kettel - S"/);
-  for (const query of ["?similar=same", ""]) assert.equal((await imported(world, file, query)).added, 0);
+  for (const query of ["?similar=same", ""])
+    assert.equal((await importSuccessfully(world, file, query)).added, 0);
 });

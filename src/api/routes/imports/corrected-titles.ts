@@ -14,7 +14,7 @@ import type { Pair } from "../../spreadsheets/cells/pair-list.ts";
 import { integerId } from "../../spreadsheets/cells/spoiled-codes.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import { type ItemFileRow, optionsLabel, variantName } from "../../spreadsheets/columns/item-row.ts";
-import { hasOtherSku, isSame, productOf } from "./item-likeness.ts";
+import { hasOtherSku, isSameName, productOf } from "./item-likeness.ts";
 import { importLimits } from "./limits.ts";
 import { quoted } from "./quoted.ts";
 import type { FindItems, FindSources } from "./source-lookup.ts";
@@ -23,7 +23,7 @@ import { type StraySpelling, StraySpellings } from "./stray-spellings.ts";
 
 const { titlesCompared, rowsPerComparison } = importLimits;
 
-const incomplete: FileWarning = {
+const incompleteComparisonWarning: FileWarning = {
   warning: `Only ${titlesCompared} titles were compared for corrected spellings. If you have corrected a title, check that its item does not exist twice.`,
 };
 
@@ -40,7 +40,7 @@ export interface Corrections {
 }
 
 /** A new row, and an omitted item that it resembles. */
-interface Likeness {
+interface SimilarPair {
   readonly row: ItemFileRow;
   readonly item: ItemRow;
   readonly degree: "possible" | "likely" | "certain";
@@ -58,23 +58,23 @@ function hasOtherId({ source, usesPool }: ItemFileRow, stored: ItemSource | unde
   );
 }
 
-const answers = "If both are the same, say --similar same. If it is new, say --similar new.";
+const similarFlagAdvice = "If both are the same, say --similar same. If it is new, say --similar new.";
 
-function question({ row, item, titles, isVariant }: Likeness): FileProblem {
+function question({ row, item, titles, isVariant }: SimilarPair): FileProblem {
   const [now, before] = titles && !isVariant ? titles : [row.name ?? "", item.name];
   return {
     line: row.line,
-    problem: `${quoted(now)} may be ${quoted(before)} with a corrected title, so its units may count twice. ${answers}`,
+    problem: `${quoted(now)} may be ${quoted(before)} with a corrected title, so its units may count twice. ${similarFlagAdvice}`,
   };
 }
 
-const warning = ({ row, item }: Likeness, advice: string): FileWarning => ({
+const warning = ({ row, item }: SimilarPair, advice: string): FileWarning => ({
   line: row.line,
   warning: `${quoted(row.name ?? "")} is added beside ${quoted(item.name)}, which is very similar. If both are the same goods, units may count twice or escape their sale. ${advice} If the import is done, retire one of them.`,
 });
 
-const useSpelling = "Use the market's spelling, or rename the item first.";
-const useOption =
+const spellingAdvice = "Use the market's spelling, or rename the item first.";
+const similarOptionAdvice =
   "Say --similar same to read both as one, or --similar ask to be asked first (by HTTP, the parameter similar).";
 
 /** A key for a variant. It ignores the order of the options, and treats `42.0` and `42` as equal. */
@@ -147,26 +147,26 @@ export class CorrectedTitles {
     const strays = this.#similar === "new" ? [] : this.#spellings.found();
     const strayLines = new Set(strays.map(({ line }) => line));
     const likenesses = search.likenesses.filter(({ row }) => !strayLines.has(row.line));
-    const hasId = ({ row }: Likeness): boolean => this.#hasId(row);
+    const hasId = ({ row }: SimilarPair): boolean => this.#hasId(row);
     const ids = likenesses.filter(hasId).map(({ item }) => item.id);
     const found = findSources && ids.length > 0 ? await findSources({ ids, handles: [], products: [] }) : [];
     if (found === undefined) return undefined;
     const sources = new Map(found.map(({ item, source }) => [item, source]));
-    const isLikely = (one: Likeness): boolean =>
+    const isLikely = (one: SimilarPair): boolean =>
       one.degree !== "possible" &&
       !(hasId(one) && (!findSources || hasOtherId(one.row, sources.get(one.item.id))));
     const doubts = [...Map.groupBy(likenesses, ({ row }) => row).values()].flatMap<FileWarning | FileProblem>(
       (all) => {
         const likely = all.filter(isLikely);
-        if (likely.length === 0) return all.slice(0, 1).map((one) => warning(one, useSpelling));
+        if (likely.length === 0) return all.slice(0, 1).map((one) => warning(one, spellingAdvice));
         const problem = this.#decide(likely);
         if (problem === undefined) return [];
-        return this.#mayAsk ? problem : likely.slice(0, 1).map((one) => warning(one, useOption));
+        return this.#mayAsk ? problem : likely.slice(0, 1).map((one) => warning(one, similarOptionAdvice));
       },
     );
     for (const stray of strays) doubts.push(this.#decideStray(stray));
     if (search.isComplete || !(this.#mayAsk || this.#lacksSku)) return doubts;
-    return [this.#mayAsk && this.#lacksSku ? tooManyTitles : incomplete, ...doubts];
+    return [this.#mayAsk && this.#lacksSku ? tooManyTitles : incompleteComparisonWarning, ...doubts];
   }
 
   #hasId({ source }: ItemFileRow): boolean {
@@ -177,15 +177,15 @@ export class CorrectedTitles {
     if (this.#similar === "same") this.corrections.titles.set(nameKey(stray), usual);
     const doubt = `The file has both ${quoted(stray)} and ${quoted(usual)}, so units may count twice or escape their sale.`;
     return this.#mayAsk
-      ? { line, problem: `${doubt} ${answers}` }
-      : { line, warning: `${doubt} ${useOption}` };
+      ? { line, problem: `${doubt} ${similarFlagAdvice}` }
+      : { line, warning: `${doubt} ${similarOptionAdvice}` };
   }
 
   /**
    * Decides on one row's similar items, and returns the question for the user. A recognised row also has a question
    * until the file is compared again.
    */
-  #decide(all: readonly Likeness[]): FileProblem | undefined {
+  #decide(all: readonly SimilarPair[]): FileProblem | undefined {
     const certain = all.filter(({ degree }) => degree === "certain");
     const chosen = certain.length === 1 ? certain : all;
     const [first] = chosen;
@@ -194,7 +194,7 @@ export class CorrectedTitles {
     const variant = chosen.find(({ isVariant }) => isVariant);
     const family = (one: ItemRow): string => productOf(one) ?? one.name;
     const rival = chosen.find(
-      (one) => !isSame(family(one.item), family(item)) || (one.isVariant && one.item !== variant?.item),
+      (one) => !isSameName(family(one.item), family(item)) || (one.isVariant && one.item !== variant?.item),
     );
     if (rival !== undefined)
       return {
@@ -215,7 +215,7 @@ export class CorrectedTitles {
   }
 
   /** Keeps only the items that resemble a row, because a market may have too many for the memory. */
-  async #search(pages: ItemPages): Promise<{ likenesses: Likeness[]; isComplete: boolean } | undefined> {
+  async #search(pages: ItemPages): Promise<{ likenesses: SimilarPair[]; isComplete: boolean } | undefined> {
     const candidates: ItemRow[] = [];
     const descriptions = new Set<string>();
     let compared = 0;
@@ -235,7 +235,7 @@ export class CorrectedTitles {
       }
     }
     // A likeness also depends on the titles and descriptions of later pages.
-    const likenesses: Likeness[] = [];
+    const likenesses: SimilarPair[] = [];
     for (const [i, item] of candidates.entries()) {
       if (i % rowsPerComparison === 0) await setImmediate();
       likenesses.push(...this.#likenessesOf(item));
@@ -243,7 +243,7 @@ export class CorrectedTitles {
     return { likenesses, isComplete: compared === 0 || !(hasSkippedItems || this.#hasSkippedRows) };
   }
 
-  #likenessesOf(item: ItemRow): readonly Likeness[] {
+  #likenessesOf(item: ItemRow): readonly SimilarPair[] {
     this.#respelling ??= spellingIndex(this.#rows.keys());
     const found = [...this.#byOptions(item), ...this.#byDescription(item)];
     for (const title of [item.name, productOf(item)]) {
@@ -254,20 +254,20 @@ export class CorrectedTitles {
   }
 
   /** `title` is the item's name or product, and `similar` that of a new row. */
-  #bySpelling(item: ItemRow, title: string, similar: string): readonly Likeness[] {
+  #bySpelling(item: ItemRow, title: string, similar: string): readonly SimilarPair[] {
     const row = this.#rows.get(similar);
     // Different skus prove that two items differ, but not that their products differ.
     if (!row || (hasOtherSku(item, row) && (title === item.name || similar === row.name))) return [];
     const [now, before] = [row.product ?? similar, productOf(item) ?? title];
     const areBothKnown =
-      !isSame(now, before) && (this.#inMarket.has(nameKey(now)) || this.#inFile.has(nameKey(before)));
+      !isSameName(now, before) && (this.#inMarket.has(nameKey(now)) || this.#inFile.has(nameKey(before)));
     const isLikely = !(areBothKnown || hasOtherSku(item, row) || differInMarks(title, similar));
     const isVariant = row.product !== undefined && title === item.name && similar === row.name;
     return [{ row, item, degree: isLikely ? "likely" : "possible", titles: [similar, title], isVariant }];
   }
 
   /** Finds a reworded title. In a table, new items often copy a description, so there it is only a hint. */
-  #byDescription(item: ItemRow): readonly Likeness[] {
+  #byDescription(item: ItemRow): readonly SimilarPair[] {
     const row = item.title && this.#descriptions.get(nameKey(item.title));
     if (
       !row ||
@@ -283,7 +283,7 @@ export class CorrectedTitles {
   }
 
   /** Finds the rows that have the item's product and options under another name, or only the name of its product. */
-  #byOptions(item: ItemRow): readonly Likeness[] {
+  #byOptions(item: ItemRow): readonly SimilarPair[] {
     const product = item.links?.product;
     const keys = product ? [variantKey(product.name, product.options), variantKey(product.name)] : [];
     const rows = keys
@@ -291,7 +291,7 @@ export class CorrectedTitles {
       .filter((row) => !hasOtherSku(item, row));
     return rows.map((row) => {
       const isNameless =
-        row.product && isSame(row.name, variantName(row.product, optionsLabel(row.options ?? [])));
+        row.product && isSameName(row.name, variantName(row.product, optionsLabel(row.options ?? [])));
       return { row, item, degree: isNameless && !row.source ? "certain" : "possible", isVariant: true };
     });
   }

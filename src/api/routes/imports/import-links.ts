@@ -10,7 +10,7 @@ import type { NamedUse } from "./link-comparison.ts";
 import { quoted } from "./quoted.ts";
 
 /** An item whose stock other items may use. It has no id yet if the import adds it. */
-interface Pool {
+interface UsedItem {
   readonly id?: ItemId;
   readonly name: string;
   readonly hasUses: boolean;
@@ -18,9 +18,9 @@ interface Pool {
 
 export class ImportLinks {
   /** The market's items that were looked up, keyed by name. `undefined` means that the market has no such item. */
-  readonly #stored = new Map<string, Pool | undefined>();
+  readonly #stored = new Map<string, UsedItem | undefined>();
   /** The names that the file gives to items, new or renamed. */
-  readonly #given = new Map<string, Pool>();
+  readonly #given = new Map<string, UsedItem>();
   /** The existing items that use others according to the file, and the existing items that are used. */
   readonly #users = new Set<ItemId>();
   readonly #used = new Set<ItemId>();
@@ -40,7 +40,7 @@ export class ImportLinks {
   }
 
   /** Records an item that the file adds or renames. */
-  name(pool: Pool): void {
+  name(pool: UsedItem): void {
     this.#given.set(nameKey(pool.name), pool);
   }
 
@@ -87,7 +87,7 @@ export class ImportLinks {
     return terms === undefined ? request : { ...request, terms };
   }
 
-  #pool(name: string): Pool | undefined {
+  #pool(name: string): UsedItem | undefined {
     return this.#given.get(nameKey(name)) ?? this.#stored.get(nameKey(name));
   }
 }

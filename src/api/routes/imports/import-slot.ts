@@ -2,7 +2,7 @@
 import { type NodeHttpContext, respondProblem } from "../../http/request/http-context.ts";
 import { problem } from "../../http/request/problem.ts";
 
-const busy = problem(
+const importInProgress = problem(
   { reason: "import-in-progress", status: 409 },
   "Another import is in progress at this front-end. Nothing happened; try again in a few seconds.",
 );
@@ -12,7 +12,7 @@ export class ImportSlot {
 
   /** Refuses the request if an import is running. Otherwise `work` answers it, and must not reject. */
   run(http: NodeHttpContext, work: () => Promise<void>): void {
-    if (this.#isTaken) return respondProblem(http, busy);
+    if (this.#isTaken) return respondProblem(http, importInProgress);
     this.#isTaken = true;
     return void work().finally(() => {
       this.#isTaken = false;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fateOf, type World, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { readRecords } from "../../spreadsheets/cells/table-records.ts";
-import { exportOf, imported, refusal, send } from "./import.test-support.ts";
+import { exportOf, importSuccessfully, refusal, send } from "./import.test-support.ts";
 
 /** Returns the non-empty cells of each item, except `as exported`. */
 async function itemsOf(world: World): Promise<Readonly<Record<string, Readonly<Record<string, string>>>>> {
@@ -31,7 +31,7 @@ test("an export creates the same products, uses and locations in another market"
   const [first, second] = await Promise.all([worldFor(t), worldFor(t)]);
   const plain = await exportOf(first);
   assert.match(plain, /^name,sku,title,topic,price,quantity,retired,[a-z ,]*,unit,as exported\r\n.*,v1:/);
-  const outcome = await imported(first, shop);
+  const outcome = await importSuccessfully(first, shop);
   assert.deepEqual(outcome.addedLocations, [
     { name: "north", sells: true },
     { name: "damaged", sells: false },
@@ -46,16 +46,16 @@ test("an export creates the same products, uses and locations in another market"
   });
   assert.equal((await first.get("/stocks/Family")).body.data.quantity, 9);
   const file = await exportOf(first);
-  const again = await imported(first, file);
+  const again = await importSuccessfully(first, file);
   assert.deepEqual([again.format, again.added, again.changed], ["bazaar", 0, 0]);
-  assert.equal((await imported(first, plain)).changed, 0, "an export from before the locations");
-  assert.deepEqual((await imported(second, file)).addedLocations, outcome.addedLocations);
+  assert.equal((await importSuccessfully(first, plain)).changed, 0, "an export from before the locations");
+  assert.deepEqual((await importSuccessfully(second, file)).addedLocations, outcome.addedLocations);
   assert.deepEqual(await itemsOf(second), items);
 });
 
 test("importing an edited export applies only the edits, exactly once, even after units were sold", async (t) => {
   const world = await worldFor(t);
-  await imported(world, shop);
+  await importSuccessfully(world, shop);
   const before = await itemsOf(world);
   const file = await exportOf(world);
   const order = { lines: [{ name: "Air - 42 / a=b", quantity: 1 }], from: ["north"], customer: "c" };
@@ -73,14 +73,14 @@ test("importing an edited export applies only the edits, exactly once, even afte
       body: JSON.stringify({ maxPerCustomer }),
     });
   await limit(null);
-  assert.equal((await imported(world, edited)).changed, 4);
+  assert.equal((await importSuccessfully(world, edited)).changed, 4);
   await limit(1);
   const after = await itemsOf(world);
   const quantities = { "quantity @ north": "7", "not for sale @ damaged": "0", "quantity @ empty": "6" };
   assert.deepEqual(after["Air - 42 / a=b"], { ...before["Air - 42 / a=b"], ...quantities });
   assert.deepEqual(after["Air - 43"], { price: "99", "quantity @ default": "0", "quantity @ north": "2" });
   assert.deepEqual([after.Early?.uses, after.Family?.uses], ["Arena=2", "Arena=4; Pen\\; blue=1"]);
-  assert.equal((await imported(world, edited)).changed, 0);
+  assert.equal((await importSuccessfully(world, edited)).changed, 0);
   assert.match(await refusal(world, edited.replace(",3,8,0,", ",3,6,0,")), /"north" was changed since/);
   assert.match(await refusal(world, edited.replace("customer=1", "customer=2")), /PATCH \/product-groups/);
   assert.match(await refusal(world, edited.replace(",60,,", ",60,5,")), /"Family" has no stock of its own/);
@@ -91,32 +91,36 @@ test("a column sets whether an item's terms cover its bundles, and an earlier ex
   const world = await worldFor(t);
   const covered = async (): Promise<readonly string[]> =>
     Object.entries(await itemsOf(world)).flatMap(([name, cells]) => (cells["covers bundles"] ? name : []));
-  await imported(world, "name,price\nLP,9");
+  await importSuccessfully(world, "name,price\nLP,9");
   const earlier = await exportOf(world);
   const headers = { "content-type": "application/json" };
   await world.get("/item-defaults", { method: "PATCH", headers, body: '{"coversBundles":true}' });
-  await imported(world, "name,price,covers bundles\nLP,9,yes\nCD,5,no\nMC,4,");
+  await importSuccessfully(world, "name,price,covers bundles\nLP,9,yes\nCD,5,no\nMC,4,");
   assert.deepEqual(await covered(), ["LP", "MC"]);
   const file = await exportOf(world);
-  for (const unedited of [earlier, file]) assert.equal((await imported(world, unedited)).changed, 0);
-  await imported(world, file.replace(/^(LP,.*),yes,/m, "$1,,"));
+  for (const unedited of [earlier, file])
+    assert.equal((await importSuccessfully(world, unedited)).changed, 0);
+  await importSuccessfully(world, file.replace(/^(LP,.*),yes,/m, "$1,,"));
   assert.deepEqual(await covered(), ["MC"]);
 });
 
 test("units go to the location in their row, or else to the import's location option", async (t) => {
   const world = await worldFor(t);
   const file = "name,price,location,quantity\nA,1,NORTH,2\nB,1,,3\n";
-  assert.match((await imported(world, file, "?dryRun=true")).warnings[0]?.warning ?? "", /has no locations/);
+  assert.match(
+    (await importSuccessfully(world, file, "?dryRun=true")).warnings[0]?.warning ?? "",
+    /has no locations/,
+  );
   assert.match(await refusal(world, file, "?location=south"), /no location "south"/);
   await world.post("/locations", { name: "south" });
   assert.match(
     await refusal(world, file),
     /Line 2: There is no location "NORTH".* --column location="location"/,
   );
-  await imported(world, file, "?column=location=location&location=South");
+  await importSuccessfully(world, file, "?column=location=location&location=South");
   const count = "name,location,quantity\nA,north,5\nB,north,1\nA,south,4\n";
-  assert.equal((await imported(world, count)).keptStocks, 2);
-  await imported(world, count, "?setStock=true");
+  assert.equal((await importSuccessfully(world, count)).keptStocks, 2);
+  await importSuccessfully(world, count, "?setStock=true");
   const { A, B } = await itemsOf(world);
   const stock = (south: string, north: string): object => ({
     ...{ price: "1", "quantity @ default": "0" },
@@ -132,13 +136,13 @@ test("a shop's inventory replaces the stock from its file of products, and count
   const inventory =
     "Handle,Title,Option1 Name,Option1 Value,SKU,HS Code,COO,Dock,Mall\nt,Tee,Size,S,,,,4,1\n";
   assert.match(await refusal(world, inventory), /no item "Tee - S".* products first/);
-  const { format, added, skipped } = await imported(world, products);
+  const { format, added, skipped } = await importSuccessfully(world, products);
   assert.deepEqual([format, added, skipped], ["shopify-products", 1, 1]);
   const square = "Token,Item Name,Variation Name,Price,Archived\n1,Bun,,2,Y\n2,Pie,,3,N\n";
-  await imported(world, square);
+  await importSuccessfully(world, square);
   const { Bun, Pie } = await itemsOf(world);
   assert.deepEqual([Bun?.retired, Pie?.retired], ["yes", undefined]);
-  const { warnings } = await imported(world, inventory, "?setStock=true");
+  const { warnings } = await importSuccessfully(world, inventory, "?setStock=true");
   assert.match(warnings[0]?.warning ?? "", /replace the units .* at "default"/);
   assert.deepEqual((await itemsOf(world))["Tee - S"], {
     ...{ price: "9", "quantity @ default": "0", "quantity @ Dock": "4", "quantity @ Mall": "1" },
@@ -152,22 +156,22 @@ test("a shop's files can be imported in any order without counting a unit twice"
   const inventory = "Handle,Title,Option1 Value,SKU,HS Code,COO,Dock,Mall\nt,Tee,Default Title,,,,6,4\n";
   const count = "?setStock=true";
   const total = async (): Promise<unknown> => (await world.get("/stocks/Tee")).body.data.quantity;
-  await imported(world, products);
-  assert.equal((await imported(world, inventory)).keptStocks, 1);
+  await importSuccessfully(world, products);
+  assert.equal((await importSuccessfully(world, inventory)).keptStocks, 1);
   await world.post("/transfers", { from: "default", to: "Dock", lines: [{ name: "Tee", quantity: 1 }] });
-  await imported(world, inventory, count);
+  await importSuccessfully(world, inventory, count);
   assert.equal(await total(), 10, "after a transfer");
   assert.match(await refusal(world, products, count), /10 units at other locations.* --location default/);
-  await imported(world, products, `${count}&location=default`);
+  await importSuccessfully(world, products, `${count}&location=default`);
   assert.equal(await total(), 20, "as the user said");
   const oneStore = "name,location,quantity\nTee,Dock,6\n";
   assert.match(
-    (await imported(world, oneStore, count)).warnings[0]?.warning ?? "",
+    (await importSuccessfully(world, oneStore, count)).warnings[0]?.warning ?? "",
     /keeps its units at "default"/,
   );
-  await imported(world, "Token,Item Name,Variation Name,Current Quantity Dock\n1,Tee,,6\n", count);
+  await importSuccessfully(world, "Token,Item Name,Variation Name,Current Quantity Dock\n1,Tee,,6\n", count);
   assert.equal(await total(), 10, "from Square");
-  await imported(world, products, `${count}&location=default`);
+  await importSuccessfully(world, products, `${count}&location=default`);
   await world.post("/holds", { name: "Tee", quantity: 10 });
   assert.match(await refusal(world, inventory, count), /10 units are held at "default"/);
 });
@@ -193,24 +197,27 @@ test("invalid products and uses are refused with their line number", async (t) =
 
 test("under older rules, plain files are imported and files that need newer rules are refused", async (t) => {
   const world = await worldFor(t, { rules: 6 });
-  assert.equal((await imported(world, "name,price\nA,1\n")).added, 1);
+  assert.equal((await importSuccessfully(world, "name,price\nA,1\n")).added, 1);
   assert.deepEqual(fateOf(await send(world, shop)), [503, "unavailable"]);
   assert.match(await exportOf(world), /\r\nA,,,,1,0,/);
 });
 
 test("items are compared even if one reply has no room for them all", async (t) => {
   const world = await worldFor(t);
-  await imported(world, "name,sku,price\nA,a,1\nB,b,1\nC,c,1\n");
+  await importSuccessfully(world, "name,sku,price\nA,a,1\nB,b,1\nC,c,1\n");
   world.market.rowsMax = 1;
-  assert.equal((await imported(world, "name,sku,price\nA,a,2\nB,,2\n,c,2\n", "?dryRun=true")).changed, 3);
+  assert.equal(
+    (await importSuccessfully(world, "name,sku,price\nA,a,2\nB,,2\n,c,2\n", "?dryRun=true")).changed,
+    3,
+  );
 });
 
 test("the second of two products with the same name is matched even in a file without the first", async (t) => {
   const world = await worldFor(t);
   const headings = "Handle,Title,Option1 Name,Option1 Value,Variant Price\n";
   const second = (price: number): string => `mug-2,Mug,,,${price}\ntee-2,Tee,Size,S,${price}\n`;
-  await imported(world, `${headings}mug,Mug,,,1\ntee,Tee,Size,S,1\n${second(2)}`);
-  await imported(world, headings + second(3));
+  await importSuccessfully(world, `${headings}mug,Mug,,,1\ntee,Tee,Size,S,1\n${second(2)}`);
+  await importSuccessfully(world, headings + second(3));
   const items = await itemsOf(world);
   const prices = ["Mug", "Tee - S", "Mug (mug-2)", "Tee (tee-2) - S"].map((name) => items[name]?.price);
   assert.deepEqual(prices, ["1", "1", "3", "3"]);

@@ -27,7 +27,7 @@ const unknownOutcome = problem(
 );
 
 /** Converts the market's refusal to an error. The market runs its own checks, and may have changed since the comparison. */
-function refused(context: ChangeContext, refusal: Refusal): Problem {
+function importRefusalProblem(context: ChangeContext, refusal: Refusal): Problem {
   const found = explainRefusal(context, refusal);
   if (refusal.reason === "stock-changed") {
     const message = `Nothing was imported. Somebody else has just changed the stock of ${JSON.stringify(refusal.name)}. Import the file again.`;
@@ -75,13 +75,13 @@ export async function submitImport(
       part,
       rows,
     }));
-    if (reply?.kind === "refused") return refused(context, reply.refusal);
+    if (reply?.kind === "refused") return importRefusalProblem(context, reply.refusal);
     if (reply?.kind !== "import") return notImported;
   }
   const reply = await submitIdentified(context, (id) => {
     return { kind: "commit-import", id, ...about, parts: parts.length };
   });
-  if (reply?.kind === "refused") return refused(context, reply.refusal);
+  if (reply?.kind === "refused") return importRefusalProblem(context, reply.refusal);
   if (isDryRun) return reply?.kind === "import" ? reply.position : notImported;
   return reply?.kind === "import" ? carryOut(context) : unknownOutcome;
 }

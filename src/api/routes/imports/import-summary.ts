@@ -6,7 +6,7 @@ import type { ImportPlan } from "./import-plan.ts";
 import { importLimits } from "./limits.ts";
 import { stockWarnings } from "./stock-warnings.ts";
 
-const interrupted = {
+const dryRunInterrupted = {
   warning:
     "Items were edited or imported during this dry run, so it could not check the market's limits and sales. Repeat it for those checks.",
 };
@@ -24,7 +24,7 @@ export function importSummary(
     ...file.stores.map(({ name, heading }) => [`quantity @ ${name}`, heading] as const),
   ]);
   const general = [
-    ...(isInterrupted ? [interrupted] : []),
+    ...(isInterrupted ? [dryRunInterrupted] : []),
     ...stockWarnings(file, plan, setStock).map((warning) => ({ warning })),
     ...file.notes.warnings(),
   ];

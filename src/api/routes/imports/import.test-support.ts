@@ -25,21 +25,21 @@ export interface Item {
 }
 
 /** The options of a world that runs with `--import-similar ask`. */
-export const asking = { config: { importSimilar: "ask" } };
+export const askSimilarOptions = { config: { importSimilar: "ask" } };
 
 export const setStock = "?setStock=true";
 
 export const send = (world: World, body: string, query = "") =>
   call(`${world.url}/stocks/import${query}`, { method: "POST", body });
 
-export async function imported(world: World, file: string, query = ""): Promise<Outcome> {
+export async function importSuccessfully(world: World, file: string, query = ""): Promise<Outcome> {
   const { body } = await send(world, file, query);
   assert.equal(body.error?.message, undefined);
   return body.data as unknown as Outcome;
 }
 
 export const warningsOf = async (world: World, file: string, query = ""): Promise<string> =>
-  (await imported(world, file, query)).warnings.map(({ warning }) => warning).join("\n");
+  (await importSuccessfully(world, file, query)).warnings.map(({ warning }) => warning).join("\n");
 
 export const refusal = async (world: World, file: string, query = ""): Promise<string> =>
   (await send(world, file, query)).body.error?.message ?? "none";

@@ -18,16 +18,16 @@ import {
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import {
   exponentCodes,
-  isDateFrom,
+  isDateConvertedFrom,
   isSpoiledCode,
-  mayComeFrom,
+  mayBeConvertedFrom,
 } from "../../spreadsheets/cells/spoiled-codes.ts";
 import { listHeadings } from "../../spreadsheets/columns/column-choice.ts";
 import { comparableText, type TextField } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
 import { withCode } from "../../spreadsheets/item-names.ts";
-import { isSame } from "./item-likeness.ts";
+import { isSameName } from "./item-likeness.ts";
 import { changedTerms, datesProblem } from "./item-terms.ts";
 import { changedLinks, type LinksChange } from "./link-comparison.ts";
 import { quoted } from "./quoted.ts";
@@ -69,7 +69,7 @@ export type Comparison =
 /** The result of comparing a row that describes an item. */
 export type ItemDifference = Extract<Comparison, { readonly links: LinksChange }>;
 
-const impossible = (problem: string): Comparison => ({ kind: "impossible", problem });
+const refuseRow = (problem: string): Comparison => ({ kind: "impossible", problem });
 
 /** The items that the rows may refer to, indexed by each of their identifiers. */
 export class FoundItems {
@@ -105,29 +105,30 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
   const bySku = sku === undefined || isSpoiledCode(sku) ? undefined : found.withSku(sku);
   // If an earlier import appended the sku to the item's name to make it unique, the item keeps that name.
   const isCoded =
-    !exported && bySku?.name.endsWith(")") && isSame(bySku.name, withCode(name ?? "", sku ?? ""));
+    !exported && bySku?.name.endsWith(")") && isSameName(bySku.name, withCode(name ?? "", sku ?? ""));
   const byName = name === undefined ? undefined : isCoded ? bySku : found.named(name);
   const before = exported?.isFrom(options.market) === true ? found.withId(exported.id) : undefined;
   const wrong = datesProblem(row, (before ?? bySku ?? byName)?.terms);
-  if (wrong !== undefined) return impossible(wrong);
+  if (wrong !== undefined) return refuseRow(wrong);
   if (exported !== undefined && before !== undefined) {
     const isExported =
       byName === before ||
       exported.had("name", before.name) ||
       (before.sku !== undefined && exported.had("sku", before.sku));
     if (!isExported)
-      return impossible(
+      return refuseRow(
         `${quoted(name ?? sku ?? "")} was renamed since this file was exported. Export again.`,
       );
-    if (bySku !== undefined && bySku !== before) return impossible(skuOfOther(bySku));
+    if (bySku !== undefined && bySku !== before) return refuseRow(skuTakenProblem(bySku));
     if (name !== undefined && !exported.had("name", name) && byName !== undefined && byName !== before)
-      return impossible(`There is another item ${quoted(byName.name)} already. Choose another name.`);
+      return refuseRow(`There is another item ${quoted(byName.name)} already. Choose another name.`);
     return compareItem(row, before, options);
   }
-  if (bySku !== undefined && byName !== undefined && bySku !== byName) return impossible(skuOfOther(bySku));
+  if (bySku !== undefined && byName !== undefined && bySku !== byName)
+    return refuseRow(skuTakenProblem(bySku));
   const item = bySku ?? byName;
   const byId = item || row.formerSku === undefined ? undefined : found.withSku(row.formerSku);
-  if (byId !== undefined) return impossible(formerSkuQuestion(byId));
+  if (byId !== undefined) return refuseRow(formerSkuQuestion(byId));
   if (item === undefined) return newItem(foreign, options);
   const compared = compareItem(foreign, item, options);
   if (
@@ -138,7 +139,7 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
     return compared;
   const difference = `${quoted(sku ?? "")} belongs to ${quoted(item.name)}, but the row calls it ${quoted(name)}.`;
   if (options.hasMereIds)
-    return impossible(
+    return refuseRow(
       `The id ${difference} If the ids are your skus, say ${columnFlag("sku")} with their heading; if not, ${columnFlag("sku", "")} finds items by their names.`,
     );
   return "edit" in compared
@@ -153,7 +154,7 @@ export function compareMatched(
   options: ComparisonOptions,
 ): Comparison {
   const wrong = datesProblem(row, item?.terms);
-  if (wrong !== undefined) return impossible(wrong);
+  if (wrong !== undefined) return refuseRow(wrong);
   return item === undefined ? newItem(row, options) : compareItem(row, item, options);
 }
 
@@ -184,15 +185,15 @@ export function unreadOptionsNote(
 export const formerSkuQuestion = ({ name }: ItemRow): string =>
   `The row's id is the sku of ${quoted(name)}. If the row is about that item, give both the same name or sku. If not, delete the column of ids.`;
 
-const skuOfOther = ({ sku = "", name }: ItemRow): string =>
+const skuTakenProblem = ({ sku = "", name }: ItemRow): string =>
   `The sku ${quoted(sku)} belongs to ${quoted(name)}, but the row is about another item. Correct one of them.`;
 
 function newItem(row: ItemFileRow, options: ComparisonOptions): Comparison {
   const { columns, shopFile } = options;
   const { name, sku, title, topic, priceMinor, quantity = 0, stocks } = row;
-  if (sku !== undefined && isSpoiledCode(sku)) return impossible(spoiledSku(sku));
+  if (sku !== undefined && isSpoiledCode(sku)) return refuseRow(corruptedSkuProblem(sku));
   if (shopFile === "inventory")
-    return impossible(
+    return refuseRow(
       `There is no item ${name === undefined ? `with the sku ${quoted(sku ?? "")}` : quoted(name)}, and this file has only stocks. Import the shop's products first, or delete the row.`,
     );
   if (shopFile === "catalog" && priceMinor === undefined && columns.has("price"))
@@ -200,11 +201,11 @@ function newItem(row: ItemFileRow, options: ComparisonOptions): Comparison {
   const needs = (column: "name" | "price", isFound: boolean): string =>
     `a new item needs a ${column}.${isFound ? "" : ` If a column has it, say ${columnFlag(column)}.`}`;
   if (name === undefined)
-    return impossible(
+    return refuseRow(
       `There is no item with the sku ${quoted(sku ?? "")}, and ${needs("name", columns.has("name"))}`,
     );
   if (priceMinor === undefined)
-    return impossible(
+    return refuseRow(
       `There is no item ${quoted(name)}, and ${needs("price", columns.has("price") || columns.has("priceMinor"))}`,
     );
   const wrong =
@@ -214,11 +215,11 @@ function newItem(row: ItemFileRow, options: ComparisonOptions): Comparison {
     (sku && fieldProblem("sku", sku)) ??
     priceProblem(row) ??
     newStockProblem(row, options);
-  if (wrong) return impossible(wrong);
+  if (wrong) return refuseRow(wrong);
   const links = changedLinks(row, undefined, columns);
-  if (typeof links === "string") return impossible(links);
+  if (typeof links === "string") return refuseRow(links);
   const change = changedTerms(row, undefined, new Set());
-  if (typeof change === "string") return impossible(change);
+  if (typeof change === "string") return refuseRow(change);
   // There is nothing to remove from a new item, except the market's defaults.
   const terms = {
     ...(row.terms?.requiresShipping !== undefined && { requiresShipping: false }),
@@ -239,17 +240,17 @@ function newItem(row: ItemFileRow, options: ComparisonOptions): Comparison {
   return { kind: "added", item, links };
 }
 
-const spoiledSku = (sku: string): string => spoiledText("sku", sku, "number");
+const corruptedSkuProblem = (sku: string): string => corruptedTextProblem("sku", sku, "number");
 
-const spoiledText = (field: TextField, text: string, as: "number" | "date"): string =>
+const corruptedTextProblem = (field: TextField, text: string, as: "number" | "date"): string =>
   `The ${field} ${quoted(text)} was ${as === "date" ? "changed" : "shortened"} by a spreadsheet, which took it for a ${as}. Format the column as text, and enter the ${field === "sku" ? "codes" : "texts"} again.`;
 
 /** The error for a row whose sku differs from the item's. The file may contain a supplier's codes instead of the shop's. */
-const otherSku = ({ name, sku = "" }: ItemRow, text: string): string =>
+const skuMismatchProblem = ({ name, sku = "" }: ItemRow, text: string): string =>
   `${quoted(name)} has the sku ${quoted(sku)}, not ${quoted(text)}. If the skus are not yours, leave their column out with ${columnFlag("sku", "")}. To replace a sku, export the items and edit it there.`;
 
 /** The error for a price that seems to confuse cents with whole currency units. */
-const mistakenUnit = ({ name }: ItemRow, isHigher: boolean, factor: number): string =>
+const priceUnitProblem = ({ name }: ItemRow, isHigher: boolean, factor: number): string =>
   `The price of ${quoted(name)} would be exactly ${isHigher ? `${factor} times` : `1/${factor} of`} what it was. If the column is in ${isHigher ? "cents" : "whole amounts, not cents"}, say ${columnFlag(isHigher ? "priceMinor" : "price")}. If the price is right, change it by itself with PATCH, and leave it out here.`;
 
 /** Returns an error message if the field's new text is invalid. */
@@ -283,37 +284,37 @@ function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions
     if (field === "name" && row.exported === undefined) continue;
     if (text === undefined) {
       if (options.columns.has(field) && current !== undefined && row.exported?.had(field, current) === true)
-        return impossible(`The ${field} of ${quoted(item.name)} cannot be removed, only replaced.`);
+        return refuseRow(`The ${field} of ${quoted(item.name)} cannot be removed, only replaced.`);
       continue;
     }
     if (!isEdited(field, text, current, row)) continue;
-    if (field === "sku" && isSpoiledCode(text)) return impossible(spoiledSku(text));
-    if (current !== undefined && isDateFrom(text, current))
-      return impossible(spoiledText(field, text, "date"));
+    if (field === "sku" && isSpoiledCode(text)) return refuseRow(corruptedSkuProblem(text));
+    if (current !== undefined && isDateConvertedFrom(text, current))
+      return refuseRow(corruptedTextProblem(field, text, "date"));
     if (field === "sku" && current !== undefined && current !== row.formerSku && row.exported === undefined)
-      return impossible(otherSku(item, text));
+      return refuseRow(skuMismatchProblem(item, text));
     const wrong = fieldProblem(field, text);
-    if (wrong !== undefined) return impossible(wrong);
+    if (wrong !== undefined) return refuseRow(wrong);
     texts[field] = field === "sku" ? text : comparableText(text);
   }
   if (Object.keys(texts).length > 0) edit.texts = texts;
   const terms = changedTerms(row, item.terms, options.columns);
-  if (typeof terms === "string") return impossible(terms);
+  if (typeof terms === "string") return refuseRow(terms);
   if (Object.keys(terms).length > 0) edit.terms = terms;
   const links = changedLinks(row, item.links, options.columns);
-  if (typeof links === "string") return impossible(links);
+  if (typeof links === "string") return refuseRow(links);
   const { priceMinor, exported } = row;
   const wrong = priceProblem(row);
-  if (wrong !== undefined) return impossible(wrong);
+  if (wrong !== undefined) return refuseRow(wrong);
   if (priceMinor !== undefined && priceMinor !== item.priceMinor && priceMinor !== exported?.priceMinor) {
     const factor = 10 ** options.decimals;
     for (const known of [item.priceMinor, exported?.priceMinor ?? 0])
       if (known > 0 && (priceMinor === known * factor || priceMinor * factor === known))
-        return impossible(mistakenUnit(item, priceMinor > known, factor));
+        return refuseRow(priceUnitProblem(item, priceMinor > known, factor));
     edit.priceMinor = priceMinor;
   }
   const stocks = compareStocks(row, item, options);
-  if (typeof stocks === "string") return impossible(stocks);
+  if (typeof stocks === "string") return refuseRow(stocks);
   const { change, ...kept } = stocks;
   const kind = Object.keys({ ...edit, ...change, ...links }).length === 0 ? "unchanged" : "changed";
   return { kind, item, edit: { ...edit, ...change }, links, ...kept };
@@ -328,6 +329,7 @@ function isEdited(
 ): boolean {
   if (exported?.had(field, text) === true) return false;
   return (
-    current === undefined || (comparableText(text) !== comparableText(current) && !mayComeFrom(text, current))
+    current === undefined ||
+    (comparableText(text) !== comparableText(current) && !mayBeConvertedFrom(text, current))
   );
 }

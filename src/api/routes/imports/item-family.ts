@@ -11,7 +11,7 @@ export type Relatives = Readonly<Partial<Record<Exclude<Relation, "other">, read
 const optionValue = (options: readonly Pair[], name: string): string | undefined =>
   options.find((option) => option.name === name)?.value;
 
-function relation(row: readonly Pair[], item: readonly Pair[]): Relation {
+function compareOptions(row: readonly Pair[], item: readonly Pair[]): Relation {
   const named = row.map(({ name }) => optionValue(item, name));
   if (row.some(({ value }, i) => (named[i] ?? value) !== value)) return "other";
   if (row.length < item.length && !named.includes(undefined)) return "fewer";
@@ -32,12 +32,14 @@ export class ItemFamily {
   }
 
   relatives(options: readonly Pair[]): Relatives {
-    const count = ([equal, lacking]: Agreeing): number => equal.length + lacking.length;
+    const count = ([equal, lacking]: CompatibleItems): number => equal.length + lacking.length;
     const [fewest] = options.map((option) => this.#agreeing(option)).sort((a, b) => count(a) - count(b));
-    return Object.groupBy(fewest?.flat() ?? this.items, (item) => relation(options, this.#optionsOf(item)));
+    return Object.groupBy(fewest?.flat() ?? this.items, (item) =>
+      compareOptions(options, this.#optionsOf(item)),
+    );
   }
 
-  #agreeing({ name, value }: Pair): Agreeing {
+  #agreeing({ name, value }: Pair): CompatibleItems {
     const index =
       this.#indexes.get(name) ?? Map.groupBy(this.items, (item) => optionValue(this.#optionsOf(item), name));
     this.#indexes.set(name, index);
@@ -46,4 +48,4 @@ export class ItemFamily {
 }
 
 /** The items that have an option's value, and those that lack the option. */
-type Agreeing = readonly [equal: readonly ItemRow[], lacking: readonly ItemRow[]];
+type CompatibleItems = readonly [equal: readonly ItemRow[], lacking: readonly ItemRow[]];

@@ -5,7 +5,7 @@ import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 
 export const productOf = (item: ItemRow | undefined): string | undefined => item?.links?.product?.name;
 
-export const isSame = (a: string | undefined, b: string | undefined): boolean =>
+export const isSameName = (a: string | undefined, b: string | undefined): boolean =>
   a !== undefined && b !== undefined && nameKey(a) === nameKey(b);
 
 export const hasOtherSku = (item: ItemRow, { sku }: ItemFileRow): boolean =>

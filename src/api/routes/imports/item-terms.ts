@@ -6,7 +6,7 @@ import { newTextProblem, textProblem } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { time } from "../../http/schemas/fields.ts";
 import { readValue } from "../../http/schemas/reader.ts";
-import { no, yes } from "../../spreadsheets/cells/yes-no.ts";
+import { noPattern, yesPattern } from "../../spreadsheets/cells/yes-no.ts";
 import { comparableText } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { type TermColumn, termCell, termColumns } from "../../spreadsheets/columns/term-columns.ts";
@@ -22,8 +22,10 @@ function readTerm(
     case "hidden":
     case "requiresShipping":
     case "coversBundles":
-      if (yes.test(cell)) return { value: true };
-      return no.test(cell) ? { value: null } : `"${column}" must be yes or no, not ${JSON.stringify(cell)}.`;
+      if (yesPattern.test(cell)) return { value: true };
+      return noPattern.test(cell)
+        ? { value: null }
+        : `"${column}" must be yes or no, not ${JSON.stringify(cell)}.`;
     case "maxPerOrder":
     case "maxPerCustomer": {
       const limit = Number(cell);

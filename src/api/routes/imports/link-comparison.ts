@@ -5,9 +5,9 @@ import type { ItemTerms } from "../../../market/items/item-terms.ts";
 import { newNameProblem, newTextProblem, textProblem } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Pair } from "../../spreadsheets/cells/pair-list.ts";
-import { mayComeFrom } from "../../spreadsheets/cells/spoiled-codes.ts";
+import { mayBeConvertedFrom } from "../../spreadsheets/cells/spoiled-codes.ts";
 import { comparableText, nameKey } from "../../spreadsheets/columns/exported-item.ts";
-import { columnCalled } from "../../spreadsheets/columns/heading-meaning.ts";
+import { findColumnByName } from "../../spreadsheets/columns/heading-meaning.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { type LinkColumn, linkCell, pairsCell } from "../../spreadsheets/columns/link-columns.ts";
 import { type TermColumn, termColumns } from "../../spreadsheets/columns/term-columns.ts";
@@ -42,7 +42,7 @@ export function changedLinks(
     const before = linkCell(column, current);
     if (cell === undefined || before === undefined) return cell !== before;
     const form = column === "options" ? comparableText : nameKey;
-    return form(cell) !== form(before) && !mayComeFrom(cell, before);
+    return form(cell) !== form(before) && !mayBeConvertedFrom(cell, before);
   };
   const uses = isEdited("uses", pairsCell(row.uses)) ? readUses(row.uses ?? []) : undefined;
   if (typeof uses === "string") return uses;
@@ -97,7 +97,7 @@ function readOptions(pairs: readonly Pair[]): readonly Pair[] | string {
 function readProductTerms(pairs: readonly Pair[]): ItemTerms | undefined | string {
   const terms: Partial<Record<TermColumn, string>> = {};
   for (const { name, value } of pairs) {
-    const column = termColumns.find((one) => one === columnCalled(name));
+    const column = termColumns.find((one) => one === findColumnByName(name));
     if (column === undefined || column === "unit" || (column.startsWith("max") && !/^\d+$/.test(value)))
       return `${quoted(`${name}=${value}`)} is no term of a product. Write them as in "max per customer=1; retired=no".`;
     terms[column] = value;

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { allItems, imported, refusal, setStock, warningsOf } from "./import.test-support.ts";
+import { allItems, importSuccessfully, refusal, setStock, warningsOf } from "./import.test-support.ts";
 
 const file =
   (headings: string) =>
@@ -123,7 +123,7 @@ for (const [what, [files, outcome]] of Object.entries(cases))
   test(`a row finds its item, or the import asks: ${what}`, async (t) => {
     const world = await worldFor(t);
     const others = (await allItems(world)).length;
-    for (const text of files.slice(0, -1)) await imported(world, text, setStock);
+    for (const text of files.slice(0, -1)) await importSuccessfully(world, text, setStock);
     const answer = await refusal(world, files.at(-1) ?? "", setStock);
     if (outcome instanceof RegExp) return assert.match(answer, outcome);
     const items = (await allItems(world))
@@ -137,7 +137,7 @@ test("importing a further size leaves existing sizes unchanged, under any recogn
   for (const [heading, query] of [["Talla"], ["options"], ["Cut", "?column=options=Cut"]]) {
     const vests = file(`Product,${heading},price`);
     for (const row of ["S,9", "XL,12"])
-      assert.partialDeepStrictEqual(await imported(world, vests(`Vest ${heading},${row}`), query), {
+      assert.partialDeepStrictEqual(await importSuccessfully(world, vests(`Vest ${heading},${row}`), query), {
         added: 1,
         changed: 0,
       });
@@ -148,13 +148,13 @@ test("importing a further size leaves existing sizes unchanged, under any recogn
 test("items that were first imported without their size column are unchanged by a later import", async (t) => {
   const world = await worldFor(t);
   const vests = "name,Talla,sku,price\nVest,S,A,9\nVest,M,B,9\nCap,L,,5";
-  await imported(world, vests, "?column=options=");
-  assert.partialDeepStrictEqual(await imported(world, vests), { added: 0, changed: 0 });
+  await importSuccessfully(world, vests, "?column=options=");
+  assert.partialDeepStrictEqual(await importSuccessfully(world, vests), { added: 0, changed: 0 });
 });
 
 test("an item of unknown size takes the size of the first row with its name, with a warning", async (t) => {
   const world = await worldFor(t);
-  await imported(world, "name,price\nVest,9");
+  await importSuccessfully(world, "name,price\nVest,9");
   assert.match(await warningsOf(world, sizes("Vest,S,8,1")), /options were not known/);
   assert.match(await warningsOf(world, sizes("Vest,XL,12,1")), /added as another variant/);
 });

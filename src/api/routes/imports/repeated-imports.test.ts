@@ -9,7 +9,14 @@ import {
   type World,
   worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { allItems, exportOf, type Item, imported, refusal, setStock } from "./import.test-support.ts";
+import {
+  allItems,
+  exportOf,
+  type Item,
+  importSuccessfully,
+  refusal,
+  setStock,
+} from "./import.test-support.ts";
 
 /** Only imported items have this topic. */
 const itemsOf = async (world: World): Promise<readonly Item[]> =>
@@ -31,11 +38,15 @@ const jugs = ["jug-1,Jug,,,5,1", "jug,Jug,,,7,1"];
 for (const isOld of [false, true])
   test(`two handles with one title stay two items in any order${isOld ? ", also if they had no source" : ""}`, async (t) => {
     const world = await worldFor(t);
-    await imported(world, isOld ? plain("Jug,5,1", "Jug (jug),7,1") : products(...jugs));
-    const { added, changed } = await imported(world, products(...jugs.toReversed()));
+    await importSuccessfully(world, isOld ? plain("Jug,5,1", "Jug (jug),7,1") : products(...jugs));
+    const { added, changed } = await importSuccessfully(world, products(...jugs.toReversed()));
     assert.deepEqual([added, changed], [0, 0]);
-    await imported(world, inventory("jug,Jug,Default Title,,4", "jug-1,Jug,Default Title,,3"), setStock);
-    await imported(world, products("jug-1,Pitcher,,,6,"));
+    await importSuccessfully(
+      world,
+      inventory("jug,Jug,Default Title,,4", "jug-1,Jug,Default Title,,3"),
+      setStock,
+    );
+    await importSuccessfully(world, products("jug-1,Pitcher,,,6,"));
     assert.deepEqual(await listed(world), ["Jug: 3 at 6", "Jug (jug): 4 at 7"]);
   });
 
@@ -47,7 +58,7 @@ test("ids from other shop systems distinguish items with the same name", async (
   ] as const) {
     const world = await worldFor(t);
     const rows = [`1,${kind},Jug,5`, `2,${kind},Jug,7`];
-    for (const order of [rows, rows.toReversed()]) await imported(world, file(headings)(...order));
+    for (const order of [rows, rows.toReversed()]) await importSuccessfully(world, file(headings)(...order));
     assert.deepEqual(await listed(world), ["Jug: 0 at 5", "Jug (2): 0 at 7"]);
   }
 });
@@ -59,60 +70,61 @@ test("variants with ids of their own are found in any order, and without their p
     `${id},variable,Tee,,Size,S,`,
     `${id + 1},variation,Tee - S,id:${id},Size,S,${id}`,
   ]);
-  await imported(world, woo(...rows));
+  await importSuccessfully(world, woo(...rows));
   for (const order of [rows.toReversed(), rows.slice(3), rows.slice(1, 2), rows])
-    assert.partialDeepStrictEqual(await imported(world, woo(...order)), { added: 0, changed: 0 });
+    assert.partialDeepStrictEqual(await importSuccessfully(world, woo(...order)), { added: 0, changed: 0 });
 });
 
 test("a new handle with a known title adds an item, but causes a question if the existing item has no source", async (t) => {
   const world = await worldFor(t);
-  await imported(world, products("clock,Clock,,,900,1"));
-  await imported(world, products("clock-1,Clock,,,20,2"));
+  await importSuccessfully(world, products("clock,Clock,,,900,1"));
+  await importSuccessfully(world, products("clock-1,Clock,,,20,2"));
   assert.deepEqual(await listed(world), ["Clock: 1 at 900", "Clock (clock-1): 2 at 20"]);
-  await imported(world, plain("Lamp,900,1"));
+  await importSuccessfully(world, plain("Lamp,900,1"));
   assert.match(await refusal(world, products("lamp-1,Lamp,,,20,2")), /may be about "Lamp", or about another/);
-  await imported(world, products("lamp-1,Lamp,,,20,2", "lamp,Lamp,,,900,1"));
+  await importSuccessfully(world, products("lamp-1,Lamp,,,20,2", "lamp,Lamp,,,900,1"));
   assert.deepEqual((await listed(world)).slice(2), ["Lamp: 1 at 900", "Lamp (lamp-1): 2 at 20"]);
 });
 
 test("a row whose handle or option changed is matched by its sku, and causes a question if it has none", async (t) => {
   const world = await worldFor(t);
-  await imported(world, products("tee,Tee,S,,9,1", "cap,Cap,S,c,9,1"));
+  await importSuccessfully(world, products("tee,Tee,S,,9,1", "cap,Cap,S,c,9,1"));
   assert.match(await refusal(world, products("tee,Tee,Small,,9,1")), /new variant, or "Tee - S"/);
   assert.match(await refusal(world, products("pot,Pot,,c,9,1")), /another handle and another title/);
   for (const row of ["cap,Cap,Small,c,9,1", "hat,Cap,Small,c,9,1", "hat,Cap,Small,,9,1"])
-    assert.equal((await imported(world, products(row))).added, 0);
-  assert.equal((await imported(world, products("tee,Tee,M,,9,1", "tee,,S,,9,1"))).added, 1);
+    assert.equal((await importSuccessfully(world, products(row))).added, 0);
+  assert.equal((await importSuccessfully(world, products("tee,Tee,M,,9,1", "tee,,S,,9,1"))).added, 1);
 });
 
 for (const heading of ["sku", "size"])
   test(`a plain table that splits an item by ${heading} is refused until that item is retired`, async (t) => {
     const world = await worldFor(t);
-    await imported(world, plain("Tee,9,5"));
+    await importSuccessfully(world, plain("Tee,9,5"));
     const split = file(`name,${heading},price,quantity,topic`)("Tee,S,9,2", "Tee,M,9,3");
     assert.match(await refusal(world, split), /"Tee" with several skus or options/);
-    await imported(world, file("name,retired,topic")("Tee,yes"));
-    for (const added of [2, 0]) assert.equal((await imported(world, split)).added, added);
+    await importSuccessfully(world, file("name,retired,topic")("Tee,yes"));
+    for (const added of [2, 0]) assert.equal((await importSuccessfully(world, split)).added, added);
   });
 
 test("when several rows share an item's name, the row with its sku matches it, and the item keeps its stock", async (t) => {
   const world = await worldFor(t);
   const sizes = file("name,sku,size,price,quantity,topic");
-  await imported(world, sizes("Tee,s,,9,2"));
-  assert.equal((await imported(world, sizes("Tee,m,M,9,3", "Tee,s,S,9,2"))).added, 1);
+  await importSuccessfully(world, sizes("Tee,s,,9,2"));
+  assert.equal((await importSuccessfully(world, sizes("Tee,m,M,9,3", "Tee,s,S,9,2"))).added, 1);
 });
 
 test("a sku that occurs twice in a shop's file stays with the item that already has it", async (t) => {
   const world = await worldFor(t);
   const rows = ["a,A,,x,1,1", "b,B,,x,2,2"];
-  for (const order of [rows, rows.toReversed(), rows.slice(1)]) await imported(world, products(...order));
+  for (const order of [rows, rows.toReversed(), rows.slice(1)])
+    await importSuccessfully(world, products(...order));
   assert.deepEqual(await listed(world), ["A: 1 at 1", "B: 2 at 2"]);
 });
 
 test("a new title in a partial file renames the whole product", async (t) => {
   const world = await worldFor(t);
-  await imported(world, products("r,Runer,41,,9,1", "r,,42,,9,1"));
-  await imported(world, products("r,Runner,42,,9,1"));
+  await importSuccessfully(world, products("r,Runer,41,,9,1", "r,,42,,9,1"));
+  await importSuccessfully(world, products("r,Runner,42,,9,1"));
   assert.deepEqual(
     (await itemsOf(world)).map(({ product }) => product),
     ["Runner", "Runner"],
@@ -122,15 +134,15 @@ test("a new title in a partial file renames the whole product", async (t) => {
 test("a dry run lists a refusal that only the market can find", async (t) => {
   const world = await worldFor(t);
   const variants = file("name,price,product,product terms,topic");
-  await imported(world, variants("A,1,Air,max per customer=1", "B,1,Air,"));
+  await importSuccessfully(world, variants("A,1,Air,max per customer=1", "B,1,Air,"));
   const escaping = variants("B,1,Other,");
-  const { problems } = await imported(world, escaping, "?dryRun=true");
+  const { problems } = await importSuccessfully(world, escaping, "?dryRun=true");
   assert.deepEqual(problems, [{ problem: await refusal(world, escaping) }]);
 });
 
 test("a dry run that an edit interrupts says what it has not checked", async (t) => {
   const world = await worldFor(t);
-  await imported(world, plain("Jug,5,1"));
+  await importSuccessfully(world, plain("Jug,5,1"));
   const edit = encodeCommand({
     kind: "edit-item",
     id: underKey(1),
@@ -142,7 +154,7 @@ test("a dry run that an edit interrupts says what it has not checked", async (t)
       if (kind === "stage-import") world.market.submit([edit]);
       return false;
     };
-  const outcome = await imported(world, plain("Mug,5,1"), "?dryRun=true");
+  const outcome = await importSuccessfully(world, plain("Mug,5,1"), "?dryRun=true");
   assert.match(JSON.stringify(outcome), /"added":1,.*edited or imported during this dry run/);
   assert.deepEqual(await listed(world), ["Jug: 2 at 5"]);
 });
@@ -157,16 +169,16 @@ test("terminal colour codes never become part of a name", async (t) => {
 
 test("a shop's files can be imported under older rules that store no item sources", async (t) => {
   const world = await worldFor(t, { rules: 8 });
-  await imported(world, products("jug,Jug,,,5,2"), "?dryRun=true");
-  await imported(world, products("jug,Jug,,,5,2"));
-  await imported(world, inventory("jug,Jug,Default Title,,3"), setStock);
+  await importSuccessfully(world, products("jug,Jug,,,5,2"), "?dryRun=true");
+  await importSuccessfully(world, products("jug,Jug,,,5,2"));
+  await importSuccessfully(world, inventory("jug,Jug,Default Title,,3"), setStock);
   assert.deepEqual(await listed(world), ["Jug: 3 at 5"]);
 });
 
 for (const heading of ["quantity", "quantity @ north"])
   test(`a write-off since the export is not mistaken for an edit of "${heading}"`, async (t) => {
     const world = await worldFor(t);
-    await imported(world, file(`name,price,${heading},topic`)("Jug,5,12"));
+    await importSuccessfully(world, file(`name,price,${heading},topic`)("Jug,5,12"));
     await world.post("/orders", { name: "Jug", quantity: 1, type: "buy" });
     await world.post("/orders", { name: "Jug", quantity: 1, type: "buy" });
     const edited = (await exportOf(world, "csv")).replace(/^(Jug,.*?),10,/m, "$1,9,");
@@ -176,22 +188,25 @@ for (const heading of ["quantity", "quantity @ north"])
     });
     assert.equal(body.error?.message, undefined);
     assert.equal((await world.post("/orders/1/cancel", { restock: false })).status, 200);
-    for (const changed of [1, 0]) assert.equal((await imported(world, edited)).changed, changed);
+    for (const changed of [1, 0]) assert.equal((await importSuccessfully(world, edited)).changed, changed);
     assert.deepEqual(await listed(world), ["Jug: 9 at 5"]);
   });
 
 test("skus are preferred to product ids, and replace ids that were stored as skus", async (t) => {
   const world = await worldFor(t);
-  await imported(world, file("Product ID,Name,Price,Category")("71,Jug,5"));
+  await importSuccessfully(world, file("Product ID,Name,Price,Category")("71,Jug,5"));
   const both = file("Product ID,Product Code/SKU,Name,Price,Category,Product UPC/EAN");
   assert.match(await refusal(world, both("71,J,Pitcher,5")), /id is the sku of "Jug"/);
   const bigCommerce = file("Item Type,Product ID,Product Code/SKU,Product Name,Price,Category");
   assert.match(await refusal(world, bigCommerce("Product,71,J,Pitcher,5")), /id is the sku of "Jug"/);
-  assert.partialDeepStrictEqual(await imported(world, bigCommerce("Product,71,J,Jug,5"), "?dryRun=true"), {
-    added: 0,
-    changed: 1,
-  });
-  await imported(world, both("71,J,Jug,5", "72,M,Mug,3"));
+  assert.partialDeepStrictEqual(
+    await importSuccessfully(world, bigCommerce("Product,71,J,Jug,5"), "?dryRun=true"),
+    {
+      added: 0,
+      changed: 1,
+    },
+  );
+  await importSuccessfully(world, both("71,J,Jug,5", "72,M,Mug,3"));
   assert.deepEqual(
     (await itemsOf(world)).map(({ sku }) => sku),
     ["J", "M"],
@@ -204,10 +219,10 @@ longTest(
     const world = await worldFor(t);
     const rows = (end: string) =>
       Array.from({ length: 5_001 }, (_, i) => `p${i},P${i},Default Title,,${end}`);
-    await imported(world, products(...rows("5,2")));
-    const { problems } = await imported(world, inventory(...rows("1")), `${setStock}&dryRun=true`);
+    await importSuccessfully(world, products(...rows("5,2")));
+    const { problems } = await importSuccessfully(world, inventory(...rows("1")), `${setStock}&dryRun=true`);
     assert.match(problems[0]?.problem ?? "", /at most 5,000/);
-    assert.equal((await imported(world, inventory(...rows("2")), setStock)).changed, 5_001);
+    assert.equal((await importSuccessfully(world, inventory(...rows("2")), setStock)).changed, 5_001);
     assert.partialDeepStrictEqual((await world.get("/stocks/P5000")).body.data, {
       quantity: 2,
       locations: [{ name: "Dock", quantity: 2 }],
@@ -272,7 +287,7 @@ for (const [format, someRows, withPrices, withCounts] of formats)
             const lines = part.map(({ cells, price }) =>
               [cells, ...(isCount ? [] : [price]), units(price)].join(),
             );
-            const { changed } = await imported(
+            const { changed } = await importSuccessfully(
               world,
               (isCount ? withCounts : withPrices)(...lines),
               setStock,

@@ -5,7 +5,15 @@ import fc from "fast-check";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { type World, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { shopNames } from "../../spreadsheets/shops/shop-header.ts";
-import { allItems, asking, exportOf, type Item, imported, refusal, setStock } from "./import.test-support.ts";
+import {
+  allItems,
+  askSimilarOptions,
+  exportOf,
+  type Item,
+  importSuccessfully,
+  refusal,
+  setStock,
+} from "./import.test-support.ts";
 import { type FileFormat, fileFormats, type Variant, writeFile } from "./shop-files.test-support.ts";
 
 const sizes = ["S", "M", "L", "XL"] as const;
@@ -44,7 +52,7 @@ async function runHistory(
   const catalog = format.catalog ?? format;
   const others = (await allItems(world)).length;
   const items = async () => (await allItems(world)).slice(others);
-  await imported(world, writeFile(catalog, shop));
+  await importSuccessfully(world, writeFile(catalog, shop));
   for (const [i, { edit, product, ranks }] of steps.entries()) {
     const edited = shop.filter((variant) => variant.product === first + 10 * (product % given.length));
     const last = edited.at(-1) as Variant;
@@ -110,9 +118,9 @@ test("importing a partial file, a corrected title or a new variant duplicates no
   );
   for (const format of fileFormats)
     await t.test(`${format.name}: ${format.headings.slice(0, 30)}`, async (t) => {
-      const world = await worldFor(t, asking);
+      const world = await worldFor(t, askSimilarOptions);
       const sample = writeFile(format, [{ product: 1, id: 2, title: "A", size: "", sku: "a", units: 1 }]);
-      assert.equal((await imported(world, sample, "?dryRun=true")).format, format.name);
+      assert.equal((await importSuccessfully(world, sample, "?dryRun=true")).format, format.name);
       let runs = 0;
       const property = fc.asyncProperty(
         products,
@@ -130,7 +138,7 @@ test("reimporting the market's own export duplicates no item, and a corrected na
   const property = fc.asyncProperty(edits, fc.boolean(), async (chosen, hasSkus) => {
     const title = `Kettel ${runs++}`;
     const added = chosen.map((_, i) => `${title},size=S${i},${hasSkus ? `${runs}-S${i}` : ""},9,1`);
-    await imported(world, ["product,options,sku,price,quantity", ...added].join("\n"));
+    await importSuccessfully(world, ["product,options,sku,price,quantity", ...added].join("\n"));
     const expected = [...(await allItems(world))];
     const [headings, ...lines] = (await exportOf(world)).trim().split("\r\n");
     const rows = chosen.flatMap((edit, i) => {
@@ -145,7 +153,7 @@ test("reimporting the market's own export duplicates no item, and a corrected na
       // A copied row loses its cell `as exported`.
       return edit === "title" ? change(line) : change(line).replace(/[^,]*$/, "");
     });
-    await imported(world, [headings, lines[0], ...rows].join("\n"));
+    await importSuccessfully(world, [headings, lines[0], ...rows].join("\n"));
     assert.deepEqual(await allItems(world), expected);
   });
   await fc.assert(property, {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { call, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { allItems, exportOf, imported, warningsOf } from "./import.test-support.ts";
+import { allItems, exportOf, importSuccessfully, warningsOf } from "./import.test-support.ts";
 
 test("an import warns when it adds a free item, or makes a retired or hidden item available", async (t) => {
   const world = await worldFor(t);
@@ -34,7 +34,7 @@ test("an ignored yes/no column causes a warning, whatever its heading", async (t
 
 test("a sku that a spreadsheet read as scientific notation is kept, with a warning", async (t) => {
   const world = await worldFor(t);
-  await imported(world, "name,sku,price\nBolt,12E3,1");
+  await importSuccessfully(world, "name,sku,price\nBolt,12E3,1");
   for (const file of [
     (await exportOf(world)).replace("12E3", "12000"),
     "name,sku\nBolt,12000",
@@ -56,7 +56,7 @@ const shipping = [
 test("a shop's file says which items require shipping", async (t) => {
   const world = await worldFor(t);
   for (const file of shipping) {
-    await imported(world, "name,price,requires shipping\nLP,5,no\nMP3,5,yes");
+    await importSuccessfully(world, "name,price,requires shipping\nLP,5,no\nMP3,5,yes");
     assert.match(await warningsOf(world, file), /no longer requires shipping/);
     const shipped = (await allItems(world)).filter((item) => item.requiresShipping);
     assert.deepEqual(
@@ -65,7 +65,7 @@ test("a shop's file says which items require shipping", async (t) => {
       file,
     );
   }
-  assert.equal((await imported(await worldFor(t, { rules: 8 }), shipping[0])).added, 2);
+  assert.equal((await importSuccessfully(await worldFor(t, { rules: 8 }), shipping[0])).added, 2);
 });
 
 test("a virtual variation that shares a stock is not shipped, although new items are by default", async (t) => {
@@ -73,7 +73,7 @@ test("a virtual variation that shares a stock is not shipped, although new items
   const body = '{"requiresShipping":true}';
   const headers = { "content-type": "application/json" };
   assert.equal((await call(`${world.url}/item-defaults`, { method: "PATCH", headers, body })).status, 200);
-  await imported(
+  await importSuccessfully(
     world,
     'ID,Type,Name,Regular price,Stock,Parent\n1,variable,Gig,,9,\n2,"variation, virtual",Mobile,5,,id:1\n3,variation,Paper,6,,id:1',
   );
@@ -85,7 +85,7 @@ test("a virtual variation that shares a stock is not shipped, although new items
 
 test("turning shipping on for an item warns about its earlier orders, including orders of bundles", async (t) => {
   const world = await worldFor(t);
-  await imported(world, "name,price,quantity,uses\nLP,5,9,\nCD,5,9,\nBox,9,,LP=1");
+  await importSuccessfully(world, "name,price,quantity,uses\nLP,5,9,\nCD,5,9,\nBox,9,,LP=1");
   await world.post("/orders", { lines: [{ name: "Box", quantity: 1 }] });
   const warnings = await warningsOf(world, "name,requires shipping\nLP,yes\nCD,yes");
   const [, path = ""] = /^"LP" now requires shipping.* GET (\S+)\.$/.exec(warnings) ?? assert.fail(warnings);

@@ -13,7 +13,7 @@ import { sourceKey } from "../../spreadsheets/file-sources.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import { tableSystem } from "../../spreadsheets/table-variant.ts";
 import { formerSkuQuestion } from "./item-comparison.ts";
-import { hasOtherSku, isSame, productOf } from "./item-likeness.ts";
+import { hasOtherSku, isSameName, productOf } from "./item-likeness.ts";
 import { quoted } from "./quoted.ts";
 import type { Candidates } from "./source-lookup.ts";
 import { isSimilar } from "./spelling-index.ts";
@@ -28,10 +28,10 @@ export interface Match {
 }
 
 /** The result of matching a row: an item, `undefined` if there is none, or a question for the user. */
-type Answer = ItemRow | undefined | string;
+type MatchOutcome = ItemRow | undefined | string;
 
 /** If more rows than this share an item's name, the import asks the user instead of comparing their prices. */
-const claimsMax = 100;
+const sameNameRowsMax = 100;
 
 /** Returns the item's source if it comes from the same shop system as the row. */
 function sourceOf(item: ItemRow, { stored }: RowSource, { sources }: Candidates): ItemSource | undefined {
@@ -51,7 +51,7 @@ function siblingsOf(item: ItemRow, source: RowSource, found: Candidates): readon
 function isCorrection({ priceMinor }: ItemFileRow, { plain, coded }: RowSource, item: ItemRow): boolean {
   const isSamePrice = (priceMinor ?? item.priceMinor) === item.priceMinor;
   const agree = (before: string | undefined, now: string): boolean =>
-    before !== undefined && (isSame(before, now) || (isSamePrice && isSimilar(before, now)));
+    before !== undefined && (isSameName(before, now) || (isSamePrice && isSimilar(before, now)));
   return [plain, coded].some(
     ({ name, product = name }) => agree(item.name, name) || agree(productOf(item), product),
   );
@@ -112,9 +112,9 @@ export class SourceMatcher {
     const name = item?.name ?? (row.name && this.#newName(row, source, product, found));
     if (row.isPool && name) this.#pools.set(source.stored.handle, name);
     if (item !== undefined) this.#matchedIds.add(item.id);
-    if (item !== undefined && row.name !== undefined && !isSame(name, source.plain.name)) {
+    if (item !== undefined && row.name !== undefined && !isSameName(name, source.plain.name)) {
       this.#sharedNames.add(nameKey(source.plain.name));
-      if (!isSame(name, source.coded.name) && !isSame(name, row.coded?.name))
+      if (!isSameName(name, source.coded.name) && !isSameName(name, row.coded?.name))
         this.#file.notes.add(
           row.line,
           "The row is applied to an item of another name, which keeps its name.",
@@ -149,7 +149,7 @@ export class SourceMatcher {
   }
 
   /** Finds an item that was imported with the row's id and another title. It may be from another shop. */
-  #byId(row: ItemFileRow, source: RowSource, found: Candidates): Answer {
+  #byId(row: ItemFileRow, source: RowSource, found: Candidates): MatchOutcome {
     const { id, plain } = source;
     if (id === undefined) return undefined;
     const items = (found.byVariant.get(id.variant) ?? []).filter((item) => {
@@ -168,7 +168,7 @@ export class SourceMatcher {
     );
   }
 
-  #bySku(row: ItemFileRow, source: RowSource, found: Candidates): Answer {
+  #bySku(row: ItemFileRow, source: RowSource, found: Candidates): MatchOutcome {
     const { sku } = row;
     if (sku === undefined || isSpoiledCode(sku) || this.#file.sources?.isRepeated(sku)) return undefined;
     const item = found.items.withSku(sku);
@@ -176,7 +176,7 @@ export class SourceMatcher {
     if (item === undefined || before === undefined) return item;
     if (this.#file.sources?.has(before)) return undefined;
     const { plain, stored, handle } = source;
-    const keepsTitle = isSame(item.name, plain.name) || isSame(productOf(item), plain.product);
+    const keepsTitle = isSameName(item.name, plain.name) || isSameName(productOf(item), plain.product);
     if (handle === undefined || before.handle === stored.handle || keepsTitle) return item;
     if (this.#file.shop?.hasNoIds && isCorrection(row, source, item)) return item;
     return `The sku ${quoted(sku)} belongs to ${quoted(item.name)}, which has another handle and another title. If the row is about that item, rename the item to ${quoted(plain.name)} first. Otherwise change or empty the row's sku.`;
@@ -209,7 +209,7 @@ export class SourceMatcher {
   }
 
   /** If several rows have the item's name, or the handle suggests a second product of that name, the price must agree. */
-  #byName(row: ItemFileRow, source: RowSource, found: Candidates): Answer {
+  #byName(row: ItemFileRow, source: RowSource, found: Candidates): MatchOutcome {
     const { plain, coded, handle = "" } = source;
     const item = this.#unclaimed(plain.name, source, found);
     if (item === undefined) return undefined;
@@ -218,7 +218,9 @@ export class SourceMatcher {
     const isCopy = suffix !== undefined && !nameKey(plain.product ?? plain.name).includes(suffix);
     if (claims.length === 1 && (!isCopy || this.#sharedNames.has(nameKey(plain.name)))) return item;
     const [only, other] =
-      claims.length > claimsMax ? [] : claims.filter(({ priceMinor }) => priceMinor === item.priceMinor);
+      claims.length > sameNameRowsMax
+        ? []
+        : claims.filter(({ priceMinor }) => priceMinor === item.priceMinor);
     if (only !== undefined && other === undefined) return only.line === row.line ? item : undefined;
     return `The row may be about ${quoted(item.name)}, or about another product with that title. If it is about that item, give both the same sku, or rename the item to ${quoted(coded.name)}. If no row is, give the item any other name.`;
   }
@@ -252,7 +254,7 @@ export class SourceMatcher {
     const [plain = "", coded = ""] = [source.plain.product, source.coded.product];
     const current = variants.map(productOf).find((name) => name !== undefined);
     const isOfOther =
-      !isSame(current, plain) &&
+      !isSameName(current, plain) &&
       found.byProduct
         .get(nameKey(plain))
         ?.some((item) => !variants.includes(item) && sourceOf(item, source, found));
@@ -261,7 +263,7 @@ export class SourceMatcher {
     const product = isCoded ? coded : plain;
     this.#products.set(source.stored.handle, product);
     this.#takenProducts.add(nameKey(product));
-    if (current !== undefined && !isSame(current, product))
+    if (current !== undefined && !isSameName(current, product))
       for (const item of variants.filter((one) => productOf(one) === current)) {
         const before = sourceOf(item, source, found);
         const moved = before && { ...before, handle: source.stored.handle };
@@ -285,7 +287,7 @@ export class SourceMatcher {
       !found.items.named(name) && !this.#addedNames.has(nameKey(name));
     const mayBePlain =
       !/^\d+$/.test(plain.name) &&
-      (product && row.coded?.product ? product === plain.product : isSame(row.name, plain.name));
+      (product && row.coded?.product ? product === plain.product : isSameName(row.name, plain.name));
     const names = [...(mayBePlain ? [plain.name] : []), row.coded?.name ?? coded.name];
     const name = names.find(isFree) ?? coded.name;
     if (name !== plain.name && name !== row.name)

@@ -3,10 +3,10 @@
  * their beginnings and by their endings, and only the nearest ones in each order are compared.
  */
 import { firstWhere } from "../../../lib/binary-search.ts";
-import { isSame } from "./item-likeness.ts";
+import { isSameName } from "./item-likeness.ts";
 
 /** The titles that are compared on each side, in each order. */
-const neighbours = 4;
+const neighboursCompared = 4;
 
 /** Whether a word is a number, a size or at most three letters long. One character of such a word often distinguishes items. */
 const isCode = (word: string): boolean => word.length < 4 || /^\d|^x+[sl]$/.test(word);
@@ -50,7 +50,7 @@ function spellingOf(title: string): Spelling {
 }
 
 function isRespelling(a: Spelling, b: Spelling): boolean {
-  if (a.forward === b.forward) return !isSame(a.title, b.title);
+  if (a.forward === b.forward) return !isSameName(a.title, b.title);
   if (a.numbers !== b.numbers || a.words.length !== b.words.length) return false;
   return a.words.every((word, i) => word === b.words[i] || isTypo(word, b.words[i] ?? ""));
 }
@@ -59,9 +59,11 @@ function isRespelling(a: Spelling, b: Spelling): boolean {
 export const isSimilar = (a: string, b: string): boolean => isRespelling(spellingOf(a), spellingOf(b));
 
 /** Matches text in which one character distinguishes goods: `AB` and `BA`, `VII` and `VIII`, `A+` and `A`, and ideographs. */
-const marks = /(?<!\p{L})(?:\p{Lu}{2}|[IVX]{2,})(?!\p{L})|[+#\p{Script=Han}\p{Script=Hangul}]/gu;
+const distinguishingMarks =
+  /(?<!\p{L})(?:\p{Lu}{2}|[IVX]{2,})(?!\p{L})|[+#\p{Script=Han}\p{Script=Hangul}]/gu;
 
-const marksOf = (title: string): string => `${title.normalize("NFKC").toUpperCase().match(marks)}`;
+const marksOf = (title: string): string =>
+  `${title.normalize("NFKC").toUpperCase().match(distinguishingMarks)}`;
 
 /** Whether two similar titles differ in a way that suggests different goods. */
 export const differInMarks = (a: string, b: string): boolean =>
@@ -78,7 +80,7 @@ export function spellingIndex(titles: Iterable<string>): (title: string) => stri
     return orders
       .flatMap(([key, sorted]) => {
         const at = firstWhere(0, sorted.length, (i) => (sorted[i]?.[key] ?? "") >= wanted[key]);
-        return sorted.slice(Math.max(0, at - neighbours), at + neighbours);
+        return sorted.slice(Math.max(0, at - neighboursCompared), at + neighboursCompared);
       })
       .find((spelling) => isRespelling(wanted, spelling))?.title;
   };

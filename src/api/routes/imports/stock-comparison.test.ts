@@ -1,15 +1,18 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { exportOf, imported, refusal, setStock, warningsOf } from "./import.test-support.ts";
+import { exportOf, importSuccessfully, refusal, setStock, warningsOf } from "./import.test-support.ts";
 
 /** Ten mugs are on hand, and three of them are sold or held. */
 async function shelf(t: TestContext, heading = "quantity", path = "/orders") {
   const world = await worldFor(t);
-  await imported(world, `name,sku,price,${heading},requires shipping\nMug,M,5,10,${path === "/orders"}`);
+  await importSuccessfully(
+    world,
+    `name,sku,price,${heading},requires shipping\nMug,M,5,10,${path === "/orders"}`,
+  );
   await world.post(path, { lines: [{ name: "Mug", quantity: 3 }] });
   const count = async (file: string, query = ""): Promise<unknown> => {
-    await imported(world, file, setStock + query);
+    await importSuccessfully(world, file, setStock + query);
     return (await world.get("/stocks/Mug")).body.data.quantity;
   };
   return { world, count, sheet: (await exportOf(world)).replace(/,[^,]*\r\n/g, "\n") };

@@ -55,23 +55,23 @@ export function quantitiesOf({ quantity, stocks = [] }: ItemFileRow): readonly F
   return quantity === undefined ? stocks : [{ location: defaultLocation, quantity }, ...stocks];
 }
 
-const tooMany = (quantity: number, maxStock: number): string =>
+const stockLimitMessage = (quantity: number, maxStock: number): string =>
   `A stock of ${quantity} is more than this market allows: ${maxStock} at most.`;
 
-const readAsOnHand =
+const readAsOnHandNote =
   'The quantity is read as the units on hand, so held and committed units are deducted. If it is what can be bought, name its column "available".';
-const readAsAvailable =
+const readAsAvailableNote =
   'The quantity is read as what can be bought, besides the held and committed units. If it includes them, name its column "on hand".';
 
-const tooLarge = "The quantity is too large.";
+const quantityTooLarge = "The quantity is too large.";
 const isTooLarge = ({ quantity }: FileStock): boolean => quantity > requestLimits.stockMax;
 
 /** Returns an error message if a new item's quantities are invalid. */
 export function newStockProblem(row: ItemFileRow, { maxStock, aside }: StockOptions): string | undefined {
   const stocks = quantitiesOf(row);
-  if (stocks.some(isTooLarge)) return tooLarge;
+  if (stocks.some(isTooLarge)) return quantityTooLarge;
   const sum = stocks.reduce((sum, { location, quantity }) => sum + (aside?.has(location) ? 0 : quantity), 0);
-  return sum > maxStock ? tooMany(sum, maxStock) : undefined;
+  return sum > maxStock ? stockLimitMessage(sum, maxStock) : undefined;
 }
 
 /** Returns the changes, or an error message. The row's locations must be spelt as in the market. */
@@ -82,7 +82,7 @@ export function compareStocks(
 ): StockComparison | string {
   const { setStock, maxStock, aside } = options;
   const given = quantitiesOf(row);
-  if (given.some(isTooLarge)) return tooLarge;
+  if (given.some(isTooLarge)) return quantityTooLarge;
   const isCount = setStock && row.exported === undefined && given.length > 0;
   const count = isCount ? countedStocks(row, item, options) : { stocks: given };
   if (typeof count === "string") return count;
@@ -106,7 +106,7 @@ export function compareStocks(
         "The edit of the quantity counts as done, because the stock was changed by as much since the export.";
     if (!delta) continue;
     if (isCount && onHand(place) > place.quantity && (delta < 0 || meaning !== "onHand"))
-      note ??= meaning === "onHand" ? readAsOnHand : readAsAvailable;
+      note ??= meaning === "onHand" ? readAsOnHandNote : readAsAvailableNote;
     if (item.links?.hasNoStock)
       return `${quoted(item.name)} has no stock of its own. Empty its quantity, and change that of the items that it uses.`;
     if (place.quantity + delta < 0)
@@ -123,7 +123,7 @@ export function compareStocks(
     note ??=
       "The quantity of an export is what can be bought. It must leave out the committed units on the shelf.";
   const stock = ownQuantity(item) + added;
-  if (added > 0 && stock + (item.held ?? 0) > maxStock) return tooMany(stock, maxStock);
+  if (added > 0 && stock + (item.held ?? 0) > maxStock) return stockLimitMessage(stock, maxStock);
   const delta = changes.find(({ location }) => location === defaultLocation)?.delta;
   const others = changes.filter(({ location }) => location !== defaultLocation);
   return {

@@ -6,7 +6,7 @@ import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import type { ImportPlan } from "./import-plan.ts";
 
-function yesNoDoubt({ columns }: ItemFile): string {
+function yesNoColumnWarning({ columns }: ItemFile): string {
   const heading = columns.get("quantity");
   return `The column ${JSON.stringify(heading)} has only 0 and 1, which may mean no and yes. If it counts units, say ${columnFlag("quantity", heading)}; if not, ${columnFlag("quantity", "")} leaves it out.`;
 }
@@ -15,7 +15,7 @@ function yesNoDoubt({ columns }: ItemFile): string {
 export function setStockProblem(file: ItemFile): FileProblem | undefined {
   const { columns, stores, mayBeYesNo } = file;
   const ignoredColumns = file.ignoredColumns();
-  if (mayBeYesNo) return { problem: yesNoDoubt(file) };
+  if (mayBeYesNo) return { problem: yesNoColumnWarning(file) };
   if (columns.has("quantity") || stores.length > 0 || ignoredColumns.length === 0) return undefined;
   return {
     problem: `Stocks are to be replaced, but no column was recognised as the quantity. These were ignored: ${listHeadings(ignoredColumns)}. If one counts units, and does not just say yes or no, name it with ${columnFlag("quantity")}. Otherwise import without --set-stock.`,
@@ -24,7 +24,7 @@ export function setStockProblem(file: ItemFile): FileProblem | undefined {
 
 /** Returns the stock warnings that concern the whole file. */
 export function stockWarnings(file: ItemFile, plan: ImportPlan, setStock: boolean): readonly string[] {
-  const warnings = [...file.doubts, ...(file.mayBeYesNo ? [yesNoDoubt(file)] : [])];
+  const warnings = [...file.doubts, ...(file.mayBeYesNo ? [yesNoColumnWarning(file)] : [])];
   if (setStock && !plan.hasQuantities) warnings.push("No stock is replaced, because no row has a quantity.");
   if (plan.hasForeignRows && plan.changed > 0)
     warnings.push(

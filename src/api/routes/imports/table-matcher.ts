@@ -14,7 +14,7 @@ import { sourceKey } from "../../spreadsheets/file-sources.ts";
 import { withCode } from "../../spreadsheets/item-names.ts";
 import { optionDigests, storedOptions, tableSystem } from "../../spreadsheets/table-variant.ts";
 import { ItemFamily, type Relatives } from "./item-family.ts";
-import { hasOtherSku, isSame, productOf } from "./item-likeness.ts";
+import { hasOtherSku, isSameName, productOf } from "./item-likeness.ts";
 import { quoted } from "./quoted.ts";
 import type { Candidates } from "./source-lookup.ts";
 
@@ -58,7 +58,7 @@ export class TableMatcher {
     const search = this.#search(row, variant, found);
     const { variants, relatives, names } = search;
     const bySku = row.sku === undefined ? undefined : found.items.withSku(row.sku);
-    const item = bySku ?? this.#byOptions(search) ?? byName(search);
+    const item = bySku ?? this.#byOptions(search) ?? findByName(search);
     if (variant.beside?.isProduct && !(item && variants.length > 0 && !variants.includes(item)))
       return undefined;
     if (item === undefined) return this.#added(search);
@@ -70,21 +70,22 @@ export class TableMatcher {
       bySku &&
       !productOf(item) &&
       !search.family.has(item) &&
-      isSame(item.name, withCode(variant.name, row.sku ?? ""))
+      isSameName(item.name, withCode(variant.name, row.sku ?? ""))
     ) {
       const { product: _product, options: _options, ...others } = row;
       return { row: { ...others, name: item.name } };
     }
     const isRelative = search.family.has(item);
     const isKnown =
-      isRelative || [variant.name, names.name, row.coded?.name].some((name) => isSame(name, item.name));
+      isRelative || [variant.name, names.name, row.coded?.name].some((name) => isSameName(name, item.name));
     const product = row.product && ((isRelative && productOf(item)) || productFor(search));
     // A row with fewer options must not remove the others.
     const hasFewer = relatives.fewer?.includes(item);
     const options = hasFewer ? item.links?.product?.options : undefined;
     const system = found.sources.get(item.id)?.system ?? tableSystem;
     const needsSource = isKnown && !hasFewer && !product && !productOf(item) && system === tableSystem;
-    const isGuess = !bySku && !isRelative && variant.options.length > 0 && isSame(item.name, variant.name);
+    const isGuess =
+      !bySku && !isRelative && variant.options.length > 0 && isSameName(item.name, variant.name);
     return {
       row: {
         ...row,
@@ -131,11 +132,11 @@ export class TableMatcher {
     const coded = row.coded && found.items.named(row.coded.name);
     if (coded !== undefined) return coded;
     // The file has several rows with this name and these options, and has told them apart by a code.
-    if (![variant.name, variant.plain.name].some((name) => isSame(name, row.name)))
+    if (![variant.name, variant.plain.name].some((name) => isSameName(name, row.name)))
       return same.find((item) => row.coded && !this.#matchedIds.has(item.id) && !hasOtherSku(item, row));
     // A row without a price cannot add an item, so it need not list all options.
     const [item, other] = same.length === 0 && row.priceMinor === undefined ? fewer : same;
-    return other === undefined ? item : same.find(({ name }) => isSame(name, names.name));
+    return other === undefined ? item : same.find(({ name }) => isSameName(name, names.name));
   }
 
   #added(search: Search): TableMatch | string {
@@ -157,7 +158,7 @@ export class TableMatcher {
       return `The market has ${quoted(variant.name)} with options, and the row does not say which it means. Add its options. If it is another item, give it another name; if it is the whole product, delete it.`;
     return {
       row: isTaken ? { ...row, name: withCode(variant.name, row.sku ?? "") } : row,
-      source: isSame(row.name, variant.name) ? this.#freeSource(search) : undefined,
+      source: isSameName(row.name, variant.name) ? this.#freeSource(search) : undefined,
       rivals,
       note:
         beside &&
@@ -180,8 +181,8 @@ const productFor = ({ row, variant, names }: Search): string | undefined =>
   names === variant.coded ? names.product : row.product;
 
 /** Finds an item whose options the market does not know, or whose product has another name by now. */
-function byName({ row, variant, found, names, family }: Search): ItemRow | undefined {
-  if (!isSame(row.name, variant.name))
+function findByName({ row, variant, found, names, family }: Search): ItemRow | undefined {
+  if (!isSameName(row.name, variant.name))
     return found.items.named(names === variant.coded ? names.name : (row.name ?? ""));
   const item =
     found.items.named(names.name) ?? (family.size === 0 ? found.items.named(variant.name) : undefined);

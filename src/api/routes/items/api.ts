@@ -68,7 +68,7 @@ const counter = {
   help: "Answered additions and changes of items by outcome.",
 } as const;
 
-const list = route("GET /{items}", {
+const listRoute = route("GET /{items}", {
   summary: "List items, ascending by id.",
   allow: visitors,
   query: { ...itemFilters, ...freshness },
@@ -83,7 +83,7 @@ const decimalMark = parameter(
 
 export const api = featureApi({
   routes: [
-    withExport(list, { decimal: decimalMark }, exportItems, operators("read", "stock")),
+    withExport(listRoute, { decimal: decimalMark }, exportItems, operators("read", "stock")),
     route("POST /{items}", {
       summary: "Add an item.",
       allow: operators("stock"),

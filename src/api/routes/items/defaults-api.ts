@@ -15,13 +15,13 @@ const saleUnits = describe(
   "If set, a new sale without `unitsPerBuyer` gets the greatest limit of its items, or else this number.",
   integerIn(1, requestLimits.quantityMax),
 );
-const shown = data(
+const defaultsReply = data(
   named(
     "ItemDefaults",
     reply({ requiresShipping: boolean }, { coversBundles: boolean, saleUnitsPerBuyer: saleUnits }),
   ),
 );
-const change = named(
+const defaultsChangeBody = named(
   "ItemDefaultsChange",
   object("the defaults", {
     requiresShipping: optional(flag),
@@ -37,7 +37,7 @@ export const api = featureApi({
       allow: operators("read", "stock"),
       since: integritySince,
       query: {},
-      reply: shown,
+      reply: defaultsReply,
       handle: ({ context, http }) =>
         readCurrent(context, http, { kind: "item-defaults" }, defaultsRow, ([row]) => JSON.stringify(row)),
     }),
@@ -45,10 +45,10 @@ export const api = featureApi({
       summary:
         "Change the terms that new items and sales get. Existing ones, and defaults that are not named, stay as they are.",
       allow: operators("stock"),
-      body: annotate(change, {
+      body: annotate(defaultsChangeBody, {
         examples: [{ requiresShipping: true }],
       }),
-      reply: shown,
+      reply: defaultsReply,
       changes: {
         commands: ["set-item-defaults"],
         counter: {

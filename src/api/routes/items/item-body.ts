@@ -13,7 +13,7 @@ import {
   describe,
   Invalid,
   invalid,
-  missing,
+  missingField,
   object,
   optional,
 } from "../../http/schemas/reader.ts";
@@ -22,38 +22,38 @@ import { options, readLinks, readStocks, stocks, uses } from "./link-fields.ts";
 
 const { stockMax } = requestLimits;
 const stock = integerIn(0, stockMax);
-const removable = <T>(meaning: string, schema: Reader<T>) =>
+const removableField = <T>(meaning: string, schema: Reader<T>) =>
   optional(describe(`${meaning} \`null\` removes it.`, nullable(schema)));
 
 /** `null` removes a term, and so does `false`. */
 export const saleTermFields = {
-  retired: removable(
+  retired: removableField(
     "`true`: it cannot be ordered, and is missing from lists. Its orders and holds stay.",
     flag,
   ),
-  maxPerOrder: removable("Units that one order may have.", integerIn(1, stockMax)),
-  maxPerCustomer: removable(
+  maxPerOrder: removableField("Units that one order may have.", integerIn(1, stockMax)),
+  maxPerCustomer: removableField(
     "Units that one `customer` may buy or hold, over all orders that are not cancelled. Orders must then name their customer. Orders from before the limit was first set do not count.",
     integerIn(1, stockMax),
   ),
-  availableFrom: removable("From when it can be bought.", time),
-  availableUntil: removable("Until when it can be bought; not before `availableFrom`.", time),
-  hidden: removable(
+  availableFrom: removableField("From when it can be bought.", time),
+  availableUntil: removableField("Until when it can be bought; not before `availableFrom`.", time),
+  hidden: removableField(
     "`true`: it does not exist for buyers, nor for strangers unless the market is open.",
     flag,
   ),
-  coversBundles: removable(
+  coversBundles: removableField(
     "`true`: its sale dates and limits also apply to the items that use it. Bundles that were bought earlier do not count.",
     flag,
   ),
 };
 const termFields = {
   ...saleTermFields,
-  requiresShipping: removable(
+  requiresShipping: removableField(
     "`true`: units that are sold from now on count as `committed` until they are shipped.",
     flag,
   ),
-  unit: removable(
+  unit: removableField(
     "What one unit is, such as `g`. Quantities are whole numbers: sell 300 g, not 0.3 kg.",
     newText,
   ),
@@ -85,14 +85,14 @@ export function splitTerms<Body extends ValuesOf<typeof termFields>>(
 
 const isEmpty = (fields: object): boolean => Object.keys(fields).length === 0;
 
-type Noted = ValuesOf<typeof noteField>;
+type WithNote = ValuesOf<typeof noteField>;
 
 interface TextSchemas {
   readonly name: Reader<string>;
   readonly other: Reader<string>;
 }
 
-const nameMeaning = "Unique, and not all digits. Orders keep the name that they were placed under.";
+const nameDescription = "Unique, and not all digits. Orders keep the name that they were placed under.";
 const itemPrice = describe("In the currency's smallest unit, such as cents.", price);
 
 const labels = (other: Reader<string>) => ({
@@ -101,9 +101,9 @@ const labels = (other: Reader<string>) => ({
   sku: optional(describe("Your own unique code, such as a barcode.", sku)),
 });
 
-function newItem({ name, other }: TextSchemas): Reader<ItemDefinition & Noted> {
+function newItem({ name, other }: TextSchemas): Reader<ItemDefinition & WithNote> {
   const body = object("an item", {
-    name: describe(nameMeaning, name),
+    name: describe(nameDescription, name),
     ...labels(other),
     priceMinor: itemPrice,
     quantity: optional(
@@ -158,14 +158,14 @@ export type ItemChange =
   | Omit<CommandOf<"change-item">, "id" | "item">
   | Omit<CommandOf<"edit-item">, "id" | "item">;
 
-function itemChange({ other }: TextSchemas): Reader<ItemChange & Noted> {
+function itemChange({ other }: TextSchemas): Reader<ItemChange & WithNote> {
   const fields = {
     priceMinor: optional(itemPrice),
     delta: optional(
       describe("Units to add to the stock, or to remove if negative.", integerIn(-stockMax, stockMax)),
     ),
     ...labels(other),
-    name: optional(describe(nameMeaning, newName)),
+    name: optional(describe(nameDescription, newName)),
     onHand: optional(
       describe(
         "Of a stocktake: the units that were counted, with held and committed ones. Leave out sold units that are not committed.",
@@ -179,9 +179,9 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & Noted> {
       ),
     ),
     location: optional(describe("Of `delta` or of a stocktake. By default `default`.", text)),
-    product: removable("The product of which it is a variant (docs/stock.md).", newText),
+    product: removableField("The product of which it is a variant (docs/stock.md).", newText),
     options: optional(options),
-    uses: removable("Each unit that is sold also takes these units of other items.", uses),
+    uses: removableField("Each unit that is sold also takes these units of other items.", uses),
     ...termFields,
   };
   const read = (body: ValuesOf<typeof fields>): ItemChange | Invalid => {
@@ -224,9 +224,9 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & Noted> {
         : edit;
     if (delta !== undefined)
       return invalid("a change has either delta or onHand, not both; leave one of them out");
-    if (onHand === undefined) return missing("onHand", fields.onHand);
+    if (onHand === undefined) return missingField("onHand", fields.onHand);
     return expected === undefined
-      ? missing("expected", fields.expected)
+      ? missingField("expected", fields.expected)
       : { ...edit, count: { onHand, expected } };
   };
   return convert(object("a change", { ...fields, ...noteField }), ({ note, ...body }) => {
@@ -235,9 +235,9 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & Noted> {
   });
 }
 
-const cleaned: TextSchemas = { name: newName, other: newText };
+const cleanedTextSchemas: TextSchemas = { name: newName, other: newText };
 
-export const itemBody = annotate(newItem(cleaned), {
+export const itemBody = annotate(newItem(cleanedTextSchemas), {
   title: "NewItem",
   dependentRequired: { options: ["product"], location: ["quantity"] },
   not: {
@@ -249,7 +249,7 @@ export const itemBody = annotate(newItem(cleaned), {
   examples: [{ name: "Something new", priceMinor: 100, quantity: 10 }],
 });
 
-export const changeBody = annotate(itemChange(cleaned), {
+export const changeBody = annotate(itemChange(cleanedTextSchemas), {
   title: "ItemChange",
   minProperties: 1,
   dependentRequired: { onHand: ["expected"], expected: ["onHand"], options: ["product"] },
@@ -262,6 +262,6 @@ export const changeBody = annotate(itemChange(cleaned), {
 });
 
 /** Under rules version 1, texts were not cleaned. Requests from that time are recognised by their original texts. */
-const original: TextSchemas = { name: text, other: text };
-export const originalItemBody = newItem(original);
-export const originalChangeBody = itemChange(original);
+const originalTextSchemas: TextSchemas = { name: text, other: text };
+export const originalItemBody = newItem(originalTextSchemas);
+export const originalChangeBody = itemChange(originalTextSchemas);

@@ -17,7 +17,7 @@ import {
   invalid,
   isFields,
   list,
-  missing,
+  missingField,
   mustBe,
   object,
   optional,
@@ -31,7 +31,7 @@ const { itemsMax, optionsPerItem, usesPerItem, quantityMax, stockMax, locationsM
 export const itemNames = { name: text, id: integerIn(1, itemsMax), sku };
 
 /** An object with these fields, and one of `name`, `id` and `sku`, which becomes `item`. */
-export function namingItem<const E extends Entries>(
+export function objectWithItemReference<const E extends Entries>(
   what: string,
   entries: E,
 ): Reader<ValuesOf<E> & { readonly item: ItemReference }> {
@@ -77,7 +77,9 @@ export const uses = describe(
   "Each unit that is sold also takes these units of other items.",
   list(
     "items",
-    namingItem("a use", { units: optional(describe("By default 1.", integerIn(1, quantityMax))) }),
+    objectWithItemReference("a use", {
+      units: optional(describe("By default 1.", integerIn(1, quantityMax))),
+    }),
     usesPerItem,
   ),
 );
@@ -131,6 +133,6 @@ export function readStocks({
     return invalid("an item has either quantity or locations, not both; leave one of them out");
   if (quantity !== undefined) return definedStocks([{ name: location ?? defaultLocation, quantity }]);
   if (location !== undefined || (locations ?? used) === undefined)
-    return missing("quantity", integerIn(0, stockMax));
+    return missingField("quantity", integerIn(0, stockMax));
   return locations === undefined ? { quantity: 0, hasNoStock: true } : definedStocks(locations);
 }

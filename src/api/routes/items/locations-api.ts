@@ -13,21 +13,21 @@ import { noteField, route, submit } from "../../http/route.ts";
 import { flag, integerIn, newText, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, list, object, optional } from "../../http/schemas/reader.ts";
 import { array, boolean, data, integer, named, reply, string } from "../../http/schemas/replies.ts";
-import { namingItem } from "./link-fields.ts";
+import { objectWithItemReference } from "./link-fields.ts";
 import { quote } from "./refusals.ts";
 
-const shownLocation = named("Location", reply({ name: string, sells: boolean }));
+const locationReply = named("Location", reply({ name: string, sells: boolean }));
 
-const shownTransfer = named(
+const transferReply = named(
   "Transfer",
   reply({ from: string, to: string, lines: array(reply({ id: integer, name: string, quantity: integer })) }),
 );
 
-const sells = optional(
+const sellsField = optional(
   describe("`false`: its units cannot be bought, as for damaged or incoming goods.", flag),
 );
 
-const line = namingItem("a line", { quantity: integerIn(1, requestLimits.stockMax) });
+const line = objectWithItemReference("a line", { quantity: integerIn(1, requestLimits.stockMax) });
 
 const transferBody = annotate(
   convert(
@@ -48,7 +48,7 @@ const counter = {
   help: "Answered additions of locations and transfers by outcome.",
 } as const;
 
-const ofLocation = { facts: { location: string } } as const;
+const locationFacts = { facts: { location: string } } as const;
 
 export const api = featureApi({
   routes: [
@@ -58,7 +58,7 @@ export const api = featureApi({
       allow: visitors,
       since: stockSince,
       query: {},
-      reply: data(array(shownLocation)),
+      reply: data(array(locationReply)),
       handle: ({ context, http }) =>
         readCurrent(
           context,
@@ -72,11 +72,11 @@ export const api = featureApi({
       summary: "Add a location. It cannot be changed or removed later.",
       allow: operators("stock"),
       since: stockSince,
-      body: annotate(object("a location", { name: newText, sells }), {
+      body: annotate(object("a location", { name: newText, sells: sellsField }), {
         title: "NewLocation",
         examples: [{ name: "north" }],
       }),
-      reply: data(shownLocation),
+      reply: data(locationReply),
       changes: { commands: ["add-location"], counter },
       handle: (call) => submit(call, { kind: "add-location", sells: true, ...call.body }),
     }),
@@ -85,7 +85,7 @@ export const api = featureApi({
       allow: operators("stock"),
       since: stockSince,
       body: transferBody,
-      reply: data(shownTransfer),
+      reply: data(transferReply),
       changes: { commands: ["transfer"], counter },
       handle(call) {
         const { note, ...transfer } = call.body;
@@ -99,14 +99,14 @@ export const api = featureApi({
   },
   refusals: {
     "location-not-found": {
-      ...ofLocation,
+      ...locationFacts,
       status: 404,
       meaning: "There is no such location.",
       message: ({ location }) =>
         `There is no location ${quote(location)}. Correct the name, or add it with POST /locations.`,
     },
     "location-not-selling": {
-      ...ofLocation,
+      ...locationFacts,
       status: 422,
       meaning: "`from` names a location that does not sell.",
       isFinal: true,
@@ -114,7 +114,7 @@ export const api = featureApi({
         `The location ${quote(location)} does not sell. Name another, or transfer its units to one that does.`,
     },
     "location-taken": {
-      ...ofLocation,
+      ...locationFacts,
       status: 409,
       meaning: "A location has this name already.",
       isFinal: true,
@@ -123,7 +123,7 @@ export const api = featureApi({
     },
   },
   changes: {
-    "location-added": { location: shownLocation },
-    "units-transferred": { transfer: shownTransfer },
+    "location-added": { location: locationReply },
+    "units-transferred": { transfer: transferReply },
   },
 });

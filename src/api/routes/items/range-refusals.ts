@@ -6,30 +6,30 @@ import { importRules } from "../../../features/imports/rules.ts";
 import type { Range } from "../../../market/stock/stock-refusals.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 
-const latest = { rules: rulesOf(latestRules) };
-const { itemsMax, stockMax } = latest.rules;
-const { purchaseCountsMax } = customerRules.of(latest);
-const { importBytesMax, importRemovalsMax } = importRules.of(latest);
+const withLatestRules = { rules: rulesOf(latestRules) };
+const { itemsMax, stockMax } = withLatestRules.rules;
+const { purchaseCountsMax } = customerRules.of(withLatestRules);
+const { importBytesMax, importRemovalsMax } = importRules.of(withLatestRules);
 const { locationsMax, variantsPerProduct, partsPerOrder, linesPerOrder } = requestLimits;
-const count = (limit: number): string => limit.toLocaleString("en-US");
-const exactMax = count(Number.MAX_SAFE_INTEGER);
+const formatCount = (limit: number): string => limit.toLocaleString("en-US");
+const safeIntegerText = formatCount(Number.MAX_SAFE_INTEGER);
 
 const messages: Readonly<Record<Range, string>> = {
-  total: `The total would be more than ${exactMax} of the currency's smallest unit. Split the order into smaller ones.`,
-  volume: `The item's volume would be more than ${exactMax} units. Retire the item, and go on with a new one.`,
-  supply: `The units that were ever supplied of the item would be more than ${exactMax}. Retire the item, and go on with a new one.`,
-  quantity: `The item's stock would be more than the market allows: its maxQuantity, or else ${count(stockMax)} units. Give it fewer units.`,
-  items: `A market has at most ${count(itemsMax)} items, retired ones included. Rename a retired item and use it again, or begin a new market.`,
+  total: `The total would be more than ${safeIntegerText} of the currency's smallest unit. Split the order into smaller ones.`,
+  volume: `The item's volume would be more than ${safeIntegerText} units. Retire the item, and go on with a new one.`,
+  supply: `The units that were ever supplied of the item would be more than ${safeIntegerText}. Retire the item, and go on with a new one.`,
+  quantity: `The item's stock would be more than the market allows: its maxQuantity, or else ${formatCount(stockMax)} units. Give it fewer units.`,
+  items: `A market has at most ${formatCount(itemsMax)} items, retired ones included. Rename a retired item and use it again, or begin a new market.`,
   locations: `A market has at most ${locationsMax} locations. Use one that exists.`,
-  variants: `A product has at most ${count(variantsPerProduct)} variants. Split it into several products.`,
-  parts: `An order or hold has at most ${count(partsPerOrder)} parts: one for each line, used item and location. Split it into smaller ones.`,
+  variants: `A product has at most ${formatCount(variantsPerProduct)} variants. Split it into several products.`,
+  parts: `An order or hold has at most ${formatCount(partsPerOrder)} parts: one for each line, used item and location. Split it into smaller ones.`,
   lines: `A hold has at most ${linesPerOrder} lines, and units at another price take a line of their own. Make a second hold.`,
-  returns: `The returns of one order have at most ${count(requestLimits.returnedPartsPerOrder)} parts: one for each line, used item and location. Cancel the order to take back the rest, or restock the units.`,
+  returns: `The returns of one order have at most ${formatCount(requestLimits.returnedPartsPerOrder)} parts: one for each line, used item and location. Cancel the order to take back the rest, or restock the units.`,
   "the number of customers":
-    `The market counts purchases for at most ${count(purchaseCountsMax)} pairs of a customer and an item with maxPerCustomer. ` +
+    `The market counts purchases for at most ${formatCount(purchaseCountsMax)} pairs of a customer and an item with maxPerCustomer. ` +
     "Its operator can retire the items of past sales, or remove their maxPerCustomer; new customers can buy a second later.",
   "the size of the import": `The changes of one import may take at most ${importBytesMax / 2 ** 20} MiB. Split the file.`,
-  "the number of items whose stock one import lowers": `One import may lower the stock of at most ${count(importRemovalsMax)} items, and of fewer if they are at many locations. Split the file.`,
+  "the number of items whose stock one import lowers": `One import may lower the stock of at most ${formatCount(importRemovalsMax)} items, and of fewer if they are at many locations. Split the file.`,
 };
 
 export function rangeMessage(what: Range): string {

@@ -5,21 +5,21 @@ import { commonKinds, itemNotFound } from "../../http/request/problem.ts";
 import { describe, optional } from "../../http/schemas/reader.ts";
 import { integer, string } from "../../http/schemas/replies.ts";
 import type { Views } from "../../http/writes/change-context.ts";
-import { shortened } from "../../spreadsheets/cells/fitted-text.ts";
+import { shortenText } from "../../spreadsheets/cells/fitted-text.ts";
 import { rangeMessage } from "./range-refusals.ts";
 
 /** A change of an item has no `line`. */
-export const ofItem = { name: string, line: optional(integer) };
+export const itemFacts = { name: string, line: optional(integer) };
 export const ofUnits = { requested: integer, available: integer };
 
-export const ofProduct = {
+export const productFacts = {
   product: optional(describe("If the limit is that of the item's product.", string)),
 };
 
 export const quote = (name: string): string => JSON.stringify(name);
 
 /** Shortens and quotes a name for a message that has several names, or long advice. The refusal's fields have the whole names. */
-const quoteShort = (name: string): string => quote(shortened(name, 40));
+const quoteShort = (name: string): string => quote(shortenText(name, 40));
 
 function shortageMessage(refusal: Extract<Refusal, { reason: "insufficient-stock" }>): string {
   const { name, line, requested, available, held, usedBy, locations, isWhole } = refusal;
@@ -52,7 +52,7 @@ export const itemRefusals: Views["refusals"] = {
     meaning:
       "There are too few units of `name`. `available` says how many there are, `held` how many may come back, and `usedBy` which of the line's items uses it.",
     facts: {
-      ...ofItem,
+      ...itemFacts,
       ...ofUnits,
       held: optional(describe("Units that are held for others, and may come back.", integer)),
       usedBy: optional(describe("The line's item, if `name` is one that it uses.", string)),
@@ -62,7 +62,7 @@ export const itemRefusals: Views["refusals"] = {
   "no-own-stock": {
     status: 409,
     meaning: "The item has no stock besides that of the items that it uses.",
-    facts: ofItem,
+    facts: itemFacts,
     message: ({ name }) =>
       `${quote(name)} has no stock of its own. Change the stock of the items that it uses.`,
   },
@@ -82,7 +82,7 @@ export const itemRefusals: Views["refusals"] = {
   "max-quantity-exceeded": {
     status: 409,
     meaning: "The item would have more units than the market's rules allow.",
-    facts: { ...ofItem, ...ofUnits, ...ofProduct },
+    facts: { ...itemFacts, ...ofUnits, ...productFacts },
     message: ({ name, product = name, requested, available }) =>
       `${requested} of ${quote(product)} are more than the market's rules allow at present: ${available} at most.`,
   },

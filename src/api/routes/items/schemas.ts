@@ -4,9 +4,9 @@ import {
   array,
   boolean,
   decimal,
-  described,
   integer,
   named,
+  rawJsonSchema,
   reply,
   string,
   timestamp,
@@ -23,7 +23,7 @@ export const shownSaleTerms = {
   requiresShipping: describe("Sold units count as `committed` until they are shipped.", boolean),
 };
 
-const shelf = {
+const shelfFields = {
   committed: describe(
     "Sold units that are not shipped yet. Only for items that ship, and absent like `volume`.",
     integer,
@@ -34,11 +34,11 @@ const shelf = {
   ),
 };
 
-const shownStock = named(
+const stockReply = named(
   "LocationStock",
   reply(
     { name: string, quantity: integer, held: integer },
-    { sells: describe("Only if it is false.", boolean), ...shelf },
+    { sells: describe("Only if it is false.", boolean), ...shelfFields },
   ),
 );
 
@@ -67,10 +67,10 @@ export const itemReply = named(
       topic: string,
       sku: describe("The seller's own identifier for the item, such as a barcode.", string),
       ...shownSaleTerms,
-      ...shelf,
+      ...shelfFields,
       unit: describe("What one unit is, such as `g`.", string),
       product: string,
-      options: described({ type: "object", additionalProperties: string }),
+      options: rawJsonSchema({ type: "object", additionalProperties: string }),
       productTerms: describe(
         "Those that the product's variants share. The item's own fields show the stricter of both.",
         reply({}, shownSaleTerms),
@@ -80,7 +80,7 @@ export const itemReply = named(
         "Of an item with `uses` that also has a stock of its own: its free units.",
         integer,
       ),
-      locations: describe("Absent if the item was never anywhere but at `default`.", array(shownStock)),
+      locations: describe("Absent if the item was never anywhere but at `default`.", array(stockReply)),
     },
   ),
 );

@@ -15,11 +15,11 @@ import { itemNotFound, type Problem, problem } from "../../http/request/problem.
 import type { RouteContext } from "../../http/route-context.ts";
 import { liveLimits } from "./limits.ts";
 import { eventOf, lastEvent, OpenPages, type Page } from "./open-pages.ts";
-import { readStock, type Stock, type Subject } from "./read-stock.ts";
+import { readStock, type Stock, type WatchTarget } from "./read-stock.ts";
 
 interface Stream {
   readonly key: string;
-  readonly subject: Subject;
+  readonly subject: WatchTarget;
   readonly pages: Set<Page>;
   /** The pages that wait for their first event, each with the number of the last round that began before it came. */
   readonly joining: Map<Page, number>;
@@ -31,21 +31,24 @@ interface Stream {
 }
 
 const retryLater = ["retry-after", "5"];
-const full = (what: string): Problem => ({
+const limitReachedProblem = (what: string): Problem => ({
   ...problem("unavailable", `${what}, which is its limit. Try again later, or read the item instead.`),
   headers: retryLater,
 });
-const stopping = problem("unavailable", "The front-end is stopping. Try again shortly.");
-const unreadable = problem("unavailable", "No replica could tell the stock in time. Try again shortly.");
+const stoppingProblem = problem("unavailable", "The front-end is stopping. Try again shortly.");
+const stockUnavailable = problem(
+  "unavailable",
+  "No replica could tell the stock in time. Try again shortly.",
+);
 
-function notFound({ kind, name }: Subject): Problem {
+function notFound({ kind, name }: WatchTarget): Problem {
   if (kind === "item") return itemNotFound(name);
   const message = `No item has the product ${JSON.stringify(name)}, or all of its variants are retired.`;
   return problem({ reason: "product-not-found", status: 404 }, message, { product: name });
 }
 
 /** The position of the command that bootstraps a market. */
-const anyState = position(1);
+const firstPosition = position(1);
 
 export class LiveStreams implements Background {
   readonly #context: RouteContext;
@@ -67,7 +70,7 @@ export class LiveStreams implements Background {
   }
 
   /** Answers the request with the subject's events, or with an error. */
-  watch(http: NodeHttpContext, subject: Subject): void {
+  watch(http: NodeHttpContext, subject: WatchTarget): void {
     // The connection is closed after a refusal too: the page would otherwise keep the connection that it was denied.
     http.response.setHeader("Connection", "close");
     const key = `${subject.isPublic} ${subject.kind} ${foldName(subject.name)}`;
@@ -95,7 +98,7 @@ export class LiveStreams implements Background {
 
   stop(): void {
     this.#isStopped = true;
-    this.#pages.close(stopping);
+    this.#pages.close(stoppingProblem);
   }
 
   samples(): readonly FeatureSample[] {
@@ -114,20 +117,22 @@ export class LiveStreams implements Background {
   }
 
   #refusal(key: string): Problem | undefined {
-    if (this.#isStopped) return stopping;
+    if (this.#isStopped) return stoppingProblem;
     if (this.#pages.size >= this.#pagesMax) {
       this.#refusals.pages++;
-      return full(`This front-end sends live stock to ${this.#pagesMax} pages`);
+      return limitReachedProblem(`This front-end sends live stock to ${this.#pagesMax} pages`);
     }
     if (this.#streams.size < liveLimits.streams || this.#streams.has(key)) return undefined;
     this.#refusals.streams++;
-    return full(`This front-end sends the live stock of ${liveLimits.streams} different items and products`);
+    return limitReachedProblem(
+      `This front-end sends the live stock of ${liveLimits.streams} different items and products`,
+    );
   }
 
-  #open(key: string, subject: Subject): Stream {
+  #open(key: string, subject: WatchTarget): Stream {
     const stream: Stream = {
       ...{ key, subject, pages: new Set(), joining: new Map() },
-      ...{ stock: undefined, atLeast: anyState, isStale: false, event: lastEvent },
+      ...{ stock: undefined, atLeast: firstPosition, isStale: false, event: lastEvent },
     };
     this.#streams.set(key, stream);
     return stream;
@@ -188,7 +193,7 @@ export class LiveStreams implements Background {
   async #read(stream: Stream, at: Position | undefined, deadlineMs: number): Promise<void> {
     const { replicas, now } = this.#context;
     if (stream.pages.size === 0) return;
-    const atLeast = position(Math.max(at ?? anyState, stream.atLeast));
+    const atLeast = position(Math.max(at ?? firstPosition, stream.atLeast));
     const isInTime = now() < deadlineMs;
     if (isInTime) this.#reads++;
     const stock = isInTime ? await readStock(replicas, stream.subject, atLeast, deadlineMs) : undefined;
@@ -196,7 +201,7 @@ export class LiveStreams implements Background {
     if (stock?.items !== undefined) this.#show(stream, stock, at === undefined);
     else if (stock !== undefined && at !== undefined) this.#finish(stream);
     else if (stream.stock !== undefined) this.#show(stream, stream.stock, true);
-    else for (const page of this.#takeJoining(stream)) this.#pages.refuse(page, unreadable);
+    else for (const page of this.#takeJoining(stream)) this.#pages.refuse(page, stockUnavailable);
   }
 
   #show(stream: Stream, stock: Stock, isStale: boolean): void {

@@ -8,7 +8,7 @@ import {
   type WorldOptions,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
-import { addKey, bearer, local, setAccess } from "../access/access.test-support.ts";
+import { addKey, bearer, localTokenHeaders, setAccess } from "../access/access.test-support.ts";
 import { liveLimits } from "./limits.ts";
 import { openPage, stockOf } from "./page.test-support.ts";
 
@@ -145,11 +145,11 @@ describe("live stock", { concurrency: true, timeout: 60_000 }, () => {
       await watch("name=Rare", bearer(revoked.secret)),
     ];
     await setAccess(world, { kind: "private" });
-    const revoking = send(`DELETE /keys/${revoked.id}`, undefined, local);
+    const revoking = send(`DELETE /keys/${revoked.id}`, undefined, localTokenHeaders);
     for (const page of [stranger, ofRevoked])
       assert.deepEqual([await page.next(), await page.next()], [stockOf("Rare", 5), undefined]);
     await refused("unauthorized", "GET /live?name=Rare");
-    await send("POST /orders", { name: "Rare", quantity: 1 }, local);
+    await send("POST /orders", { name: "Rare", quantity: 1 }, localTokenHeaders);
     await ofKept.until(stockOf("Rare", 4));
     await revoking;
   });

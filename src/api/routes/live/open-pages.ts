@@ -4,8 +4,8 @@
  */
 
 import { randomInt } from "node:crypto";
-import { clientEnded } from "../../http/request/abandoned-request.ts";
-import { type Allow, isPublic, staff, visitors } from "../../http/request/caller.ts";
+import { clientEndedEvent } from "../../http/request/abandoned-request.ts";
+import { type Allow, allowStaff, isPublic, visitors } from "../../http/request/caller.ts";
 import { cacheControl, type NodeHttpContext, respondProblem } from "../../http/request/http-context.ts";
 import { httpLimits } from "../../http/request/limits.ts";
 import { countDuration } from "../../http/request/metrics.ts";
@@ -15,13 +15,13 @@ import { liveLimits } from "./limits.ts";
 export const eventStreamType = "text/event-stream";
 
 /** The source of a stream's events. All pages of a stream are sent the same bytes. */
-export interface Source {
+export interface PageEventSource {
   readonly event: Uint8Array;
 }
 
 export interface Page {
   readonly http: NodeHttpContext;
-  readonly source: Source;
+  readonly source: PageEventSource;
   /** Who may see the events. A stream that may include hidden items ends for anonymous callers once the market requires keys. */
   readonly allow: Allow;
   readonly onClosed: (page: Page) => void;
@@ -59,8 +59,8 @@ export class OpenPages {
   }
 
   /** Nothing is sent until `begin` or `refuse`. `onClosed` is called once, whoever closes the page. */
-  add(http: NodeHttpContext, source: Source, onClosed: Page["onClosed"]): Page {
-    const allow = isPublic(http.caller) ? visitors : staff;
+  add(http: NodeHttpContext, source: PageEventSource, onClosed: Page["onClosed"]): Page {
+    const allow = isPublic(http.caller) ? visitors : allowStaff;
     const page: Page = {
       http,
       source,
@@ -74,7 +74,7 @@ export class OpenPages {
     const { socket } = http.request;
     const drop = (): void => this.#drop(page);
     // Further requests would pile up behind a reply that never ends.
-    socket.on("close", drop).on(clientEnded, drop).on("data", drop);
+    socket.on("close", drop).on(clientEndedEvent, drop).on("data", drop);
     return page;
   }
 

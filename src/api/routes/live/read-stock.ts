@@ -11,7 +11,7 @@ import { tryReadRows } from "../../http/reads/decoding.ts";
 import type { ReadResult, ReplicaClient } from "../../http/services/replica-client.ts";
 
 /** The item or product that a page watches. */
-export interface Subject {
+export interface WatchTarget {
   readonly kind: "item" | "product";
   readonly name: string;
   /** Hidden items are left out. */
@@ -31,7 +31,7 @@ export interface Stock {
 /** Reads states that include `atLeast`. Undefined: no process answered by the deadline. */
 export async function readStock(
   replicas: Pick<ReplicaClient, "ask">,
-  { kind, name, isPublic }: Subject,
+  { kind, name, isPublic }: WatchTarget,
   atLeast: Position,
   deadlineMs: number,
 ): Promise<Stock | undefined> {
@@ -80,7 +80,8 @@ export async function readStock(
   const visible = isPublic ? rows.filter((row) => !isHidden(row)) : rows;
   const usedById = new Map(used.map((row) => [row.id, row]));
   return {
-    items: visible.length === 0 ? undefined : JSON.stringify(visible.map((row) => shownItem(row, usedById))),
+    items:
+      visible.length === 0 ? undefined : JSON.stringify(visible.map((row) => toEventItem(row, usedById))),
     dependencies: [...rows.map(({ id }) => id), ...usedIds],
     oldest: oldest ?? newest,
     newest,
@@ -88,7 +89,7 @@ export async function readStock(
 }
 
 /** `held` is how many more could be bought if all holds were released, including those of the items that it uses. */
-function shownItem(row: ItemRow, usedById: ReadonlyMap<ItemId, ItemRow>): object {
+function toEventItem(row: ItemRow, usedById: ReadonlyMap<ItemId, ItemRow>): object {
   const product = row.links?.product;
   const stocks = stocksTaken(row).map(({ id, units }) => {
     return { item: id === row.id ? row : present(usedById.get(id), "a used item"), units };

@@ -4,7 +4,7 @@ import { readFile } from "node:fs/promises";
 import { programFolder } from "../../../lib/module-url.ts";
 import { accessSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { everybody } from "../../http/request/caller.ts";
+import { allowEverybody } from "../../http/request/caller.ts";
 import { respond, respondProblem } from "../../http/request/http-context.ts";
 import { problem } from "../../http/request/problem.ts";
 import { route } from "../../http/route.ts";
@@ -21,7 +21,7 @@ export const api = featureApi({
   routes: [
     route("GET /office", {
       summary: "The back office, for people. The page has no data of its own: they sign in with a key.",
-      allow: everybody,
+      allow: allowEverybody,
       since: accessSince,
       reply: { "text/html": string },
       errors: ["not-found"],

@@ -18,7 +18,11 @@ export const counter = {
   help: "Answered refunds, fulfilments and changes of metadata by outcome.",
 } as const;
 
-export const onOrder = { allow: operators("checkout"), parameter: orderInPath, reply: data(orderReply) };
+export const orderRouteOptions = {
+  allow: operators("checkout"),
+  parameter: orderInPath,
+  reply: data(orderReply),
+};
 
 const refundBody = convert(
   object("a refund", {
@@ -39,7 +43,7 @@ const refundBody = convert(
 export const api = featureApi({
   routes: [
     route("PATCH /orders/:number", {
-      ...onOrder,
+      ...orderRouteOptions,
       summary: "Change an order's metadata. Keys that are not named stay, and `null` removes one.",
       body: annotate(object("a change of an order", { metadata: metadataChangeField, ...noteField }), {
         title: "OrderChange",
@@ -52,7 +56,7 @@ export const api = featureApi({
       },
     }),
     route("POST /orders/:number/refunds", {
-      ...onOrder,
+      ...orderRouteOptions,
       summary: "Record a refund without goods, for example of the shipping charge.",
       body: annotate(refundBody, {
         title: "NewRefund",
@@ -66,7 +70,7 @@ export const api = featureApi({
       },
     }),
     route("POST /orders/:number/refunds/reverse", {
-      ...onOrder,
+      ...orderRouteOptions,
       summary:
         "Reverse a refund that was mistyped or has failed, also that of a return or a cancellation. The stock does not change.",
       body: annotate(object("a reversal", { refundId: integerIn(1), ...noteField }), {

@@ -12,7 +12,7 @@ import { countsOf } from "../../http/request/metrics.ts";
 import { mediaTypes, noteField, route, submit } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { object } from "../../http/schemas/reader.ts";
-import { anyError, array, data, described, page } from "../../http/schemas/replies.ts";
+import { anyError, array, data, page, rawJsonSchema } from "../../http/schemas/replies.ts";
 import { freshness, parameter } from "../../http/schemas/url.ts";
 import { invalidTicket, withAdmission } from "../waiting-room/ticket.ts";
 import { exportOptions, exportOrders, exportRefusal } from "./export-orders.ts";
@@ -48,7 +48,7 @@ function start(context: RouteContext) {
 
 const listReaders = { ...operators("read", "checkout"), buyers: true } as const;
 
-const list = route("GET /orders", {
+const listRoute = route("GET /orders", {
   summary:
     "List orders, newest first. A page may have fewer than `limit`, or none, although there are more: the list ends with the page that has no `next`. The scope `fulfill` allows only the export with `shipping=true`.",
   allow: { ...listReaders, ...operators("read", "checkout", "fulfill") },
@@ -60,7 +60,7 @@ const list = route("GET /orders", {
   },
 });
 
-function showChanged(
+function renderChangedOrder(
   {
     position,
     cancelledAt: at,
@@ -93,13 +93,13 @@ export const api = featureApi({
       summary: `Place many orders, each independently of the others. The reply has one element for each, in the same order. ${sellNote}`,
       allow: openly("checkout"),
       unreadBody: mediaTypes(batchBody),
-      reply: data(array(described({ oneOf: [data(placedOrder), anyError] }))),
+      reply: data(array(rawJsonSchema({ oneOf: [data(placedOrder), anyError] }))),
       errors: [invalidTicket],
       changes: { commands: [], counter: orderCounter },
       handle: placeBatch,
     }),
     withExport(
-      list,
+      listRoute,
       exportOptions,
       exportOrders,
       ({ shipping }) => (shipping ? operators("read", "fulfill") : operators("read")),
@@ -153,8 +153,8 @@ export const api = featureApi({
       show: ({ order, position, at }, { renderer }) =>
         renderer.order({ order, cancellation: { order: order.number, position, at } }),
     },
-    returned: { show: showChanged },
-    "order-state": { show: showChanged },
+    returned: { show: renderChangedOrder },
+    "order-state": { show: renderChangedOrder },
   },
   refusals: orderRefusals,
   changes: {

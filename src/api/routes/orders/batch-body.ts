@@ -18,7 +18,7 @@ import { JsonNesting } from "../../http/request/json-nesting.ts";
 import { httpLimits } from "../../http/request/limits.ts";
 import type { Problem } from "../../http/request/problem.ts";
 import { readValue } from "../../http/schemas/reader.ts";
-import type { Ticketed } from "../waiting-room/ticket.ts";
+import type { WithTicket } from "../waiting-room/ticket.ts";
 import { batchBody, readOrderInBatch } from "./order-body.ts";
 import { type OrderTraits, orderTraits } from "./place-order.ts";
 
@@ -30,7 +30,7 @@ export interface Batch extends OrderTraits {
 type Pause = () => Promise<void>;
 
 /** Checks an order's ticket. */
-type Admit = (order: Ticketed<OrderRequest>) => OrderRequest | Problem;
+type CheckTicket = (order: WithTicket<OrderRequest>) => OrderRequest | Problem;
 
 const partBytesMin = 32 * 1024;
 
@@ -38,7 +38,7 @@ const partBytesMin = 32 * 1024;
 export async function readBatchBody(
   bytes: Buffer,
   pause: Pause,
-  admit: Admit,
+  admit: CheckTicket,
   partBytes: number = partBytesMin,
 ): Promise<Batch | Problem> {
   const inParts =
@@ -61,9 +61,9 @@ class BatchBuilder implements Batch {
   hasMetadata = false;
   readonly #turn = new EventLoopTurn();
   readonly #pause: Pause;
-  readonly #admit: Admit;
+  readonly #admit: CheckTicket;
 
-  constructor(pause: Pause, admit: Admit) {
+  constructor(pause: Pause, admit: CheckTicket) {
     this.#admit = admit;
     this.#pause = pause;
   }

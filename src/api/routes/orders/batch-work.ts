@@ -14,7 +14,7 @@ import { notSubmitted, type Problem, problem } from "../../http/request/problem.
 import type { ChangeContext } from "../../http/writes/change-context.ts";
 import { identifyRequest } from "../../http/writes/request-identity.ts";
 
-const integer = varint();
+const integerCodec = varint();
 
 /** Adds the work for used items and locations to `orders`. Resolves to the reason why the batch must not begin, if any. */
 export async function addStockWork(
@@ -91,7 +91,7 @@ function askLeader(
   if (context.now() >= deadlineMs) return Promise.resolve(undefined);
   return new Promise((resolve) => {
     context.replicas.ask(query, { kind: freshness }, "leader", deadlineMs, (found) => {
-      if (found.kind === "rows") return resolve(tryReadRows(found.rows, integer));
+      if (found.kind === "rows") return resolve(tryReadRows(found.rows, integerCodec));
       context.batchWindow.markUnanswered();
       resolve(undefined);
     });

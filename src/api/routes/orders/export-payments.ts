@@ -8,7 +8,7 @@ import type { OrderState } from "../../../market/tables/rows.ts";
 import { decimal } from "../../../market/values/money.ts";
 import { isIn, type Period, type TableReads } from "../../http/exports/table-reads.ts";
 import { type OrderConditions, orderSelection } from "./order-conditions.ts";
-import { neutralized } from "./orders-csv.ts";
+import { neutralizeFormula } from "./orders-csv.ts";
 
 interface Payment {
   readonly kind: "payment" | "exchange" | "exchange-return" | RefundStep["kind"];
@@ -123,7 +123,7 @@ export async function* exportPayments(
   const table: Table = tables[name];
   const cell = (value: number | string = ""): string =>
     typeof value === "string"
-      ? neutralized(value)
+      ? neutralizeFormula(value)
       : `${value < 0 ? "-" : ""}${decimal(Math.abs(value), digits)}`;
   const rows = ({ order }: OrderState, payment: Payment): readonly string[] =>
     table.rows(payment).map((values) => {

@@ -6,7 +6,7 @@
 import type { ProcessEvent } from "../../../protocol/process.ts";
 import type { ChangeCounts } from "../../http/request/metrics.ts";
 
-const everyMs = 1_000;
+const reportIntervalMs = 1_000;
 
 /**
  * Returns a function to be called often, with monotonic milliseconds. It emits at most one event per second,
@@ -21,7 +21,7 @@ export function failedOrderEvents(
   return (nowMs) => {
     const unavailable = orders.unavailable - reported.unavailable;
     const unknown = orders.unknown - reported.unknown;
-    if (unavailable + unknown === 0 || nowMs - reportedMs < everyMs) return;
+    if (unavailable + unknown === 0 || nowMs - reportedMs < reportIntervalMs) return;
     reported = { unavailable: orders.unavailable, unknown: orders.unknown };
     reportedMs = nowMs;
     emit({ kind: "orders-failed", unavailable, unknown });

@@ -8,7 +8,7 @@ import { integerIn, text } from "../../http/schemas/fields.ts";
 import { annotate, describe, object, optional } from "../../http/schemas/reader.ts";
 import { integer, nullable, string } from "../../http/schemas/replies.ts";
 import { ofUnits } from "../items/refusals.ts";
-import { counter, onOrder } from "./amendments-api.ts";
+import { counter, orderRouteOptions } from "./amendments-api.ts";
 import { distinctLines, lineUnits } from "./return-fields.ts";
 
 const newFulfillment = object("a fulfillment", {
@@ -38,14 +38,14 @@ const trackingBody = annotate(
   },
 );
 
-interface OrderView extends Pick<typeof onOrder, "allow" | "reply"> {
+interface OrderView extends Pick<typeof orderRouteOptions, "allow" | "reply"> {
   /** Writes the order as JSON. By default the whole order is shown. */
   readonly show?: (history: OrderHistory) => string;
 }
 
 /** Packers must not see amounts. They get these routes under a path of their own, so that each route has one type of reply. */
 export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view }: OrderView) {
-  const onParcel = { ...onOrder, ...view };
+  const onParcel = { ...orderRouteOptions, ...view };
   const answering = ({ context }: AnyCall, note: string | undefined) => ({
     note,
     ...(show && { renderer: { ...context.renderer, order: show } }),
@@ -92,7 +92,7 @@ export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view 
 }
 
 export const api = featureApi({
-  routes: fulfillmentRoutes("/orders", onOrder),
+  routes: fulfillmentRoutes("/orders", orderRouteOptions),
   changes: { "units-rebooked": {} },
   refusals: {
     "not-at-location": {

@@ -14,15 +14,15 @@ import {
   Invalid,
   invalid,
   list,
-  missing,
+  missingField,
   object,
   optional,
   publishAs,
   readValue,
 } from "../../http/schemas/reader.ts";
-import { described } from "../../http/schemas/replies.ts";
+import { rawJsonSchema } from "../../http/schemas/replies.ts";
 import { itemNames } from "../items/link-fields.ts";
-import { type Ticketed, ticketField } from "../waiting-room/ticket.ts";
+import { ticketField, type WithTicket } from "../waiting-room/ticket.ts";
 import { adjustmentsField, metadataField } from "./detail-fields.ts";
 
 const { linesPerOrder, ordersPerBatch, locationsMax } = requestLimits;
@@ -82,8 +82,8 @@ function readLine(line: Line, side: Side, path: () => string): LineRequest | Inv
         : name === undefined
           ? undefined
           : { kind: "name", name };
-  if (item === undefined) return missing("name", text);
-  if (line.quantity === undefined) return missing(`${path()}quantity`, quantity);
+  if (item === undefined) return missingField("name", text);
+  if (line.quantity === undefined) return missingField(`${path()}quantity`, quantity);
   const otherLimit = limitNames[side === "buy" ? "sell" : "buy"];
   if (line[otherLimit] !== undefined)
     return invalid(
@@ -126,12 +126,12 @@ export function readLines(body: Line, lines: readonly Line[], side: Side): reado
 /** Validates the combination of an order's fields. `orderForms` publishes the same rules as JSON Schema. */
 export function readOrder(
   body: ValuesOf<typeof orderFields & typeof amountFields>,
-): Ticketed<OrderRequest> | Invalid {
+): WithTicket<OrderRequest> | Invalid {
   const side = body.type ?? "buy";
   const lines = body.lines === undefined ? readSingle(body, side) : readLines(body, body.lines, side);
   if (lines instanceof Invalid) return lines;
   // Text fields are added to this object in place, because copying it would take longer than all the validation.
-  const order: Mutable<Ticketed<OrderRequest>> = {
+  const order: Mutable<WithTicket<OrderRequest>> = {
     side,
     shape: body.lines === undefined ? "single" : "lines",
     lines,
@@ -154,16 +154,16 @@ export function readOrder(
   return order;
 }
 
-function namedBy(side: Side, name: keyof typeof itemNames): Entries {
+function itemReferenceFields(side: Side, name: keyof typeof itemNames): Entries {
   const limit = describe(`The ${side === "buy" ? "highest" : "lowest"} acceptable price per unit.`, price);
   return { [name]: itemNames[name], quantity, [limitNames[side]]: optional(limit) };
 }
 
 /** The published schema of the lines that `readLines` accepts. */
 export function lineForms(side: Side): Reader {
-  const line = described({
+  const line = rawJsonSchema({
     title: side === "buy" ? "LineToBuy" : "LineToSell",
-    oneOf: (["name", "id", "sku"] as const).map((name) => object("a line", namedBy(side, name))),
+    oneOf: (["name", "id", "sku"] as const).map((name) => object("a line", itemReferenceFields(side, name))),
   });
   return list("lines", line, linesPerOrder);
 }
@@ -177,8 +177,8 @@ export function orderForms(side: Side, more: Entries = {}): readonly Reader[] {
       : { type: describe(selling, word(side)) };
   const common = { ...ofSide, ...orderTexts, ...more };
   const forms = [
-    namedBy(side, "name"),
-    namedBy(side, "sku"),
+    itemReferenceFields(side, "name"),
+    itemReferenceFields(side, "sku"),
     { lines: describe("Several items, each with its own limit of the price.", lineForms(side)) },
   ];
   return forms.map((form) => object("an order", { ...form, ...common }));
@@ -194,11 +194,11 @@ export const orderBody = publishAs(
 
 /** The body of a batch. `readOrderInBatch` validates its orders later, because validating all at once would block the thread. */
 export const batchBody = object("a batch", {
-  orders: list("orders", described({ extends: orderBody }), ordersPerBatch),
+  orders: list("orders", rawJsonSchema({ extends: orderBody }), ordersPerBatch),
 });
 
 /** Reads the order at this index. One malformed order makes the whole batch malformed: none of it is executed. */
-export function readOrderInBatch(body: unknown, place: number): Ticketed<OrderRequest> | Problem {
+export function readOrderInBatch(body: unknown, place: number): WithTicket<OrderRequest> | Problem {
   const order = readValue(orderBody, body);
   return "status" in order ? { ...order, message: `orders[${place}]: ${order.message}` } : order.value;
 }

@@ -2,7 +2,7 @@
 import { fulfillmentStates } from "../../../market/changes/order-units.ts";
 import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
-import { period } from "../../http/exported.ts";
+import { periodParameters } from "../../http/exported.ts";
 import type { OrderSelection } from "../../http/exports/table-reads.ts";
 import { malformed, type Problem, unsupported } from "../../http/request/problem.ts";
 import { text, word } from "../../http/schemas/fields.ts";
@@ -32,7 +32,7 @@ export const orderConditions = {
     "Search for an order's number, a sku, a product, or part of an item's name, a customer, a reference, a value of metadata or a tracking text. `#17` finds only order 17.",
     text,
   ),
-  ...period,
+  ...periodParameters,
   status: parameter("Only orders with this status.", word("filled", "cancelled")),
   fulfillment: parameter(
     "Only orders that are `unfulfilled`, `partial` or `fulfilled`. Separate several states with commas.",

@@ -22,7 +22,7 @@ import {
   freshnessAtBoth,
   type ReadServices,
   uncachedHeaders,
-  whenReached,
+  whenPositionReached,
 } from "../../http/reads/read-services.ts";
 import { operators } from "../../http/request/caller.ts";
 import {
@@ -90,7 +90,7 @@ export class OrderLists {
       ...(buyer !== undefined && { customer: buyer }),
       limit,
     } as const;
-    return whenReached(this.#services, this.#lease, http, consistency, () =>
+    return whenPositionReached(this.#services, this.#lease, http, consistency, () =>
       this.#limiter.run(http, () => this.#read({ http, filter, consistency })),
     );
   }

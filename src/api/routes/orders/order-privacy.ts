@@ -22,13 +22,13 @@ const wrongSecret = problem(
   "The secret is not this order's. Send the one that came with the order, or none to see it without customer and reference.",
 );
 
-const noSecret = malformed("an order's secret is 32 digits from 0 to f, as they came with the order");
+const malformedSecret = malformed("an order's secret is 32 digits from 0 to f, as they came with the order");
 
 /**
  * Removes the customer's texts from an order, and all adjustment labels except those of taxes, because they may be
  * promotion codes.
  */
-export function forStrangers(state: OrderState): OrderState {
+export function redactForStrangers(state: OrderState): OrderState {
   const order = withoutCustomer(state.order);
   const adjustments = order.details?.adjustments?.map((adjustment) => {
     const { label: _, ...unlabelled } = adjustment;
@@ -46,7 +46,7 @@ export function maySeeCustomer(
   query: string | undefined,
 ): boolean | Problem {
   const secret = query ?? header(request, "order-secret");
-  if (secret !== undefined && !/^[0-9a-f]{32}$/.test(secret)) return noSecret;
+  if (secret !== undefined && !/^[0-9a-f]{32}$/.test(secret)) return malformedSecret;
   if (caller.lacks({ ...operators("read", "checkout"), buyers: true }) === undefined) return true;
   if (secret === undefined) return false;
   return (

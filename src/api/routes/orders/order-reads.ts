@@ -8,7 +8,7 @@ import { reject, respondData, respondProblem, withPosition } from "../../http/re
 import { isOwn } from "../../http/request/own-customer.ts";
 import { orderNotFound } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
-import { forStrangers, maySeeCustomer } from "./order-privacy.ts";
+import { maySeeCustomer, redactForStrangers } from "./order-privacy.ts";
 
 export function lookUpOrder({
   context,
@@ -31,7 +31,7 @@ export function lookUpOrder({
       if (state === undefined || !isOwn(http, state.order))
         return respondProblem(http, orderNotFound(number), withPosition(headers, at));
       const { position } = state.cancellation ?? state.order;
-      const visible = seesCustomer ? state : forStrangers(state);
+      const visible = seesCustomer ? state : redactForStrangers(state);
       return respondData(
         http,
         context.renderer.for(audienceOf(http.caller)).order(visible),

@@ -57,7 +57,7 @@ export function csvHeader({
 }
 
 /** Texts that need quotes. Some programs trim spaces at the ends of unquoted cells. */
-const special = /[",\r\n]|^ | $/;
+const needsQuotes = /[",\r\n]|^ | $/;
 
 /**
  * Where a spreadsheet would start a formula. Clients choose these texts, and a formula could send the sheet's
@@ -66,13 +66,13 @@ const special = /[",\r\n]|^ | $/;
  */
 const formula = /(^|[;\t\r\n])(?=\s*[=+\-@＝＋－＠])/g;
 
-function quoted(text: string): string {
-  return special.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+function quoteCell(text: string): string {
+  return needsQuotes.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
 /** Spreadsheets treat what follows an apostrophe as text. */
-export function neutralized(text: string): string {
-  return quoted(text.replace(formula, "$1'"));
+export function neutralizeFormula(text: string): string {
+  return quoteCell(text.replace(formula, "$1'"));
 }
 
 /** Formats the locations that a line's units come from, as in `north: 2, south: 1`. */
@@ -104,7 +104,7 @@ export function csvRows(
     decimals = currencyDecimals(currency),
   }: CsvOptions = {},
 ): (state: OrderState) => string {
-  const cell = raw ? quoted : neutralized;
+  const cell = raw ? quoteCell : neutralizeFormula;
   const iso = (at: number): string => new Date(at).toISOString();
   return ({ order, cancellation, returns }) => {
     const { number, position, at, side, lines, reference = "", customer = "" } = order;

@@ -7,7 +7,7 @@ import type { HttpContext } from "../../http/request/http-context.ts";
 import { type Problem, problem, unsupported } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 
-const sellsGuarded = problem(
+const sellOrdersForbidden = problem(
   "unauthorized",
   "Orders of type sell need a key with the scopes checkout and stock.",
 );
@@ -56,5 +56,5 @@ export function ordersProblem(
   if (refused !== undefined) return refused;
   if (context.config.guardsSells !== true || !sells) return undefined;
   // A market without a token may have been opened since its start.
-  return caller.lacks(operators("stock")) ?? (caller.actor === undefined ? sellsGuarded : undefined);
+  return caller.lacks(operators("stock")) ?? (caller.actor === undefined ? sellOrdersForbidden : undefined);
 }

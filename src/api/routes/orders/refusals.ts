@@ -5,9 +5,9 @@ import { commonKinds, orderNotFound } from "../../http/request/problem.ts";
 import { optional } from "../../http/schemas/reader.ts";
 import { integer, string, timestamp } from "../../http/schemas/replies.ts";
 import type { Views } from "../../http/writes/change-context.ts";
-import { ofItem, ofProduct, ofUnits, quote } from "../items/refusals.ts";
+import { itemFacts, ofUnits, productFacts, quote } from "../items/refusals.ts";
 
-const iso = (ms: number | undefined): string | undefined =>
+const formatIsoTime = (ms: number | undefined): string | undefined =>
   ms === undefined ? undefined : new Date(ms).toISOString();
 
 const adjustmentFaults: Readonly<Record<string, string>> = {
@@ -21,42 +21,42 @@ export const orderRefusals: Views["refusals"] = {
   "item-retired": {
     status: 409,
     meaning: "The item is no longer sold.",
-    facts: ofItem,
+    facts: itemFacts,
     message: ({ name }) => `${quote(name)} is no longer sold.`,
   },
   "not-on-sale": {
     status: 409,
     meaning: "The item cannot be bought at this time.",
-    facts: { ...ofItem, availableFrom: optional(timestamp), availableUntil: optional(timestamp) },
+    facts: { ...itemFacts, availableFrom: optional(timestamp), availableUntil: optional(timestamp) },
     values: ({ name, line, from, until }) => ({
       name,
       line,
-      availableFrom: iso(from),
-      availableUntil: iso(until),
+      availableFrom: formatIsoTime(from),
+      availableUntil: formatIsoTime(until),
     }),
     message({ name, from, until }) {
       const dates = Object.entries({ from, until }).filter(([, ms]) => ms !== undefined);
-      return `${quote(name)} is not on sale now. Its sale is ${dates.map(([word, ms]) => `${word} ${iso(ms)}`).join(" ")}.`;
+      return `${quote(name)} is not on sale now. Its sale is ${dates.map(([word, ms]) => `${word} ${formatIsoTime(ms)}`).join(" ")}.`;
     },
   },
   "customer-required": {
     status: 422,
     meaning: "The item is limited for each customer: add `customer`.",
-    facts: ofItem,
+    facts: itemFacts,
     message: ({ name }) =>
       `${quote(name)} is limited for each customer. Say for whom the order is: add customer.`,
   },
   "customer-limit": {
     status: 409,
     meaning: "The customer has as many units as are allowed.",
-    facts: { ...ofItem, ...ofUnits, ...ofProduct },
+    facts: { ...itemFacts, ...ofUnits, ...productFacts },
     message: ({ name, product = name, requested, available }) =>
       `This customer can have ${available} more of ${quote(product)}, not ${requested}.`,
   },
   "price-changed": {
     status: 409,
     meaning: "The price is beyond the order's limit.",
-    facts: { ...ofItem, priceMinor: integer, limitMinor: integer },
+    facts: { ...itemFacts, priceMinor: integer, limitMinor: integer },
     message: ({ name, priceMinor, limitMinor }, { renderer: { digits, currency } }) =>
       `${quote(name)} costs ${decimal(priceMinor, digits)} ${currency}, beyond the limit of ${decimal(limitMinor, digits)}.`,
   },

@@ -7,7 +7,7 @@ import { annotate, convert, Invalid, object } from "../../http/schemas/reader.ts
 import { data, integer, reply } from "../../http/schemas/replies.ts";
 import { ofUnits } from "../items/refusals.ts";
 import { readReturn, returnedLines, returnFields, writeOffWithLocation } from "./return-fields.ts";
-import { orderInPath, orderReply, returnedTo, returnedUnits } from "./schemas.ts";
+import { orderInPath, orderReply, returnDestinationFields, returnedUnits } from "./schemas.ts";
 
 const returnBody = convert(
   object("a return", { lines: returnedLines, ...returnFields, ...noteField }),
@@ -63,5 +63,7 @@ export const api = featureApi({
         `Only ${available} units of line ${line} can still be returned, not ${requested}.`,
     },
   },
-  changes: { "units-returned": { returned: reply({ number: integer, ...returnedUnits }, returnedTo) } },
+  changes: {
+    "units-returned": { returned: reply({ number: integer, ...returnedUnits }, returnDestinationFields) },
+  },
 });

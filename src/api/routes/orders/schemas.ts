@@ -12,9 +12,9 @@ import {
   array,
   boolean,
   decimal,
-  described,
   integer,
   named,
+  rawJsonSchema,
   reply,
   string,
   timestamp,
@@ -38,14 +38,14 @@ export const orderInPath: PathParameter<OrderNumber> = {
 /** 128 bits that prove that the client may see something. */
 export const secret = annotate(anyText, { pattern: "^[0-9a-f]{32}$" });
 
-const from = describe(
+const sourceLocations = describe(
   "Where the units come from. Absent: from `default`. Empty: the item has no stock of its own.",
   array(named("LineSource", reply({ location: string, quantity: integer }))),
 );
 
 const uses = describe(
   "What each unit took of other items.",
-  array(reply({ id: integer, name: string, units: integer }, { from })),
+  array(reply({ id: integer, name: string, units: integer }, { from: sourceLocations })),
 );
 
 const line = named(
@@ -53,7 +53,7 @@ const line = named(
   reply(
     { id: integer, name: string, quantity: integer, price: decimal, priceMinor: integer },
     {
-      from,
+      from: sourceLocations,
       uses,
       unfulfilled: describe("Of a line that ships: the units still to ship.", integer),
       fulfilled: describe("Of a line that ships: the units that were shipped and not returned.", integer),
@@ -93,7 +93,7 @@ export const returnedUnits = {
   restocked: describe("Whether the units returned to the stock. Otherwise they were written off.", boolean),
 };
 
-export const returnedTo = {
+export const returnDestinationFields = {
   location: describe("Absent: the units went to where they came from.", string),
   refundMinor: describe(
     "What the return refunds. The feed lacks it for returns from before 0.4, which refunded the price of their units.",
@@ -126,10 +126,10 @@ const refundDetails = { reference: string, of: words(...refundedParts), line: in
 
 const orderReturn = named(
   "OrderReturn",
-  reply({ at: timestamp, ...returnedUnits }, { ...returnedTo, ...refundFacts }),
+  reply({ at: timestamp, ...returnedUnits }, { ...returnDestinationFields, ...refundFacts }),
 );
 
-export const metadataReply = described({ type: "object", additionalProperties: string });
+export const metadataReply = rawJsonSchema({ type: "object", additionalProperties: string });
 
 export const fulfillment = { id: integer, lines: array(reply(lineUnits)) };
 

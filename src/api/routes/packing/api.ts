@@ -81,7 +81,7 @@ const importReply = named(
   }),
 );
 
-const interrupted = problem(
+const importInterrupted = problem(
   "outcome-unknown",
   "No answer came in time, so only some parcels may be recorded. Import the file again: none is recorded twice.",
 );
@@ -167,7 +167,7 @@ export const api = featureApi({
       reply: data(importReply),
       errors: [fileRefused, "import-in-progress", "outcome-unknown", "internal"],
       handle: (call, { imports }: Packing) =>
-        imports.run(call.http, () => importParcels(call).catch(onFailure(call, interrupted))),
+        imports.run(call.http, () => importParcels(call).catch(onFailure(call, importInterrupted))),
     }),
     ...fulfillmentRoutes("/to-ship", {
       allow: operators("checkout", "fulfill"),

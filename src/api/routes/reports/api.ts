@@ -17,7 +17,7 @@ import {
 import { reportQuery } from "./report-query.ts";
 import { RevenueReports } from "./revenue-reports.ts";
 
-const sold = { revenueMinor: integer, orders: integer, units: integer };
+const salesFields = { revenueMinor: integer, orders: integer, units: integer };
 
 const tax = reply(
   { included: boolean, collectedMinor: integer, refundedMinor: integer, netMinor: integer },
@@ -26,7 +26,7 @@ const tax = reply(
 
 /** Absent until the market has version 9 of the rules. `taxes` needs version 10. */
 const amount = (meaning: string) => optional(describe(meaning, integer));
-const cash = {
+const paymentFields = {
   discountMinor: amount("Discounts, as a negative amount."),
   shippingMinor: amount("Charges for shipping."),
   feeMinor: amount("Fees."),
@@ -42,8 +42,8 @@ const report = reply({
   currency: string,
   since: timestamp,
   until: timestamp,
-  total: reply({ ...sold, returnedMinor: integer, returnedUnits: integer, ...cash }),
-  periods: array(reply({ since: timestamp, ...sold, ...cash })),
+  total: reply({ ...salesFields, returnedMinor: integer, returnedUnits: integer, ...paymentFields }),
+  periods: array(reply({ since: timestamp, ...salesFields, ...paymentFields })),
   bestSellers: array(reply({ id: integer, name: string, units: integer, revenueMinor: integer })),
 });
 

@@ -8,8 +8,8 @@ import { dayMs } from "../../../lib/iso-time.ts";
 import type { PeriodBounds } from "../../../market/revenue/revenue-report.ts";
 import { quarterMs } from "../../../market/revenue/revenue-sums.ts";
 
-const perDay = dayMs / quarterMs;
-const perHour = 4;
+const quartersPerDay = dayMs / quarterMs;
+const quartersPerHour = 4;
 
 export interface TimeZone {
   /** How many quarters the zone's clocks are ahead of UTC when this quarter begins. */
@@ -27,7 +27,7 @@ export function findTimeZone(timeZone: string): TimeZone | undefined {
     return {
       offsetAt(quarter) {
         const [, sign, hours = 0, minutes = 0] = /GMT(\D)(\d+):(\d+)/.exec(format(quarter * quarterMs)) ?? [];
-        const quarters = Number(hours) * perHour + Math.round(Number(minutes) / 15);
+        const quarters = Number(hours) * quartersPerHour + Math.round(Number(minutes) / 15);
         return sign === "+" ? quarters : 0 - quarters;
       },
     };
@@ -39,7 +39,7 @@ export function findTimeZone(timeZone: string): TimeZone | undefined {
 
 export function dayAt(zone: TimeZone, unixMs: number): number {
   const quarter = Math.floor(unixMs / quarterMs);
-  return Math.floor((quarter + zone.offsetAt(quarter)) / perDay);
+  return Math.floor((quarter + zone.offsetAt(quarter)) / quartersPerDay);
 }
 
 /**
@@ -52,7 +52,7 @@ function offsetsFrom(zone: TimeZone, first: number): TimeZone["offsetAt"] {
   return (quarter) => {
     if (quarter <= knownThrough) return offset;
     const differs = (later: number): boolean => zone.offsetAt(later) !== offset;
-    const last = quarter + perDay;
+    const last = quarter + quartersPerDay;
     const change = differs(last) ? firstWhere(quarter, last, differs) : last + 1;
     if (change === quarter) offset = zone.offsetAt(quarter);
     knownThrough = Math.max(quarter, change - 1);
@@ -66,13 +66,13 @@ function offsetsFrom(zone: TimeZone, first: number): TimeZone["offsetAt"] {
  */
 export function periodsOf(zone: TimeZone, from: number, to: number, by: "hour" | "day"): PeriodBounds {
   const bounds: number[] = [];
-  const first = (from - 1) * perDay;
+  const first = (from - 1) * quartersPerDay;
   const offsetAt = offsetsFrom(zone, first);
   let [day, hour] = [from - 1, 0];
   for (let quarter = first; day <= to; quarter++) {
     const local = quarter + offsetAt(quarter);
-    const [localDay, localHour] = [Math.floor(local / perDay), Math.floor(local / perHour)];
-    const beginsHour = local % perHour === 0 || localHour !== hour;
+    const [localDay, localHour] = [Math.floor(local / quartersPerDay), Math.floor(local / quartersPerHour)];
+    const beginsHour = local % quartersPerHour === 0 || localHour !== hour;
     if (localDay > day || (by === "hour" && day >= from && beginsHour)) bounds.push(quarter);
     // Clocks may be set back across midnight.
     day = Math.max(day, localDay);

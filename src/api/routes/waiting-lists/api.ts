@@ -22,10 +22,10 @@ import { integerIn, sku, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, object, optional } from "../../http/schemas/reader.ts";
 import {
   data,
-  described,
   integer,
   named,
   page,
+  rawJsonSchema,
   reply,
   string,
   timestamp,
@@ -38,7 +38,7 @@ import { holdLimits, type Limits, longestHold } from "../holds/limits.ts";
 import { expiresIn, holdInPath, shownHold } from "../holds/schemas.ts";
 import { quote } from "../items/refusals.ts";
 import { secret } from "../orders/schemas.ts";
-import { counter, operatorRoutes, shownOffers } from "./operator-routes.ts";
+import { counter, offersReply, operatorRoutes } from "./operator-routes.ts";
 
 const entryFields = object("an entry", {
   name: optional(text),
@@ -65,7 +65,7 @@ const newEntry = annotate(
 
 const id = describe("Also the id of its offer, and a secret like that of every hold.", secret);
 
-const shownEntry = named(
+const entryReply = named(
   "WaitingListEntry",
   reply(
     { id, status: words("waiting", "left"), name: string, quantity: integer, createdAt: timestamp },
@@ -77,7 +77,7 @@ const shownEntry = named(
   ),
 );
 
-const shownOffer = named("Offer", reply({ id, status: words("offered"), hold: shownHold }));
+const offerReply = named("Offer", reply({ id, status: words("offered"), hold: shownHold }));
 
 const allow = { ...openly("checkout"), buyers: true } as const;
 
@@ -88,7 +88,7 @@ const routes: readonly Route<Limits>[] = [
     allow,
     since: salesSince,
     body: newEntry,
-    reply: data(shownEntry),
+    reply: data(entryReply),
     errors: ["forbidden", "hold-too-long"],
     changes: { commands: ["join-waiting-list"], counter },
     handle(call, limits: Limits) {
@@ -140,7 +140,7 @@ const routes: readonly Route<Limits>[] = [
       limit,
       after: parameter("The `next` of the previous page.", digits(0)),
     },
-    reply: page(shownEntry),
+    reply: page(entryReply),
     handle({ context, http, query }) {
       const foreign = otherCustomer(http, query.customer);
       if (foreign !== undefined) return reject(http, foreign);
@@ -177,7 +177,7 @@ const routes: readonly Route<Limits>[] = [
     since: salesSince,
     parameter: holdInPath,
     query: {},
-    reply: data(described({ oneOf: [shownEntry, shownOffer] })),
+    reply: data(rawJsonSchema({ oneOf: [entryReply, offerReply] })),
     errors: ["entry-not-found"],
     handle: ({ context, http, parameter: hold }) =>
       readCurrent(
@@ -200,7 +200,7 @@ const routes: readonly Route<Limits>[] = [
     since: salesSince,
     parameter: holdInPath,
     body: noBody,
-    reply: data(shownEntry),
+    reply: data(entryReply),
     changes: { commands: ["leave-waiting-list"], counter },
     handle: (call) => submit(call, { kind: "leave-waiting-list", hold: call.parameter }),
   }),
@@ -245,10 +245,10 @@ export const api = featureApi({
     },
   },
   changes: {
-    "waiting-list-joined": { entry: shownEntry },
-    "waiting-list-left": { entry: shownEntry },
-    "waiting-list-changed": { entry: shownEntry },
-    "offers-changed": { offers: shownOffers },
+    "waiting-list-joined": { entry: entryReply },
+    "waiting-list-left": { entry: entryReply },
+    "waiting-list-changed": { entry: entryReply },
+    "offers-changed": { offers: offersReply },
     "hold-offered": { hold: shownHold },
   },
 });

@@ -14,7 +14,7 @@ export const counter: ChangeCounter = {
   help: "Answered requests to join, leave or change a waiting list, by outcome.",
 };
 
-export const shownOffers = named("OfferState", reply({ paused: boolean }));
+export const offersReply = named("OfferState", reply({ paused: boolean }));
 
 const removal = annotate(
   convert(object("a removal", { name: optional(text), customer: optional(text) }), (body) =>
@@ -39,7 +39,7 @@ export const operatorRoutes = [
     allow: operators("read", "checkout", "stock"),
     since: integritySince,
     query: {},
-    reply: data(shownOffers),
+    reply: data(offersReply),
     handle: ({ context, http }) =>
       readCurrent(context, http, { kind: "offer-pause" }, pauseTable.row, (rows) =>
         renderOffers({ isPaused: rows.length > 0 }),
@@ -51,7 +51,7 @@ export const operatorRoutes = [
     allow: operators("stock"),
     since: integritySince,
     body: annotate(object("a pause", { paused: flag }), { examples: [{ paused: false }] }),
-    reply: data(shownOffers),
+    reply: data(offersReply),
     changes: { commands: ["set-offers"], counter },
     handle: (call) => submit(call, { kind: "set-offers", isPaused: call.body.paused }),
   }),

@@ -2,16 +2,18 @@ import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { BazaarClient } from "../../../client/index.ts";
 import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
-import { addKey, bearer, buyerOf, local, setAccess } from "../access/access.test-support.ts";
+import { addKey, bearer, buyerOf, localTokenHeaders, setAccess } from "../access/access.test-support.ts";
 
 async function soldOut(t: TestContext, fields: object = {}) {
   const shop = await shopFor(t);
   await shop.add("Rare", { quantity: 0, ...fields });
   const join = async (customer: string, more: object = {}) =>
-    (await shop.ok("POST /waiting-list", { name: "Rare", customer, ...more }, local)).id as string;
-  const restock = (delta: number, name = "Rare") => shop.ok(`PATCH /stocks/${name}`, { delta }, local);
+    (await shop.ok("POST /waiting-list", { name: "Rare", customer, ...more }, localTokenHeaders))
+      .id as string;
+  const restock = (delta: number, name = "Rare") =>
+    shop.ok(`PATCH /stocks/${name}`, { delta }, localTokenHeaders);
   const offered = async (): Promise<string[]> =>
-    (await shop.ok("GET /holds?limit=1000", undefined, local)).flatMap(
+    (await shop.ok("GET /holds?limit=1000", undefined, localTokenHeaders)).flatMap(
       (hold: { offer?: true; customer: string }) => (hold.offer ? hold.customer : []),
     );
   const waiting = async (query = ""): Promise<string[]> =>
@@ -34,7 +36,7 @@ describe("a waiting list", { concurrency: true }, () => {
     await refused("already-waiting", "POST /waiting-list", { name: "rare", customer: " ann" });
     assert.equal((await ok(`GET /waiting-list/${cy}`)).place, 3);
     const after = world.market.position;
-    await ok(`POST /orders/${number}/cancel`, {}, local);
+    await ok(`POST /orders/${number}/cancel`, {}, localTokenHeaders);
     const [cancelled, offer] = await ok(`GET /changes?after=${after}`);
     assert.deepEqual(
       [cancelled.kind, offer.kind, offer.position, offer.hold.id, offer.by, offer.stock[0].held],
@@ -119,13 +121,13 @@ describe("a waiting list", { concurrency: true }, () => {
     await ok("POST /holds", { name: "Tea", quantity: 2 }, ann);
     await join("cy");
     const offer = await join("dee", { expiresIn: 60 });
-    await ok("POST /customers/forget", { customer: "cy" }, local);
+    await ok("POST /customers/forget", { customer: "cy" }, localTokenHeaders);
     await restock(1);
     assert.deepEqual(await offered(), ["dee"]);
     await refused("hold-too-long", `PATCH /holds/${offer}`, { expiresIn: 600 }, await buyerOf(key, "dee"));
     assert.equal((await ok(`DELETE /waiting-list/${id}`, undefined, ann)).status, "left");
     world.market.tick();
-    const changes = await ok("GET /changes?after=0", undefined, local);
+    const changes = await ok("GET /changes?after=0", undefined, localTokenHeaders);
     assert.deepEqual(
       [changes.at(-1).kind, await ok("GET /waiting-list", undefined, bearer(key.secret))],
       ["waiting-list-left", []],
@@ -212,8 +214,11 @@ describe("a waiting customer's place", { concurrency: true }, () => {
     await ok("POST /sales", { name: "drop", items: ["Rare"], opensAt: "2030-01-01T00:00:00Z" });
     await restock(3);
     const one = { name: "Rare", quantity: 1, customer: "ann" };
-    const { number } = await ok("POST /orders", one, local);
-    const [first, second] = [await ok("POST /holds", one, local), await ok("POST /holds", one, local)];
+    const { number } = await ok("POST /orders", one, localTokenHeaders);
+    const [first, second] = [
+      await ok("POST /holds", one, localTokenHeaders),
+      await ok("POST /holds", one, localTokenHeaders),
+    ];
     assert.deepEqual(await waiting(), ["1 ann 2 Rare", "2 bob 1 Rare"]);
     await ok(`POST /holds/${first.id}/confirm`);
     await ok(`POST /holds/${second.id}/confirm`, { ifExpired: "retake", reference: "p1", totalMinor: 100 });

@@ -10,7 +10,7 @@ const placesPerSecond = { usual: 200, crowded: 50, perUnit: 0.1 } as const;
 /** Buyers who came before the opening are spread out so that this many poll again per second. */
 const returnsPerSecond = 5_000;
 /** A long pause takes this share of the time until the barrier expires. Assumption: clock rates differ by at most 10 %. */
-const barredShare = { min: 0.65, max: 0.9 } as const;
+const barrierTimeShare = { min: 0.65, max: 0.9 } as const;
 /** A view's tick may be almost over, and the buyer's return must still be reported to the leader. */
 const marginSeconds = 2;
 
@@ -22,7 +22,7 @@ function pauseOf(
   rank: number,
   short: number,
 ): number {
-  const share = barredShare.min + jitter * (barredShare.max - barredShare.min);
+  const share = barrierTimeShare.min + jitter * (barrierTimeShare.max - barrierTimeShare.min);
   const long = share * (barredUntil(sale, rank) - ticks) - ageMs / 1_000 - marginSeconds;
   return Math.max(1, Math.min(shortPauseMax(sale), Math.round(10 * short) / 10), Math.floor(10 * long) / 10);
 }

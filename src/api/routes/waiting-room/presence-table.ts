@@ -10,7 +10,7 @@ const firstCapacity = 64;
 /** The last growth copies only 8,192 rows. The operating system provides the pages of the arrays when they are first written. */
 const growthFactor = 128;
 /** Each census also sweeps this many rows, to remove buyers who have left. */
-const sweptRows = 8_192;
+const rowsPerSweep = 8_192;
 
 export interface Presence {
   readonly rank: number;
@@ -97,7 +97,7 @@ export class PresenceTable {
 
   #sweep(nowMs: number, rankMin: number): void {
     const from = this.#sweptTo || this.size;
-    this.#sweptTo = Math.max(0, from - sweptRows);
+    this.#sweptTo = Math.max(0, from - rowsPerSweep);
     for (let row = from; row > this.#sweptTo; row--) if (this.#isGone(row, nowMs, rankMin)) this.#remove(row);
   }
 

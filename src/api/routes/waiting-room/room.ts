@@ -14,14 +14,14 @@ import { equalHash } from "../../../lib/hash128.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { pauseBeforeOpening, pauseInQueue } from "./pauses.ts";
 import { type Presence, PresenceTable } from "./presence-table.ts";
-import { issueTicket, lotsOf, seedOf, type Ticket } from "./ticket.ts";
+import { createLotDrawer, issueTicket, seedOf, type Ticket } from "./ticket.ts";
 
 /** A buyer counts as gone when overdue by this plus half of their pause. A long pause is counted as the longest short pause. */
 const graceSeconds = 3;
 /** The number of returning buyers from which the room estimates how late all buyers are. */
-const returnsMeasured = 100;
+const delaySampleSize = 100;
 /** Beyond this many buyers, only those up to `nearPlaceMax` are remembered. The table has room for them. */
-const presentMax = 1_000_000;
+const trackedBuyersMax = 1_000_000;
 const nearPlaceMax = 40_000;
 
 /** The reply to a buyer. Times are in seconds. */
@@ -60,7 +60,7 @@ export class Room {
 
   constructor(keys: RouteContext["idempotencyKeys"], view: SaleView, nowMs: number) {
     this.#keys = keys;
-    this.#lotOf = lotsOf(seedOf(keys, view.sale.nonce));
+    this.#lotOf = createLotDrawer(seedOf(keys, view.sale.nonce));
     this.view = view;
     this.heardMs = nowMs;
     this.#askedMs = nowMs;
@@ -154,8 +154,8 @@ export class Room {
 
   /** Takes the lower quartile, because a buyer who has asked another front-end meanwhile seems late here. */
   #noteReturn(delayMs: number): void {
-    if (delayMs < 0 || this.#delaysMs.push(delayMs) < returnsMeasured) return;
-    const quartile = this.#delaysMs.sort((a, b) => a - b)[returnsMeasured / 4] as number;
+    if (delayMs < 0 || this.#delaysMs.push(delayMs) < delaySampleSize) return;
+    const quartile = this.#delaysMs.sort((a, b) => a - b)[delaySampleSize / 4] as number;
     this.#commonDelayMs = Math.min(quartile, 2_000 * shortPauseMax(this.view.sale));
     this.#delaysMs = [];
   }
@@ -166,7 +166,7 @@ export class Room {
     if (known !== undefined) this.#noteReturn(nowMs - known.dueMs);
     const counts =
       known === undefined
-        ? this.#present.size < presentMax || place <= nearPlaceMax
+        ? this.#present.size < trackedBuyersMax || place <= nearPlaceMax
         : presence.rank <= known.rank ||
           known.rank < thresholdOf(this.view.sale) ||
           known.untilMs + this.#commonDelayMs < nowMs;

@@ -16,7 +16,7 @@ const idleMs = 10_000;
 const backlogMsMax = 600_000;
 
 /** `unknown`: there is no such sale. `unavailable`: no leader has answered. */
-type Found = Room | "unknown" | "unavailable";
+type RoomLookup = Room | "unknown" | "unavailable";
 
 interface Slot {
   room: Room | undefined;
@@ -25,7 +25,7 @@ interface Slot {
   askedMs: number;
   isAsking: boolean;
   /** Requests that wait for the next read. */
-  waiting: ((found: Found) => void)[];
+  waiting: ((found: RoomLookup) => void)[];
 }
 
 export class Rooms implements Background {
@@ -42,7 +42,7 @@ export class Rooms implements Background {
   }
 
   /** Calls `then` exactly once; at once if the sale is known to be running. The name of an ended sale may be used again. */
-  find(given: string, then: (found: Found) => void): void {
+  find(given: string, then: (found: RoomLookup) => void): void {
     const [name, nowMs] = [foldName(given), this.#context.now()];
     const slot = this.#slots.get(name) ?? {
       room: undefined,
@@ -86,7 +86,7 @@ export class Rooms implements Background {
     this.reads.ask(query, (answer) => {
       const rows = answer?.views;
       const [view] = rows ?? [];
-      let found: Found = rows === undefined ? "unavailable" : "unknown";
+      let found: RoomLookup = rows === undefined ? "unavailable" : "unknown";
       if (view !== undefined) {
         found = room?.view.sale.id === view.sale.id ? room : new Room(idempotencyKeys, view, now());
         found.update(view, sentMs, now());

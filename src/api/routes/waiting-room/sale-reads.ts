@@ -15,18 +15,18 @@ export interface FoundSales {
 }
 
 /** `undefined`: no leader has answered. */
-type Then = (found: FoundSales | undefined) => void;
+type OnSalesRead = (found: FoundSales | undefined) => void;
 
 export class SaleReads {
   readonly #context: Pick<RouteContext, "replicas" | "now">;
   /** The callbacks that wait for the next read of a sale that is being read now, keyed by the sale's folded name. */
-  readonly #next = new Map<string, Then[]>();
+  readonly #next = new Map<string, OnSalesRead[]>();
 
   constructor(context: Pick<RouteContext, "replicas" | "now">) {
     this.#context = context;
   }
 
-  ask(query: OneOf<typeof saleQueries>, then: Then): void {
+  ask(query: OneOf<typeof saleQueries>, then: OnSalesRead): void {
     const { replicas, now } = this.#context;
     replicas.ask(query, { kind: "latest" }, "leader", now() + orderTimes.readDeadlineMs, (found) => {
       const views = found.kind === "rows" ? tryReadRows(found.rows, saleView) : undefined;
@@ -39,15 +39,15 @@ export class SaleReads {
   }
 
   /** Every visitor may ask for a sale, so all requests that come during a read share the next one. */
-  one(given: string, then: Then): void {
+  one(given: string, then: OnSalesRead): void {
     const name = foldName(given);
     const waiting = this.#next.get(name);
     if (waiting === undefined) this.#read(name, [then]);
     else waiting.push(then);
   }
 
-  #read(name: string, readers: readonly Then[]): void {
-    const next: Then[] = [];
+  #read(name: string, readers: readonly OnSalesRead[]): void {
+    const next: OnSalesRead[] = [];
     this.#next.set(name, next);
     this.ask({ kind: "sale", name, withCensus: false }, (found) => {
       if (next.length > 0) this.#read(name, next);

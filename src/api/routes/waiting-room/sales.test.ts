@@ -3,7 +3,7 @@ import { createHmac, hash } from "node:crypto";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
-import { addKey, bearer, buyerOf, local } from "../access/access.test-support.ts";
+import { addKey, bearer, buyerOf, localTokenHeaders } from "../access/access.test-support.ts";
 
 async function saleOf(t: TestContext, sale: object = { items: ["Rare"] }) {
   const shop = await shopFor(t);
@@ -118,7 +118,7 @@ describe("a sale", { concurrency: true }, () => {
   test("moves a buyer who missed their admission to the back, and reports when all units are held or sold", async (t) => {
     const { ok, waitFor, visit, why, world } = await saleOf(t);
     const first = await waitFor("admitted", { customer: "ann" });
-    const { id } = await ok("POST /holds", { name: "Rare", quantity: 2 }, local);
+    const { id } = await ok("POST /holds", { name: "Rare", quantity: 2 }, localTokenHeaders);
     world.market.tick(62);
     assert.equal(
       await why("POST /orders", { name: "Rare", quantity: 1, customer: "ann", ticket: first.ticket }),
@@ -133,7 +133,7 @@ describe("a sale", { concurrency: true }, () => {
 
   test("admits nobody while paused, and withholds freed units from the waiting list while its buyers need them", async (t) => {
     const { ok, waitFor, visit, beCounted, world, quantities } = await saleOf(t);
-    const { number } = await ok("POST /orders", { name: "Rare", quantity: 2 }, local);
+    const { number } = await ok("POST /orders", { name: "Rare", quantity: 2 }, localTokenHeaders);
     const entry = await ok("POST /waiting-list", { name: "Rare", customer: "bob", quantity: 2 });
     assert.equal((await ok("POST /sales/drop/pause")).status, "paused");
     await ok(`POST /orders/${number}/cancel`);
@@ -167,7 +167,7 @@ describe("a sale", { concurrency: true }, () => {
 
   test("that is sold out lets a declined offer pass to the next customer on the waiting list", async (t) => {
     const { ok, waitFor, visit, beCounted, world } = await saleOf(t);
-    const { number } = await ok("POST /orders", { name: "Rare", quantity: 2 }, local);
+    const { number } = await ok("POST /orders", { name: "Rare", quantity: 2 }, localTokenHeaders);
     const join = (customer: string) => ok("POST /waiting-list", { name: "Rare", quantity: 2, customer });
     const [first, second] = [await join("ann"), await join("bob")];
     const { ticket } = await waitFor("sold-out", { customer: "cy" });

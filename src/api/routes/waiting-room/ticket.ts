@@ -25,7 +25,7 @@ const ticketText = field({ type: "string", minLength: 1, maxLength: ticketCharac
 
 export const ticketField = { ticket: optional(describe("From the queue of a sale.", ticketText)) };
 
-export type Ticketed<T> = T & { readonly ticket?: string };
+export type WithTicket<T> = T & { readonly ticket?: string };
 
 export const invalidTicket: ErrorKind = {
   reason: "invalid-ticket",
@@ -45,12 +45,12 @@ export const seedOf = (keys: Keys, nonce: Hash128): string =>
 export const hashOfSeed = (seed: string): string => hash("sha256", seed);
 
 /** Returns the function that draws a customer's lot. `customer`: from `customerKey`. */
-export function lotsOf(seed: string): (customer: string) => number {
+export function createLotDrawer(seed: string): (customer: string) => number {
   const hmac = hmacWith(seed);
   return (customer) => Number.parseInt(hmac(customer).slice(0, lotDigits), 16);
 }
 
-export const lotOf = (seed: string, customer: string): number => lotsOf(seed)(customer);
+export const lotOf = (seed: string, customer: string): number => createLotDrawer(seed)(customer);
 
 const signatureOf = (keys: Keys, text: string): string =>
   keys.secretFor(`ticket:${text}`).toString("base64url", 0, signatureBytes);
@@ -83,7 +83,7 @@ export function readTicket(keys: Keys, text: string): Ticket | undefined {
 /** Adds the content of the ticket to a request. The market's rules decide whether the ticket admits the buyer. */
 export function withAdmission<T extends object>(
   { idempotencyKeys: keys, replicas }: Pick<RouteContext, "idempotencyKeys" | "replicas">,
-  request: Ticketed<T>,
+  request: WithTicket<T>,
 ): (T & { readonly admission?: Admission }) | Problem {
   if (request.ticket === undefined) return request;
   const read = readTicket(keys, request.ticket);

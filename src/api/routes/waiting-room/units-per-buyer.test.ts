@@ -13,7 +13,7 @@ import { byDepth } from "../../../lib/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
 import { StoredRowCache } from "../../../market/state/stored-rows.ts";
 import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
-import { local } from "../access/access.test-support.ts";
+import { localTokenHeaders } from "../access/access.test-support.ts";
 
 const nonce = [1, 2, 3, 4] as const;
 const admissionSeconds = 20;
@@ -244,7 +244,7 @@ test("an admitted buyer cannot exceed unitsPerBuyer through an order, a pack, a 
   await ok("POST /sales/drop/admissions", ann);
   await refused("admission-limit", exchange, { ...one, ...taking({ LP: 4 }) });
   await ok(exchange, { ...one, ...taking({ LP: 3 }) });
-  await ok("POST /orders", linesOf({ LP: 5 }), local);
+  await ok("POST /orders", linesOf({ LP: 5 }), localTokenHeaders);
 });
 
 test("if the market has a default unitsPerBuyer, a new sale uses its items' limit or that default, raised to fit its largest bundle", async (t) => {

@@ -11,10 +11,10 @@ import { array, data, named, reply, string, words } from "../../http/schemas/rep
 import { digits, parameter } from "../../http/schemas/url.ts";
 import { quote } from "../items/refusals.ts";
 
-const recreate = (units: number | undefined): string =>
+const recreateSaleAdvice = (units: number | undefined): string =>
   `End the sale and create it again with ${units} as its units per buyer (unitsPerBuyer). Buyers who wait lose their places.`;
 
-const howToPace = (sale: string, pacing: string): string =>
+const pacingAdvice = (sale: string, pacing: string): string =>
   `Use the sale's page in the back office, or \`bazaar sale pace ${shellWord(sale)} --pacing ${pacing}\`. Nobody loses their place.`;
 
 const texts: Readonly<
@@ -28,23 +28,23 @@ const texts: Readonly<
   "bundle-too-large": ({ name, item, unitsPerBuyer }) => ({
     title: `No buyer can take ${quote(item)}`,
     meaning: `It uses more units than one admission to the sale ${quote(name)} allows.`,
-    advice: recreate(unitsPerBuyer),
+    advice: recreateSaleAdvice(unitsPerBuyer),
   }),
   "no-units-per-buyer": ({ name, item, unitsPerBuyer }) => ({
     title: `The sale ${quote(name)} may admit more buyers than it can serve`,
     meaning: `A buyer of ${quote(item)} can take several units, so the first in line may get nothing.`,
-    advice: recreate(unitsPerBuyer),
+    advice: recreateSaleAdvice(unitsPerBuyer),
   }),
   "separate-stocks": ({ name, item }) => ({
     title: `The sale ${quote(name)} keeps units for each admitted buyer, but not of each item`,
     meaning: `Of the buyers who are admitted together, a later one can take the last ${quote(item)}.`,
-    advice: `Choose the sale's pacing: "scarcest" keeps the order for each item but can take hours, and "total" stays fast. ${howToPace(name, "scarcest")}`,
+    advice: `Choose the sale's pacing: "scarcest" keeps the order for each item but can take hours, and "total" stays fast. ${pacingAdvice(name, "scarcest")}`,
   }),
   "slow-pacing": ({ name, item }) => ({
     title: `${quote(item)} slows the sale ${quote(name)} down`,
     meaning:
       "Only as many buyers are admitted as could all get this item, and none while its last units are held. The sale may take hours.",
-    advice: `Retire the item, and bring it back before the others run out, or the queue is told that all is sold. Or change the pacing to "total", which lets buyers who are admitted together compete for it. ${howToPace(name, "total")}`,
+    advice: `Retire the item, and bring it back before the others run out, or the queue is told that all is sold. Or change the pacing to "total", which lets buyers who are admitted together compete for it. ${pacingAdvice(name, "total")}`,
   }),
   "bypassed-terms": ({ name, item }) => ({
     title: `Bundles bypass the limits or sale dates of ${quote(name)}`,
@@ -53,7 +53,7 @@ const texts: Readonly<
   }),
 };
 
-const shownWarning = named(
+const warningReply = named(
   "SaleWarning",
   reply({
     kind: words(...Object.keys(texts)),
@@ -76,7 +76,7 @@ export const api = featureApi({
           digits(1),
         ),
       },
-      reply: data(array(shownWarning)),
+      reply: data(array(warningReply)),
       handle: ({ context, http, query: { item } }) =>
         readCurrent(context, http, { kind: "sale-warnings", ...(item && { item }) }, warningRow, (rows) =>
           JSON.stringify(rows.map((row) => ({ kind: row.kind, name: row.name, ...texts[row.kind](row) }))),

@@ -63,7 +63,7 @@ export function allowsPublicAddresses(own: () => readonly string[] = machineAddr
   return (address) => {
     if (!isPublicAddress(address)) return false;
     try {
-      return !own().some((each) => isOrAdjoins(address, each));
+      return !own().some((each) => isOwnOrSameNetwork(address, each));
     } catch {
       // Services that may not open netlink sockets cannot list their interfaces.
       return false;
@@ -72,7 +72,7 @@ export function allowsPublicAddresses(own: () => readonly string[] = machineAddr
 }
 
 /** Whether the address is this machine's, or in its IPv6 network. Hosts in a private IPv6 network have public addresses. */
-function isOrAdjoins(address: string, own: string): boolean {
+function isOwnOrSameNetwork(address: string, own: string): boolean {
   const [host = "", length] = own.split("/");
   const [target, mine] = [parse(address), parse(host)];
   if (target === undefined || mine?.kind() !== target.kind()) return false;

@@ -43,7 +43,7 @@ export interface DeliveriesHost {
   wallClock(): number;
 }
 
-interface Running {
+interface RunningDelivery {
   readonly delivery: Delivery;
   readonly receiver: Receiver;
   /** The delivery attempts that have been reported to the market. */
@@ -52,11 +52,11 @@ interface Running {
   row: WebhookRow;
 }
 
-const nothingNew = { accepted: false, isFinal: false, releases: false } as const;
+const emptyReport = { accepted: false, isFinal: false, releases: false } as const;
 
 export class Deliveries {
   readonly #host: DeliveriesHost;
-  readonly #running = new Map<Position, Running>();
+  readonly #running = new Map<Position, RunningDelivery>();
   #nextRoundMs = 0;
   #nextRenewalMs = 0;
   #wakeUp: PromiseWithResolvers<void> | undefined;
@@ -159,7 +159,7 @@ export class Deliveries {
         if (currentSecret(row) > currentSecret(running.row)) running.row = row;
       } else if (row.failure?.isFinal === true) continue;
       else if (row.claim === undefined)
-        claims.push({ webhook: row.id, delivered: row.delivered, ...nothingNew });
+        claims.push({ webhook: row.id, delivered: row.delivered, ...emptyReport });
       // This also resumes deliveries after a restart, because a restarted process keeps its claims.
       else if (row.claim.frontend === this.#host.frontend) this.#begin(row);
     }
@@ -257,7 +257,7 @@ export class Deliveries {
       onFailing: (error) => emit({ kind: "webhook-failing", webhook, error }),
       onRecovered: () => emit({ kind: "webhook-recovered", webhook }),
     });
-    const running: Running = { delivery, receiver, reported: { ...delivery.counts }, row };
+    const running: RunningDelivery = { delivery, receiver, reported: { ...delivery.counts }, row };
     this.#running.set(webhook, running);
     delivery.run().catch((error: unknown) => {
       if (this.#running.get(webhook)?.delivery !== delivery) return;
@@ -304,7 +304,7 @@ export class Deliveries {
 }
 
 /** An operator who resumes a webhook that is failing wants the next attempt now. */
-function retryIfResumed({ delivery, reported }: Running, { failure }: WebhookRow): void {
+function retryIfResumed({ delivery, reported }: RunningDelivery, { failure }: WebhookRow): void {
   if (delivery.error !== undefined && !delivery.hasNews(reported) && failure === undefined)
     delivery.retryNow();
 }

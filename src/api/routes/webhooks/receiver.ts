@@ -23,7 +23,7 @@ export type Attempt =
       readonly retryAfterMs: number;
     };
 
-const failed = (error: string): Attempt => ({ kind: "failed", error, isGone: false, retryAfterMs: 0 });
+const failedAttempt = (error: string): Attempt => ({ kind: "failed", error, isGone: false, retryAfterMs: 0 });
 
 function describeError(error: Error): string {
   if (error instanceof AddressNotAllowed) return error.message;
@@ -67,7 +67,7 @@ export class Receiver {
 
   async #sendAnew(body: string, headers: Readonly<Record<string, string>>): Promise<Attempt> {
     const attempt = await this.#send(body, headers);
-    return attempt === "connection-was-stale" ? failed("ECONNRESET") : attempt;
+    return attempt === "connection-was-stale" ? failedAttempt("ECONNRESET") : attempt;
   }
 
   /** Ends the current request, which then fails. */
@@ -95,14 +95,14 @@ export class Receiver {
       this.#connecting?.destroy();
     };
     const timer = setTimeout(() => {
-      resolve(failed("no reply in time"));
+      resolve(failedAttempt("no reply in time"));
       end();
     }, this.#options.requestMs ?? webhookLimits.requestMs);
     sent.on("error", (error) => {
       const wasStale = sent.reusedSocket && ["ECONNRESET", "EPIPE"].includes(describeError(error));
-      resolve(wasStale ? "connection-was-stale" : failed(describeError(error)));
+      resolve(wasStale ? "connection-was-stale" : failedAttempt(describeError(error)));
     });
-    sent.on("close", () => resolve(failed("the connection was closed")));
+    sent.on("close", () => resolve(failedAttempt("the connection was closed")));
     sent.on("response", (response) => {
       readReply(response, () => resolve(resultOf(response)));
     });

@@ -4,7 +4,7 @@ import { neutralizeFormulas } from "./formula-text.ts";
 export type Cell = string | number | undefined;
 
 /** Texts that need quotes. Some programs trim spaces at the ends of unquoted cells. */
-const special = /[",;\t\r\n]|^ | $/;
+const needsQuotes = /[",;\t\r\n]|^ | $/;
 
 /** Spreadsheets recognise UTF-8 by this mark, so it begins every table that is made to be edited in one. */
 export const byteOrderMark = "\ufeff";
@@ -15,7 +15,7 @@ export function csvLine(cells: readonly Cell[], separator: "," | ";" = ","): str
     if (typeof cell !== "string") return cell ?? "";
     const text = neutralizeFormulas(cell);
     const isNumber = separator === ";" && /^\d+,\d+$/.test(text);
-    return special.test(text) && !isNumber ? `"${text.replaceAll('"', '""')}"` : text;
+    return needsQuotes.test(text) && !isNumber ? `"${text.replaceAll('"', '""')}"` : text;
   });
   return `${texts.join(separator)}\r\n`;
 }

@@ -3,7 +3,7 @@ import { invisibleCharacter } from "../../../market/values/invisible-characters.
 import { requestLimits } from "../../../market/values/request-limits.ts";
 
 /** Line breaks and tabs become spaces. */
-export function oneLine(text: string): string {
+export function toSingleLine(text: string): string {
   return /[\t-\r\u0085]/.test(text) ? text.replace(/[\t-\r \u0085]+/g, " ").trim() : text;
 }
 
@@ -13,7 +13,7 @@ export function withoutInvisibles(text: string): string {
 }
 
 /** The text with at most `codePoints`. If it was longer, it ends with an ellipsis. */
-export function shortened(text: string, codePoints: number = requestLimits.nameCodePoints): string {
+export function shortenText(text: string, codePoints: number = requestLimits.nameCodePoints): string {
   if (text.length <= codePoints) return text;
   const start = [...text.slice(0, 2 * codePoints + 1)];
   if (start.length <= codePoints) return text;

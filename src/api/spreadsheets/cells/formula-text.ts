@@ -7,12 +7,12 @@
  * even inside quotes.
  */
 const formula = /(^|;)('*)(?=\s*[=+\-@＝＋－＠])/g;
-const neutralized = /(^|;)'('*)(?=\s*[=+\-@＝＋－＠])/g;
+const neutralizedFormula = /(^|;)'('*)(?=\s*[=+\-@＝＋－＠])/g;
 
 export function neutralizeFormulas(text: string): string {
   return text.replace(formula, "$1'$2");
 }
 
 export function restoreFormulas(text: string): string {
-  return text.replace(neutralized, "$1$2");
+  return text.replace(neutralizedFormula, "$1$2");
 }

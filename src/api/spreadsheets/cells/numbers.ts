@@ -47,10 +47,10 @@ const currencySigns: Readonly<Record<string, readonly string[]>> = {
   kr: ["SEK", "NOK", "DKK", "ISK"],
 };
 
-const words = Object.keys(currencySigns).filter((sign) => /^\p{L}/u.test(sign));
-const signs = `(${[...words, "Euro", "Kč", "Ft", "Kr", "\\p{Sc}", "[A-Z]{3}"].join("|")})`;
-const before = new RegExp(`^${signs}\\.?\\s*(?=[\\d+-])`, "u");
-const after = new RegExp(`(?<=\\d)\\s*${signs}\\.?$`, "u");
+const currencyWords = Object.keys(currencySigns).filter((sign) => /^\p{L}/u.test(sign));
+const currencySymbols = `(${[...currencyWords, "Euro", "Kč", "Ft", "Kr", "\\p{Sc}", "[A-Z]{3}"].join("|")})`;
+const currencyPrefix = new RegExp(`^${currencySymbols}\\.?\\s*(?=[\\d+-])`, "u");
+const currencySuffix = new RegExp(`(?<=\\d)\\s*${currencySymbols}\\.?$`, "u");
 
 interface Cell {
   /** Sign, digits, marks and exponent. */
@@ -60,13 +60,13 @@ interface Cell {
 }
 
 /** Removes what only decorates a number: spaces and apostrophes between thousands, and a currency. */
-export function undecorated(cell: string): Cell {
+export function stripNumberFormatting(cell: string): Cell {
   const isPlain = /^[\x20-\x7e]*$/.test(cell);
   // Superscript digits may be cents or a footnote, and normalisation would turn them into ordinary digits.
   if (!isPlain && /\p{No}/u.test(cell)) return { number: cell, currency: undefined };
   // Normalisation also turns digits of full width into ordinary ones, and no-break spaces into spaces.
   const text = (isPlain ? cell : cell.normalize("NFKC")).trim().replace(/^\u2212/, "-");
-  const [decoration, sign = ""] = before.exec(text) ?? after.exec(text) ?? [];
+  const [decoration, sign = ""] = currencyPrefix.exec(text) ?? currencySuffix.exec(text) ?? [];
   const isMoney = !/^[A-Z]{3}$/.test(sign) || isCurrency(sign);
   const bare = decoration === undefined || !isMoney ? text : text.replace(decoration, "");
   return {
@@ -75,11 +75,11 @@ export function undecorated(cell: string): Cell {
   };
 }
 
-const shape = /^([+-]?)(\d[\d.,]*|[.,]\d+)(?:E([+-]?\d{1,3}))?$/i;
+const numberPattern = /^([+-]?)(\d[\d.,]*|[.,]\d+)(?:E([+-]?\d{1,3}))?$/i;
 
 /** Detects a cell's decimal mark. Returns `either` if the mark could separate decimals or thousands. */
 export function decimalMarkIn(cell: string): DecimalMark | "either" | undefined {
-  const [, , body = "", exponent] = shape.exec(undecorated(cell).number) ?? [];
+  const [, , body = "", exponent] = numberPattern.exec(stripNumberFormatting(cell).number) ?? [];
   return markOf(body, exponent);
 }
 
@@ -97,14 +97,14 @@ function markOf(body: string, exponent: string | undefined): DecimalMark | "eith
 }
 
 /** Groups have three digits, or two in South Asia: `1,00,000`. */
-const wholePart = {
+const integerPartPatterns = {
   ",": /^(?:\d*|[1-9]\d{0,2}(?:\.\d{3})+)$/,
   ".": /^(?:\d*|[1-9]\d{0,2}(?:,\d{3})+|[1-9]\d?(?:,\d{2})+,\d{3})$/,
 } as const;
 
 function isNumber(body: string, mark: DecimalMark): boolean {
   const [whole = "", fraction = "", ...more] = body.split(mark);
-  return more.length === 0 && /^\d*$/.test(fraction) && wholePart[mark].test(whole);
+  return more.length === 0 && /^\d*$/.test(fraction) && integerPartPatterns[mark].test(whole);
 }
 
 export interface NumberFormat {
@@ -121,15 +121,15 @@ export function readNumber(
   cell: string,
   { mark, decimals, currency: expected }: NumberFormat,
 ): number | string {
-  const { number, currency: given } = undecorated(cell);
-  const [, sign, body = "", exponent] = shape.exec(number) ?? [];
+  const { number, currency: given } = stripNumberFormatting(cell);
+  const [, sign, body = "", exponent] = numberPattern.exec(number) ?? [];
   const own = markOf(body, exponent) ?? mark;
   const decimalMark = own === "either" ? mark : own;
   if (sign === undefined || !isNumber(body, decimalMark)) return notANumber(number);
   const wrong = given === undefined ? undefined : currencyProblem(given, expected);
   if (wrong !== undefined) return wrong;
   const parts = body.split(decimalMark).map((part) => part.replace(/\D/g, ""));
-  const [whole = "", fraction = ""] = withoutNoise(parts);
+  const [whole = "", fraction = ""] = withoutFloatError(parts);
   const digits = whole + fraction;
   const shift = decimals - fraction.length + Number(exponent ?? 0);
   const kept = shift >= 0 ? digits.padEnd(digits.length + shift, "0") : digits.slice(0, shift);
@@ -144,7 +144,7 @@ export function readNumber(
 function currencyProblem(given: string, expected: string | undefined): string | undefined {
   if (expected === undefined) return "is an amount of money, not a number of units";
   if (given === "¢") return `is in cents; write it in ${expected}, such as 0.99`;
-  return mayMean(given, expected) ? undefined : `is not in ${expected}, the market's currency`;
+  return mayMeanCurrency(given, expected) ? undefined : `is not in ${expected}, the market's currency`;
 }
 
 /** Currency symbols that appear in cell formats, in addition to those that people type. */
@@ -162,7 +162,7 @@ export function currenciesOf(sign: string): readonly string[] {
 }
 
 /** Whether a sign, code or word may stand for the currency. */
-export function mayMean(sign: string, currency: string): boolean {
+export function mayMeanCurrency(sign: string, currency: string): boolean {
   return sign === currency || currenciesOf(sign).includes(currency);
 }
 
@@ -170,7 +170,7 @@ export function mayMean(sign: string, currency: string): boolean {
  * Removes floating-point error such as in `2.6100000000000003`. With a long integer part, the error cannot be told from
  * real decimals.
  */
-function withoutNoise(parts: readonly string[]): readonly string[] {
+function withoutFloatError(parts: readonly string[]): readonly string[] {
   const [whole = "", fraction = ""] = parts;
   if (whole.length + fraction.length < 15 || fraction.length < 10 || whole.length > 9) return parts;
   return Number(`${whole}.${fraction}`)
@@ -178,12 +178,12 @@ function withoutNoise(parts: readonly string[]): readonly string[] {
     .split(".");
 }
 
-const date =
+const datePattern =
   /^\d{1,4}[-./]\s*(?:\d{1,2}|\p{L}{3,})(?:[-./]\s*\d{0,4})?$|^\p{L}{3,9}[-. ]+(?:\d{1,2}|(?:19|20)\d\d)$/u;
 
 function notANumber(text: string): string {
   if (text.startsWith("#")) return "is a spreadsheet's error, not a number; mend the formula";
-  if (date.test(text))
+  if (datePattern.test(text))
     return "looks like a date, into which a spreadsheet has turned a number; enter it again";
   return "is not a number";
 }

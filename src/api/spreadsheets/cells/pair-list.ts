@@ -6,10 +6,10 @@ export interface Pair {
   readonly value: string;
 }
 
-const protect = (text: string): string => text.replace(/[;=\\]/g, "\\$&");
+const escapePairText = (text: string): string => text.replace(/[;=\\]/g, "\\$&");
 
 export function writePairs(pairs: readonly Pair[]): string {
-  return pairs.map(({ name, value }) => `${protect(name)}=${protect(value)}`).join("; ");
+  return pairs.map(({ name, value }) => `${escapePairText(name)}=${escapePairText(value)}`).join("; ");
 }
 
 export function readPairs(cell: string): readonly Pair[] {

@@ -3,24 +3,24 @@
  * The original cannot be recovered from the result, but a known code can be recognised in it.
  */
 
-const rounded = /^\d(?:[.,](\d+))?E\+\d+$/i;
-const withDecimals = /^(\d+)[.,]0+$/;
+const scientificPattern = /^\d(?:[.,](\d+))?E\+\d+$/i;
+const decimalPattern = /^(\d+)[.,]0+$/;
 
 /** Whether the text is certainly a code that a spreadsheet has corrupted by reading it as a number. */
 export function isSpoiledCode(text: string): boolean {
-  return rounded.test(text) || withDecimals.test(text);
+  return scientificPattern.test(text) || decimalPattern.test(text);
 }
 
 /** Spreadsheets keep this many significant digits. */
-const digitsKept = 15;
+const significantDigits = 15;
 
 const withoutNeedlessDecimals = (number: string): string => number.replace(/[.,]0*$|([.,]\d*?)0+$/, "$1");
 
 /** How a spreadsheet displays the code if it reads the code as a number. */
-function asShown(code: string): string | undefined {
+function asSpreadsheetNumber(code: string): string | undefined {
   const [, whole = "", decimals = ""] = /^\+?0*(\d+)([.,]\d+)?$/.exec(code) ?? [];
   if (whole === "") return undefined;
-  return withoutNeedlessDecimals(whole.slice(0, digitsKept).padEnd(whole.length, "0") + decimals);
+  return withoutNeedlessDecimals(whole.slice(0, significantDigits).padEnd(whole.length, "0") + decimals);
 }
 
 /** The codes that a spreadsheet reads as this integer in scientific notation: `12000` may have been `12E3`. */
@@ -33,13 +33,14 @@ export function exponentCodes(text: string): readonly string[] {
 const truthValues = /^(?:TRUE|FALSE|WAHR|FALSCH|VRAI|FAUX|VERDADERO|FALSO|VERO|WAAR|ONWAAR)$/;
 
 /** Whether a spreadsheet's automatic conversion may have turned `code`, which can be any text, into `text`. */
-export function mayComeFrom(text: string, code: string): boolean {
+export function mayBeConvertedFrom(text: string, code: string): boolean {
   if (truthValues.test(text)) return text === code.toUpperCase();
-  if (withoutNeedlessDecimals(text).replace(",", ".") === asShown(code)?.replace(",", ".")) return true;
+  if (withoutNeedlessDecimals(text).replace(",", ".") === asSpreadsheetNumber(code)?.replace(",", "."))
+    return true;
   const asNumber = /^\d+(?:E\d+)?$/i.test(code) ? Number(code) : Number.NaN;
   if (exponentCodes(text).includes(code.replace(/^0+|(?<=E)0+/gi, "").toUpperCase())) return true;
-  const [, decimals = ""] = rounded.exec(text) ?? [];
-  if (!Number.isFinite(asNumber) || !rounded.test(text)) return false;
+  const [, decimals = ""] = scientificPattern.exec(text) ?? [];
+  if (!Number.isFinite(asNumber) || !scientificPattern.test(text)) return false;
   return Number(text.replace(",", ".")) === Number(asNumber.toExponential(decimals.length));
 }
 
@@ -50,7 +51,7 @@ const dateOfNumbers = /^\d{1,4}([-./])\d{1,2}\1\d{1,4}$/;
 const possibleDate = new RegExp(`^\\d{1,4}[-./]\\d{1,4}(?:[-./]\\d{1,4})?$|^${month}[-./ ]?\\d{1,4}$`, "iu");
 
 /** Whether `text` is a date into which a spreadsheet may have turned `before`: `12. Okt` may have been `10-12`. */
-export function isDateFrom(text: string, before: string): boolean {
+export function isDateConvertedFrom(text: string, before: string): boolean {
   const format = (date: string): string => date.replace(/\d+/g, "0");
   // A person who edits a text usually keeps its form.
   if (!possibleDate.test(before) || format(text) === format(before)) return false;

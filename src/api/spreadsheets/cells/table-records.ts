@@ -26,7 +26,7 @@ function endOfCell(text: string, start: number, separator: number): number {
   return end;
 }
 
-interface Parsed {
+interface ParsedRecord {
   readonly cells: string[];
   /** Where the next record begins. */
   readonly end: number;
@@ -34,7 +34,12 @@ interface Parsed {
 }
 
 /** Returns `undefined` if the record continues beyond the text. `isLast`: nothing follows the text. */
-function parseRecord(text: string, start: number, separator: number, isLast: boolean): Parsed | undefined {
+function parseRecord(
+  text: string,
+  start: number,
+  separator: number,
+  isLast: boolean,
+): ParsedRecord | undefined {
   const cells: string[] = [];
   let lines = 1;
   for (let at = start; ; at++) {

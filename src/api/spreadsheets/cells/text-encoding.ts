@@ -36,7 +36,7 @@ const otherFormats: readonly (readonly [start: string, what: string])[] = [
 const sampleBytes = 4_096;
 
 /** Detects UTF-16 without a byte order mark: separators, digits and line ends have a zero byte, always on the same side. */
-function isUtf16(bytes: Uint8Array): "utf-16le" | "utf-16be" | undefined {
+function detectUtf16(bytes: Uint8Array): "utf-16le" | "utf-16be" | undefined {
   const sample = bytes.subarray(0, sampleBytes);
   const zeros = [0, 0];
   for (const [i, byte] of sample.entries()) if (byte === 0) zeros[i % 2] = (zeros[i % 2] ?? 0) + 1;
@@ -60,10 +60,10 @@ export async function detectEncoding(
     return { problem: `The file is in UTF-32, which is not supported. ${saveAsCsv}` };
   if (marked !== undefined) return { label: marked[0], skipped: marked[1].length, isAssumed: false };
   if (label !== undefined) return namedEncoding(label);
-  const utf16 = isUtf16(bytes);
+  const utf16 = detectUtf16(bytes);
   if (utf16 !== undefined) return { label: utf16, skipped: 0, isAssumed: false };
   if (isUtf8(bytes)) return { label: "utf-8", skipped: 0, isAssumed: false };
-  const problem = await notWindows1252(bytes, pause);
+  const problem = await windows1252Problem(bytes, pause);
   return problem === undefined ? { label: "windows-1252", skipped: 0, isAssumed: true } : { problem };
 }
 
@@ -89,7 +89,7 @@ function decodeWindows1252(bytes: Uint8Array): string {
 }
 
 /** Patterns that appear when text in another encoding is wrongly decoded as Windows-1252. */
-const misread = [
+const mojibakePatterns = [
   // UTF-8 beside other bytes: `Ã¤`.
   /[\u00c2-\u00c5][\u00a0-\u00bf\u2013-\u203a\u20ac\u0160\u0161\u0178\u017d\u017e]/,
   // Unassigned bytes.
@@ -111,15 +111,18 @@ const lineFeed = 0x0a;
 const beyondAscii = /[^\0-\x7f]/;
 
 /** Checks for signs that the text is not Windows-1252. It reads chunks of whole lines, and pauses between them. */
-async function notWindows1252(bytes: Uint8Array, pause: () => Promise<void>): Promise<string | undefined> {
+async function windows1252Problem(
+  bytes: Uint8Array,
+  pause: () => Promise<void>,
+): Promise<string | undefined> {
   let line = 1;
   for (let start = 0; start < bytes.length; ) {
     const found = bytes.indexOf(lineFeed, start + pieceBytes);
     const end = found < 0 ? bytes.length : found + 1;
     const text = decodeWindows1252(bytes.subarray(start, end));
     const lines = text.split("\n");
-    if (beyondAscii.test(text) && misread.some((pattern) => pattern.test(text))) {
-      const wrong = lines.findIndex((one) => misread.some((pattern) => pattern.test(one)));
+    if (beyondAscii.test(text) && mojibakePatterns.some((pattern) => pattern.test(text))) {
+      const wrong = lines.findIndex((one) => mojibakePatterns.some((pattern) => pattern.test(one)));
       return `Line ${line + Math.max(0, wrong)} is in an encoding that cannot be recognised: as Windows-1252 it would read ${JSON.stringify(excerpt(lines[wrong] ?? ""))}. Save the file as CSV UTF-8, or name its encoding.`;
     }
     line += lines.length - 1;

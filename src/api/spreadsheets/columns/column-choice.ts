@@ -1,7 +1,7 @@
 /** Maps a table's headings to item columns. If two headings could be the same column, the user is asked. */
-import { foldHeading, type HeadingMeaning, matches } from "./heading-meaning.ts";
+import { foldHeading, type HeadingMeaning, matchKinds } from "./heading-meaning.ts";
 import { countHeadings, type ItemColumn, itemColumns } from "./item-columns.ts";
-import { columnFlag, columnKey, type NamedColumns, placesOf } from "./named-columns.ts";
+import { columnFlag, columnKey, headingIndexesOf, type NamedColumns } from "./named-columns.ts";
 
 export interface TableStart {
   readonly headings: readonly string[];
@@ -36,18 +36,18 @@ export function chooseColumns(
   const columns = new Map<ItemColumn, number>();
   for (const [column, heading] of named) {
     if (heading === "") continue;
-    const place = namedPlace(column, heading, headings);
+    const place = namedColumnIndex(column, heading, headings);
     if (typeof place === "string") return place;
     columns.set(column, place);
   }
   const taken = new Set(columns.values());
   for (const [column, [place, other]] of known) {
     if (place === undefined || taken.has(place)) continue;
-    if (other !== undefined) return bothMayBe(column, [place, other], headings);
+    if (other !== undefined) return ambiguousColumnMessage(column, [place, other], headings);
     columns.set(column, place);
     taken.add(place);
   }
-  const idPlace = yieldingIdPlace(table);
+  const idPlace = secondaryIdIndex(table);
   const free = [...headings.keys()].filter((i) => !taken.has(i) && i !== idPlace);
   const doubts: string[] = [];
   for (const column of Object.keys(itemColumns) as ItemColumn[]) {
@@ -56,17 +56,18 @@ export function chooseColumns(
     const meant = free.filter((i) => meanings[i]?.column === column);
     const places =
       column === "quantity"
-        ? quantityPlaces(meant, table)
+        ? quantityColumnIndexes(meant, table)
         : column === "sku" && idPlace !== undefined
           ? meant.filter((i) => saysSku(headings[i]))
           : meant;
-    const rivals = column === "price" ? pricePlaces(places, free, table) : mostCertain(places, table);
+    const rivals =
+      column === "price" ? priceColumnIndexes(places, free, table) : bestMatchingColumns(places, table);
     const filled = rivals.filter((i) => filledCells(i, table.rows).length > 0);
     // A discount column is not used as the price merely because the regular price column is empty.
     const isDiscount = filled.some((i) => salePrice.test(foldHeading(headings[i] ?? "")));
     const [chosen, other] = isDiscount ? rivals : filled.length > 0 ? filled : rivals.slice(0, 1);
     if (chosen === undefined) continue;
-    if (other !== undefined) return bothMayBe(column, [chosen, other], headings);
+    if (other !== undefined) return ambiguousColumnMessage(column, [chosen, other], headings);
     if ((column === "options" || column === "uses") && isProse(chosen, table)) {
       const heading = headings[chosen] ?? "";
       doubts.push(
@@ -82,7 +83,7 @@ export function chooseColumns(
     const rival = places.find((i) => !rivals.includes(i) && !salePrice.test(foldHeading(headings[i] ?? "")));
     if (rival !== undefined && (column === "price" || column === "quantity"))
       doubts.push(
-        `${JSON.stringify(headings[chosen])} was read. ${bothMayBe(column, [chosen, rival], headings)}`,
+        `${JSON.stringify(headings[chosen])} was read. ${ambiguousColumnMessage(column, [chosen, rival], headings)}`,
       );
   }
   const quantity = named.has("quantity") ? undefined : columns.get("quantity");
@@ -95,13 +96,13 @@ export function chooseColumns(
     columns,
     doubts,
     ...(idPlace !== undefined && { idPlace }),
-    mayBeYesNo: quantity !== undefined && yesNo(quantity, table) === "perhaps",
+    mayBeYesNo: quantity !== undefined && classifyYesNoColumn(quantity, table) === "perhaps",
   };
 }
 
 /** The place of the column that the user has named as `options`, if it has values such as `XL` instead of pairs. */
-export function namedOptionPlace({ headings, rows }: TableStart, named: NamedColumns): number | undefined {
-  const place = namedPlace("options", named.get("options") ?? "", headings);
+export function namedOptionIndex({ headings, rows }: TableStart, named: NamedColumns): number | undefined {
+  const place = namedColumnIndex("options", named.get("options") ?? "", headings);
   if (typeof place === "string" || named.get("product")) return undefined;
   const cells = filledCells(place, rows);
   return cells.length > 0 && !cells.some((cell) => cell.includes("=")) ? place : undefined;
@@ -109,7 +110,7 @@ export function namedOptionPlace({ headings, rows }: TableStart, named: NamedCol
 
 const saysSku = (heading = ""): boolean => /\bsku\b/.test(foldHeading(heading));
 
-function yieldingIdPlace({ headings, meanings }: TableStart): number | undefined {
+function secondaryIdIndex({ headings, meanings }: TableStart): number | undefined {
   const place = headings.findIndex((heading) => /^product ?id$/.test(foldHeading(heading)));
   const skus = meanings.filter((meaning, i) => meaning?.column === "sku" && saysSku(headings[i]));
   return place >= 0 && skus.length > 0 && skus.every((sku) => sku?.match !== "own name") ? place : undefined;
@@ -138,27 +139,34 @@ function isProse(place: number, table: TableStart): boolean {
 const filledCells = (place: number, rows: TableStart["rows"]): readonly string[] =>
   rows.map((cells) => cells[place]?.trim() ?? "").filter((cell) => cell !== "");
 
-function namedPlace(column: ItemColumn, heading: string, headings: readonly string[]): number | string {
-  const [place, other] = placesOf(heading, headings);
-  if (place !== undefined) return other === undefined ? place : bothMayBe(column, [place, other], headings);
+function namedColumnIndex(column: ItemColumn, heading: string, headings: readonly string[]): number | string {
+  const [place, other] = headingIndexesOf(heading, headings);
+  if (place !== undefined)
+    return other === undefined ? place : ambiguousColumnMessage(column, [place, other], headings);
   if (/^[1-9]\d*$/.test(heading) && Number(heading) <= headings.length) return Number(heading) - 1;
   return `${columnFlag(column, heading.slice(0, 100))} names no column of the file. Choose one of ${listHeadings(headings)}.`;
 }
 
 /** A message lists at most so many headings. */
-const headingsListed = 100;
+const listedHeadingsMax = 100;
 
 /** Formats a table's headings for use in a message. */
 export function listHeadings(headings: readonly string[]): string {
   const shown = headings.filter((heading) => heading !== "").map((one) => JSON.stringify(one.slice(0, 100)));
-  return [...shown.slice(0, headingsListed), ...(shown.length > headingsListed ? ["…"] : [])].join(", ");
+  return [...shown.slice(0, listedHeadingsMax), ...(shown.length > listedHeadingsMax ? ["…"] : [])].join(
+    ", ",
+  );
 }
 
-function bothMayBe(column: ItemColumn, places: readonly number[], headings: readonly string[]): string {
+function ambiguousColumnMessage(
+  column: ItemColumn,
+  places: readonly number[],
+  headings: readonly string[],
+): string {
   const both = places.map((i) => `${JSON.stringify(headings[i])} (column ${i + 1})`).join(" and ");
   const flags = places.map((i) => {
     const heading = headings[i] ?? "";
-    const isUnique = placesOf(heading, headings).length === 1;
+    const isUnique = headingIndexesOf(heading, headings).length === 1;
     return isUnique ? columnFlag(column, heading) : `--column ${columnKey(column)}=${i + 1}`;
   });
   return `Both ${both} may be the ${itemColumns[column][0]}. Choose with ${flags.join(" or ")}, or delete the other.`;
@@ -167,11 +175,14 @@ function bothMayBe(column: ItemColumn, places: readonly number[], headings: read
 export const isCountHeading = (heading = ""): boolean => countHeadings.includes(foldHeading(heading));
 
 /** Picks the best-matching headings. A column such as `counted` loses a tie, and loses to any other column if it is empty. */
-function mostCertain(places: readonly number[], { headings, meanings, rows }: TableStart): readonly number[] {
+function bestMatchingColumns(
+  places: readonly number[],
+  { headings, meanings, rows }: TableStart,
+): readonly number[] {
   const counts = places.filter((i) => isCountHeading(headings[i]));
   const others = places.filter((i) => !counts.includes(i));
   const filled = counts.filter((i) => filledCells(i, rows).length > 0);
-  const ranked = matches.flatMap((match) =>
+  const ranked = matchKinds.flatMap((match) =>
     [others, filled].map((some) => some.filter((i) => meanings[i]?.match === match)),
   );
   return ranked.find((some) => some.length > 0) ?? counts;
@@ -186,30 +197,30 @@ const otherPrice = /cost|purchas|wholesale|buy|supplier|vendor|total|date|sales?
  * In a shop's file, `Sale price` is a discount that few items have. In others it is the price, as opposed to the cost.
  * So it yields to a regular price, and beside any other that customers may pay, both are returned.
  */
-function pricePlaces(
+function priceColumnIndexes(
   places: readonly number[],
   free: readonly number[],
   table: TableStart,
 ): readonly number[] {
   const has = (pattern: RegExp, i: number): boolean => pattern.test(foldHeading(table.headings[i] ?? ""));
   const hasRegular = places.some((i) => has(regularPrice, i));
-  const best = mostCertain(hasRegular ? places.filter((i) => !has(salePrice, i)) : places, table);
+  const best = bestMatchingColumns(hasRegular ? places.filter((i) => !has(salePrice, i)) : places, table);
   if (!best.some((i) => has(/sale ?price/, i))) return best;
   const unknown = free.filter((i) => !best.includes(i) && table.meanings[i]?.column !== "priceMinor");
   return [...best, ...unknown.filter((i) => has(/price\b/, i) && !has(otherPrice, i))];
 }
 
 /** Picks the quantity columns. A yes/no column never qualifies, and an ambiguous column only if the file has no other. */
-function quantityPlaces(places: readonly number[], table: TableStart): readonly number[] {
-  const counts = places.filter((i) => yesNo(i, table) === "no");
-  return counts.length > 0 ? counts : places.filter((i) => yesNo(i, table) === "perhaps");
+function quantityColumnIndexes(places: readonly number[], table: TableStart): readonly number[] {
+  const counts = places.filter((i) => classifyYesNoColumn(i, table) === "no");
+  return counts.length > 0 ? counts : places.filter((i) => classifyYesNoColumn(i, table) === "perhaps");
 }
 
 /** Headings under which some files count units, and others say whether there are any. */
 const availability = /^(?:product |item )?(?:in ?stock|on ?hand|(?:stock )?available|auf lager|en stock)$/;
 
 /** Whether a column that is named like a quantity says yes or no instead. */
-function yesNo(place: number, { headings, rows }: TableStart): "yes" | "perhaps" | "no" {
+function classifyYesNoColumn(place: number, { headings, rows }: TableStart): "yes" | "perhaps" | "no" {
   const heading = headings[place] ?? "";
   const isQuestion = heading.includes("?");
   const cells = filledCells(place, rows);

@@ -2,11 +2,11 @@
 import { columnQualifiers, type ItemColumn, itemColumns } from "./item-columns.ts";
 
 /** How a heading names its column, from the most certain way to the least. */
-export const matches = ["own name", "other name", "words"] as const;
+export const matchKinds = ["own name", "other name", "words"] as const;
 
 export interface HeadingMeaning {
   readonly column: ItemColumn;
-  readonly match: (typeof matches)[number];
+  readonly match: (typeof matchKinds)[number];
 }
 
 /** A longer cell is not treated as a heading. */
@@ -28,18 +28,18 @@ export function foldHeading(heading: string): string {
 }
 
 /** Spaces do not count, because headings such as `UNITSINSTOCK` and `Lagermenge` have none. */
-const joined = (text: string): string => text.replaceAll(" ", "");
+const withoutSpaces = (text: string): string => text.replaceAll(" ", "");
 
 const columnsByName: ReadonlyMap<string, ItemColumn> = new Map(
-  columns.flatMap((column) => itemColumns[column].map((name) => [joined(name), column] as const)),
+  columns.flatMap((column) => itemColumns[column].map((name) => [withoutSpaces(name), column] as const)),
 );
 
 /** Finds the column that has this name or alias. */
-export function columnCalled(name: string): ItemColumn | undefined {
-  return columnsByName.get(joined(foldHeading(name)));
+export function findColumnByName(name: string): ItemColumn | undefined {
+  return columnsByName.get(withoutSpaces(foldHeading(name)));
 }
 
-const anyOf = (names: readonly string[]): string => `(?:${joined(names.join("|"))})`;
+const anyOf = (names: readonly string[]): string => `(?:${withoutSpaces(names.join("|"))})`;
 
 /** For each column with qualifiers, a pattern of one of its names among qualifiers and other names. */
 function wordPatterns(currency: string): readonly (readonly [ItemColumn, RegExp])[] {
@@ -64,16 +64,16 @@ export function headingMeanings(currency: string): (heading: string) => HeadingM
   return (heading) => {
     if (heading === "" || heading.length > headingCharactersMax) return undefined;
     const bare = foldHeading(heading.replace(remark, " "));
-    const named = columnCalled(heading) ?? columnCalled(bare);
+    const named = findColumnByName(heading) ?? findColumnByName(bare);
     if (named !== undefined)
       return { column: named, match: bare === itemColumns[named][0] ? "own name" : "other name" };
-    const [column] = patterns.find(([, pattern]) => pattern.test(joined(bare))) ?? [];
+    const [column] = patterns.find(([, pattern]) => pattern.test(withoutSpaces(bare))) ?? [];
     return column && { column, match: "words" };
   };
 }
 
 /** The remarks of a heading that are not part of the column's name. They may change what its numbers mean. */
 export function remarksOf(heading: string, column: ItemColumn): readonly string[] {
-  if (columnCalled(heading) === column) return [];
+  if (findColumnByName(heading) === column) return [];
   return Array.from(heading.normalize("NFKC").matchAll(remark), ([, text = ""]) => text);
 }

@@ -4,11 +4,11 @@ import type { ItemSource } from "../../../features/imports/sources.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { cleanName, foldName } from "../../../market/values/names.ts";
 import type { Note } from "../cells/file-notes.ts";
-import { oneLine, shortened } from "../cells/fitted-text.ts";
+import { shortenText, toSingleLine } from "../cells/fitted-text.ts";
 import { restoreFormulas } from "../cells/formula-text.ts";
-import { type DecimalMark, mayMean, readNumber } from "../cells/numbers.ts";
+import { type DecimalMark, mayMeanCurrency, readNumber } from "../cells/numbers.ts";
 import { type Pair, readPairs } from "../cells/pair-list.ts";
-import { shownAs, uncomputed, withoutNumberSign } from "../xlsx/workbook-cells.ts";
+import { displayFormatOf, uncomputedFormula, withoutNumberMarker } from "../xlsx/workbook-cells.ts";
 import { type ExportedItem, parseExported } from "./exported-item.ts";
 import { type ColumnCells, itemColumns } from "./item-columns.ts";
 import { columnFlag } from "./named-columns.ts";
@@ -125,7 +125,7 @@ export const textCharactersMax = 1_000;
 const pairCharactersMax = 20_000;
 
 /** Matches UTF-8 text that was once decoded as Windows-1252, and the error values of spreadsheets. */
-export const spoiledText = /[ÃÂ][\u0080-\u00bfŒœŠšŸŽžƒˆ˜–—‘’‚“”„†‡•…‰‹›€™]|â€|\ufffd/;
+export const corruptedTextPattern = /[ÃÂ][\u0080-\u00bfŒœŠšŸŽžƒˆ˜–—‘’‚“”„†‡•…‰‹›€™]|â€|\ufffd/;
 const errorText = /^#(?:N\/A|REF!|NAME\?|VALUE!|DIV\/0!|NUM!|NULL!)$/;
 
 const pairColumns = ["options", "productTerms", "uses"] as const;
@@ -137,7 +137,7 @@ function readTexts(cells: ColumnCells, note: Note): Texts | string {
   const texts: Texts = {};
   for (const column of textColumns) {
     const isDescriptive = column === "title" || column === "topic";
-    const cell = withoutNumberSign(cells[column] ?? "").slice(
+    const cell = withoutNumberMarker(cells[column] ?? "").slice(
       0,
       isDescriptive ? textCharactersMax : undefined,
     );
@@ -147,12 +147,12 @@ function readTexts(cells: ColumnCells, note: Note): Texts | string {
     const most = pairColumns.some((one) => one === column) ? pairCharactersMax : textCharactersMax;
     if (cell.length > most)
       return `${about()}… has ${cell.length} characters, which is too long. Check whether a quotation mark is missing.`;
-    const line = oneLine(cell);
+    const line = toSingleLine(cell);
     if (line !== cell) note(`Line breaks and tabs in the ${itemColumns[column][0]} are read as spaces.`);
     // Some programs write codes as formulas, so that spreadsheets leave them alone.
     const text = restoreFormulas(/^="(.*)"$/.exec(line)?.[1] ?? line).normalize("NFC");
-    const kept = isDescriptive ? fitted(text, column, note) : text;
-    if (spoiledText.test(kept))
+    const kept = isDescriptive ? shortenWithNote(text, column, note) : text;
+    if (corruptedTextPattern.test(kept))
       return `${about()} was damaged when the file was opened in a wrong encoding. Start again from the original.`;
     texts[column] = kept;
   }
@@ -160,9 +160,9 @@ function readTexts(cells: ColumnCells, note: Note): Texts | string {
 }
 
 /** Shortens a text to fit an item's field, with a warning if it was too long. */
-export function fitted(text: string, what: string, note: Note): string {
+export function shortenWithNote(text: string, what: string, note: Note): string {
   const clean = cleanName(text);
-  const short = shortened(clean);
+  const short = shortenText(clean);
   if (short === clean) return text;
   note(`The ${what} is too long, and is shortened.`);
   return short;
@@ -188,7 +188,9 @@ export function readItemRow(
 ): ItemFileRow | string | undefined {
   const { cells } = row;
   if (
-    [...Object.values(cells), ...row.stores.map(({ cell }) => cell)].some((cell) => cell.includes(uncomputed))
+    [...Object.values(cells), ...row.stores.map(({ cell }) => cell)].some((cell) =>
+      cell.includes(uncomputedFormula),
+    )
   )
     return "The row has a formula that was not computed. Open the workbook in a spreadsheet, recalculate it, and save it.";
   const read = readTexts(cells, note);
@@ -239,8 +241,9 @@ export function readItemRow(
 }
 
 function termText(column: TermColumn, cell: string, note: Note): string {
-  const text = restoreFormulas(oneLine(withoutNumberSign(cell)));
-  if (shownAs(cell) !== "date" || (column !== "availableFrom" && column !== "availableUntil")) return text;
+  const text = restoreFormulas(toSingleLine(withoutNumberMarker(cell)));
+  if (displayFormatOf(cell) !== "date" || (column !== "availableFrom" && column !== "availableUntil"))
+    return text;
   note(
     "A date cell has no time zone, and is read as UTC. For another zone, enter a text such as 2027-03-01T10:00+01:00.",
   );
@@ -250,10 +253,10 @@ function termText(column: TermColumn, cell: string, note: Note): string {
 }
 
 const wrongNumber = (what: string, cell: string, why: string): string =>
-  `The ${what} ${JSON.stringify(withoutNumberSign(cell).slice(0, 60))} ${why}.`;
+  `The ${what} ${JSON.stringify(withoutNumberMarker(cell).slice(0, 60))} ${why}.`;
 
 function numberIn(cell: string, { mark }: RowFormat, decimals: number, currency?: string): number | string {
-  const text = withoutNumberSign(cell);
+  const text = withoutNumberMarker(cell);
   return readNumber(text, { mark: text === cell ? mark : ".", decimals, ...(currency && { currency }) });
 }
 
@@ -261,8 +264,8 @@ function numberIn(cell: string, { mark }: RowFormat, decimals: number, currency?
 const shopDecimals = 6;
 
 function readPrice(cell: string, format: RowFormat, note: Note): number | string {
-  const sign = shownAs(cell);
-  if (sign !== "" && sign !== "date" && !mayMean(sign, format.currency))
+  const sign = displayFormatOf(cell);
+  if (sign !== "" && sign !== "date" && !mayMeanCurrency(sign, format.currency))
     return `is formatted as ${sign}, but the market's currency is ${format.currency}. Convert it, or change the cell's format`;
   const price = numberIn(cell, format, format.decimals, format.currency);
   if (typeof price === "number" || !format.roundsPrices) return price;
@@ -275,8 +278,8 @@ function readPrice(cell: string, format: RowFormat, note: Note): number | string
 export const untrackedNote =
   "The file does not count this stock. An existing item keeps its own, and a new one starts with 0.";
 
-const untracked = /^(?:in[ _]?stock|unlimited|infinite|∞|untracked|not tracked|unbegrenzt|illimité)$/i;
-const soldOut = /^(?:out[ _]?of[ _]?stock|sold out)$/i;
+const untrackedPattern = /^(?:in[ _]?stock|unlimited|infinite|∞|untracked|not tracked|unbegrenzt|illimité)$/i;
+const soldOutPattern = /^(?:out[ _]?of[ _]?stock|sold out)$/i;
 
 function readStocks(
   cells: RowCells["stores"],
@@ -286,11 +289,11 @@ function readStocks(
   const stocks = new Map<string, FileStock>();
   for (const { location, cell } of cells) {
     if (cell === "") continue;
-    if (untracked.test(cell)) {
+    if (untrackedPattern.test(cell)) {
       note(untrackedNote);
       continue;
     }
-    let quantity = soldOut.test(cell)
+    let quantity = soldOutPattern.test(cell)
       ? 0
       : numberIn(format.hasNegativeStocks ? restoreFormulas(cell) : cell, format, 0);
     if (quantity === "is negative" && format.hasNegativeStocks) {

@@ -1,5 +1,5 @@
 /** Columns that the user names, as in `--column price="Regular price"`, when a file's headings are not enough. */
-import { columnCalled, foldHeading } from "./heading-meaning.ts";
+import { findColumnByName, foldHeading } from "./heading-meaning.ts";
 import { type ItemColumn, itemColumns } from "./item-columns.ts";
 
 /** For each column its heading, or its place from 1. Empty: the file has no such column, whatever its headings say. */
@@ -18,7 +18,7 @@ export function readNamedColumns(texts: readonly string[]): NamedColumns | strin
   const named = new Map<ItemColumn, string>();
   for (const text of texts) {
     const [, name = "", heading = ""] = /^([^=]*)=(.*)$/s.exec(text) ?? [];
-    const column = columnCalled(name);
+    const column = findColumnByName(name);
     if (column === undefined) {
       const known = (Object.keys(itemColumns) as ItemColumn[]).map(columnKey).join(", ");
       return `column must be NAME=HEADING, such as price="Regular price", where NAME is one of ${known}; got ${JSON.stringify(text.slice(0, 60))}`;
@@ -30,7 +30,7 @@ export function readNamedColumns(texts: readonly string[]): NamedColumns | strin
 }
 
 /** The indexes of the headings that match exactly or, if none does, that differ only in case and punctuation. */
-export function placesOf(heading: string, headings: readonly string[]): readonly number[] {
+export function headingIndexesOf(heading: string, headings: readonly string[]): readonly number[] {
   const where = (form: (text: string) => string): readonly number[] => {
     const wanted = form(heading);
     return wanted === "" ? [] : headings.flatMap((one, i) => (form(one) === wanted ? [i] : []));

@@ -3,7 +3,7 @@
  * add a restriction, so an old file cannot put on sale what was retired here.
  */
 import type { Note } from "../cells/file-notes.ts";
-import { no, yes } from "../cells/yes-no.ts";
+import { noPattern, yesPattern } from "../cells/yes-no.ts";
 import { foldHeading } from "./heading-meaning.ts";
 import type { ColumnCells } from "./item-columns.ts";
 import { columnFlag, type NamedColumns } from "./named-columns.ts";
@@ -21,11 +21,17 @@ interface Rule {
   };
 }
 
-const called = (names: string): RegExp => new RegExp(`^(?:product|variant|item)?(?:is)?(?:${names})$`);
-const or = (pattern: RegExp, words: string): RegExp => new RegExp(`${pattern.source}|^(?:${words})$`, "i");
-const retires = (cell: RegExp): NonNullable<Rule["read"]> => ({ cell, column: "retired", value: "yes" });
-const onSale = or(
-  yes,
+const headingPattern = (names: string): RegExp =>
+  new RegExp(`^(?:product|variant|item)?(?:is)?(?:${names})$`);
+const eitherPattern = (pattern: RegExp, words: string): RegExp =>
+  new RegExp(`${pattern.source}|^(?:${words})$`, "i");
+const retiringCells = (cell: RegExp): NonNullable<Rule["read"]> => ({
+  cell,
+  column: "retired",
+  value: "yes",
+});
+const onSale = eitherPattern(
+  yesPattern,
   "active|enabled|publish(?:ed)?|public|visible|live|available|in[ _]?stock|both|catalog, search",
 );
 const offSale = "draft|inactive|disabled|archived|discontinued|unpublished|private|proposed|rejected|deleted";
@@ -33,38 +39,42 @@ const offSale = "draft|inactive|disabled|archived|discontinued|unpublished|priva
 /** The first rule that matches a heading applies. */
 const rules: readonly Rule[] = [
   {
-    heading: called(
+    heading: headingPattern(
       "active|enabled|visible|published(?:ononlinestore)?|(?:available)?forsale|sellable|allowpurchases|aktiv|sichtbar|veröffentlicht|actif|publié|activo|publicado|attivo|pubblicato",
     ),
     free: onSale,
-    read: retires(or(no, offSale)),
+    read: retiringCells(eitherPattern(noPattern, offSale)),
   },
-  { heading: called(`${offSale}|notforsale|inaktiv|gesperrt`), free: no, read: retires(yes) },
   {
-    heading: called("(?:post)?status|statut"),
+    heading: headingPattern(`${offSale}|notforsale|inaktiv|gesperrt`),
+    free: noPattern,
+    read: retiringCells(yesPattern),
+  },
+  {
+    heading: headingPattern("(?:post)?status|statut"),
     free: onSale,
-    read: retires(new RegExp(`^(?:${offSale})$`, "i")),
+    read: retiringCells(new RegExp(`^(?:${offSale})$`, "i")),
   },
   {
-    heading: called(
+    heading: headingPattern(
       "soldindividually|nureinzelnverkaufen|vendreindividuellement|vendutosingolarmente|vendidoindividualmente",
     ),
-    free: no,
-    read: { cell: yes, column: "maxPerOrder", value: "1" },
+    free: noPattern,
+    read: { cell: yesPattern, column: "maxPerOrder", value: "1" },
   },
   {
     heading:
       /visibili[td]|sichtbarkeit|availab(?:lefor|ility)|^(?:is)?(?:available|instock|enstock|eninventario|existencias|vorrätig|stockstatus|online|activeonline)$/,
-    free: or(onSale, "[1-9][\\d.,]*"),
+    free: eitherPattern(onSale, "[1-9][\\d.,]*"),
   },
   {
     heading: /^min.*(?:order|purchase|cart|sale)|^minimalquantity|^moq$|mindestbestell|^qtyincrements/,
-    free: or(no, "1(?:[.,]0+)?"),
+    free: eitherPattern(noPattern, "1(?:[.,]0+)?"),
   },
   {
     heading:
       /^max.*(?:order|purchase|cart|sale|customer|qty|quantity)|^limit|(?:order|purchase)limit|restrict|membersonly|minimumage|^(?:is)?hidden$|^preorder(?:enabled)?$|(?:release|launch|available)date|dateavailable/,
-    free: no,
+    free: noPattern,
   },
 ];
 

@@ -1,5 +1,5 @@
 /** Finds columns of yes and no by their cells, because a heading in any language may mean "not for sale". */
-import { no, yes } from "../cells/yes-no.ts";
+import { noPattern, yesPattern } from "../cells/yes-no.ts";
 import { listHeadings } from "./column-choice.ts";
 import { shelfHeadings } from "./quantity-meaning.ts";
 import type { Restriction } from "./restrictions.ts";
@@ -36,7 +36,8 @@ export class YesNoColumns {
     for (const [place, cell] of record.entries()) {
       const values = this.#candidates.get(place);
       if (cell === "" || values === undefined || initials.test(cell)) continue;
-      if (!(yes.test(cell) || no.test(cell) || otherWords.test(cell))) this.#candidates.delete(place);
+      if (!(yesPattern.test(cell) || noPattern.test(cell) || otherWords.test(cell)))
+        this.#candidates.delete(place);
       else if (values.size < 2) values.add(cell);
     }
   }

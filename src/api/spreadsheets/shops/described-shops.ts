@@ -3,7 +3,7 @@
  * restrict selling, are recognised as in any table.
  */
 
-import { no } from "../cells/yes-no.ts";
+import { noPattern } from "../cells/yes-no.ts";
 import type { ItemColumn } from "../columns/item-columns.ts";
 import { LayoutReader, type RowLayout } from "./row-layout.ts";
 import { type ShopFormat, shippingOfType } from "./shop-format.ts";
@@ -31,13 +31,13 @@ export function formatOf(description: ShopDescription): ShopFormat {
     },
     ...(stores && { listsAllStores: true, storeOf: (heading) => stores.exec(heading)?.[1] }),
     ...(remark && { bareHeading: (heading) => heading.replace(remark, "") }),
-    storeValue: (cell, _, row) => (no.test(row(...tracking)) ? "" : cell),
+    storeValue: (cell, _, row) => (noPattern.test(row(...tracking)) ? "" : cell),
     open: () => new LayoutReader(description),
   };
 }
 
 /** Expands numbered headings, in which `#` is the placeholder for the number. */
-export const numbered = (
+export const numberedHeadings = (
   name: string,
   value: string,
   numbers = [..."123456"],
@@ -68,7 +68,7 @@ const descriptions: readonly ShopDescription[] = [
     dropped: { topic: /;.*/s },
     handle: ["handleId", "handle"],
     isProduct: [/^product$/i, "fieldType"],
-    options: numbered("productOptionName#", "productOptionDescription#"),
+    options: numberedHeadings("productOptionName#", "productOptionDescription#"),
     hasChoices: [/./, "productOptionName1"],
     surcharge: "surcharge",
     discounts: ["discountValue"],
@@ -87,7 +87,7 @@ const descriptions: readonly ShopDescription[] = [
     },
     dropped: { topic: /^\/|,.*/gs },
     handle: ["Product ID [Non Editable]"],
-    options: numbered("Option Name #", "Option Value #"),
+    options: numberedHeadings("Option Name #", "Option Value #"),
     discounts: ["Sale Price"],
   },
   {
@@ -132,7 +132,7 @@ const descriptions: readonly ShopDescription[] = [
     columns: { name: ["name"], topic: ["product_category", "type"], price: ["retail_price"] },
     stores: /^inventory[_ ](.+)$/i,
     handle: ["handle"],
-    options: numbered("variant_option_#_name", "variant_option_#_value", ["one", "two", "three"]),
+    options: numberedHeadings("variant_option_#_name", "variant_option_#_value", ["one", "two", "three"]),
     tracking: ["track_inventory"],
     skipped: { [bundle]: [/./, "composite_sku"] },
   },
@@ -144,7 +144,7 @@ const descriptions: readonly ShopDescription[] = [
     stores: /^in[ _]?stock[ _]?\[(.+)\]$/i,
     dropped: { price: /^variable$/i },
     handle: ["Handle"],
-    options: numbered("Option # name", "Option # value"),
+    options: numberedHeadings("Option # name", "Option # value"),
     tracking: ["Track stock"],
     skipped: {
       [bundle]: [/./, "SKU of included item"],
@@ -160,7 +160,7 @@ const descriptions: readonly ShopDescription[] = [
       "Variant Option # Value": ["Option # Value"],
     },
     handle: ["Product Handle"],
-    options: numbered("Variant Option # Name", "Variant Option # Value"),
+    options: numberedHeadings("Variant Option # Name", "Variant Option # Value"),
     tracking: ["Variant Manage Inventory"],
   },
 ];

@@ -5,16 +5,16 @@
 import type { Note } from "../cells/file-notes.ts";
 import {
   noteOtherPrice,
-  retiredBy,
+  parseIntegerCell,
+  retiredCellConverter,
   type ShopFormat,
   type ShopItem,
   type ShopReader,
   type ShopRow,
   shippingOfType,
-  wholeIn,
 } from "./shop-format.ts";
 
-function open(): ShopReader {
+function createReader(): ShopReader {
   const variants = new Map<string, NonNullable<ShopItem["variant"]>>();
   const skus = new Set<string>();
   return {
@@ -47,10 +47,10 @@ function open(): ShopReader {
 }
 
 /** Magento does not sell units that are marked as out of stock. */
-const unlessOut =
+const zeroIfOutOfStock =
   (status: string) =>
   (cell: string, row: ShopRow, note: Note): string => {
-    if (row(status) === "" || wholeIn(row(status)) !== 0 || !/[1-9]/.test(cell)) return cell;
+    if (row(status) === "" || parseIntegerCell(row(status)) !== 0 || !/[1-9]/.test(cell)) return cell;
     note(`The quantity is read as 0, because ${JSON.stringify(status)} says that it is out of stock.`);
     return "0";
   };
@@ -70,19 +70,19 @@ export const magentoCatalog: ShopFormat = {
   },
   values: {
     topic: (cell) => (cell.split(/[,|]/, 1)[0] ?? "").replace(/^.*\//s, ""),
-    quantity: unlessOut("is_in_stock"),
-    retired: retiredBy([1], [0, 2]),
+    quantity: zeroIfOutOfStock("is_in_stock"),
+    retired: retiredCellConverter([1], [0, 2]),
     requiresShipping: shippingOfType,
   },
   applies: ["is_in_stock"],
-  open,
+  open: createReader,
 };
 
 export const magentoSources: ShopFormat = {
   name: "magento-stock-sources",
   signs: ["source_code", "sku", "quantity"],
   columns: { sku: ["sku"], location: ["source_code"], quantity: ["quantity"] },
-  values: { quantity: unlessOut("status") },
+  values: { quantity: zeroIfOutOfStock("status") },
   isInventory: true,
   open: () => ({ item: () => ({ id: "" }) }),
 };

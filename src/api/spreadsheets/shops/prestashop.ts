@@ -1,5 +1,5 @@
 /** PrestaShop's products: its template for imports, and the export of its list. Neither has combinations. */
-import { noteOtherPrice, retiredBy, type ShopFormat } from "./shop-format.ts";
+import { noteOtherPrice, retiredCellConverter, type ShopFormat } from "./shop-format.ts";
 
 const prices = [
   ...["Price tax excluded", "Price tax included", "Price tax excluded or Price tax included"],
@@ -20,7 +20,7 @@ export const prestaShop: ShopFormat = {
   },
   values: {
     topic: (cell) => (cell.split(/[,;]/, 1)[0] ?? "").trim(),
-    retired: retiredBy([1], [0]),
+    retired: retiredCellConverter([1], [0]),
   },
   roundsPrices: true,
   open: () => ({

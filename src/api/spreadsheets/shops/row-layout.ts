@@ -2,16 +2,22 @@
 
 import { foldName } from "../../../market/values/names.ts";
 import type { Note } from "../cells/file-notes.ts";
-import { oneLine } from "../cells/fitted-text.ts";
-import { decimalMarkIn, readNumber, undecorated } from "../cells/numbers.ts";
+import { toSingleLine } from "../cells/fitted-text.ts";
+import { decimalMarkIn, readNumber, stripNumberFormatting } from "../cells/numbers.ts";
 import { type Pair, readPairs } from "../cells/pair-list.ts";
 import { integerId } from "../cells/spoiled-codes.ts";
-import { no } from "../cells/yes-no.ts";
+import { noPattern } from "../cells/yes-no.ts";
 import { nameKey } from "../columns/exported-item.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
 import { untrackedNote } from "../columns/item-row.ts";
-import { numberCell, shownAs, withoutNumberSign } from "../xlsx/workbook-cells.ts";
-import { noteOtherPrice, type ShopItem, type ShopReader, type ShopRow, wholeIn } from "./shop-format.ts";
+import { displayFormatOf, numberCell, withoutNumberMarker } from "../xlsx/workbook-cells.ts";
+import {
+  noteOtherPrice,
+  parseIntegerCell,
+  type ShopItem,
+  type ShopReader,
+  type ShopRow,
+} from "./shop-format.ts";
 
 /** A condition on a row. It is true if the cell under one of the headings matches the pattern. */
 type Condition = readonly [cell: RegExp, ...headings: string[]];
@@ -45,14 +51,14 @@ export interface RowLayout {
   readonly hasChoices?: Condition;
 }
 
-const keyOf = (text: string): string => nameKey(oneLine(text));
+const keyOf = (text: string): string => nameKey(toSingleLine(text));
 
-const holds = (row: ShopRow, [cell, ...headings]: Condition | [] = []): boolean =>
+const matchesCondition = (row: ShopRow, [cell, ...headings]: Condition | [] = []): boolean =>
   cell?.test(row(...headings)) === true;
 
 /** Reads a row's options. `names` are the option names from the product's first row. */
 export function optionsOf(row: ShopRow, layout: RowLayout, names: readonly string[] = []): readonly Pair[] {
-  if (holds(row, layout.isProduct)) return [];
+  if (matchesCondition(row, layout.isProduct)) return [];
   if (layout.optionList !== undefined) {
     const [pattern, ...headings] = layout.optionList;
     return Array.from(
@@ -81,17 +87,17 @@ function optionsIn(cell: string): readonly Pair[] {
 function withSurcharge(price: string, surcharge: string): string {
   if (surcharge === "") return price;
   const minus = /(?<=^\D{0,5})[-−]/;
-  const amounts = [withoutNumberSign(price), surcharge.replace(minus, "").replace(/^\+/, "")].map(
-    undecorated,
+  const amounts = [withoutNumberMarker(price), surcharge.replace(minus, "").replace(/^\+/, "")].map(
+    stripNumberFormatting,
   );
   const [base, extra] = amounts.map(({ number }) =>
     decimalMarkIn(number) === "either" ? number : readNumber(number, { mark: ".", decimals: 6 }),
   );
   const [sign, otherSign] = new Set(
-    [shownAs(price), ...amounts.map(({ currency }) => currency)].filter(Boolean),
+    [displayFormatOf(price), ...amounts.map(({ currency }) => currency)].filter(Boolean),
   );
   if (typeof base !== "number" || typeof extra !== "number" || otherSign !== undefined)
-    return `${withoutNumberSign(price)} plus ${surcharge}`;
+    return `${withoutNumberMarker(price)} plus ${surcharge}`;
   return numberCell(String((minus.test(surcharge) ? base - extra : base + extra) / 1e6), sign);
 }
 
@@ -156,7 +162,7 @@ export class LayoutReader implements ShopReader {
     const { key, isVariant } = this.#place(row, own, "item");
     const product = this.#products.get(key);
     const tracking = row(...(layout.tracking ?? [])) || product?.tracking || "";
-    const isUntracked = no.test(tracking) || /^none$/i.test(tracking);
+    const isUntracked = noPattern.test(tracking) || /^none$/i.test(tracking);
     if (isUntracked) note(untrackedNote);
     const cells = isUntracked ? { ...own, quantity: "" } : own;
     if (product === undefined && isVariant)
@@ -183,7 +189,7 @@ export class LayoutReader implements ShopReader {
       );
     if (beside !== undefined) return { id: `${key}\n\n${own.sku}`, hint: "", cells, beside };
     if (counts.length === 0) {
-      if (holds(row, layout.hasChoices))
+      if (matchesCondition(row, layout.hasChoices))
         note("The file has no rows for the product's variants, so it becomes one item.");
       // Without a handle, neither the name nor the sku need be unique.
       return row(...(layout.handle ?? []))
@@ -206,7 +212,7 @@ export class LayoutReader implements ShopReader {
     };
     this.#variants.set(key, variants);
     variants.count++;
-    variants.units += wholeIn(cells.quantity ?? "");
+    variants.units += parseIntegerCell(cells.quantity ?? "");
     variants.hasQuantity ||= Boolean(cells.quantity);
     variants.lacksPrice ||= !priceOf(cells);
     variants.needsProduct ||= isChild || !cells.name;
@@ -228,7 +234,7 @@ export class LayoutReader implements ShopReader {
     const isComplete = Boolean(priceOf(cells)) && quantity !== "" && !lacksPrice;
     const isSharedStock = quantity && !hasQuantity && priceOf(cells) !== undefined && !(sku && isComplete);
     if (needsProduct || skus.has(sku) || isSharedStock) return undefined;
-    const isTotal = units > 0 && wholeIn(quantity ?? "") === units && (count > 1 || sku === "");
+    const isTotal = units > 0 && parseIntegerCell(quantity ?? "") === units && (count > 1 || sku === "");
     return { variants: count, isProduct: !isComplete || isTotal || (sku === "" && units === 0) };
   }
 
@@ -275,7 +281,9 @@ export class LayoutReader implements ShopReader {
   }
 
   #skipped(row: ShopRow): string | undefined {
-    return Object.entries(this.#layout.skipped ?? {}).find(([, condition]) => holds(row, condition))?.[0];
+    return Object.entries(this.#layout.skipped ?? {}).find(([, condition]) =>
+      matchesCondition(row, condition),
+    )?.[0];
   }
 
   /** Finds the key of the row's product. */
@@ -286,7 +294,7 @@ export class LayoutReader implements ShopReader {
   ): { readonly key: string; readonly isChild: boolean; readonly isVariant: boolean } {
     const layout = this.#layout;
     const parent = integerId(row(...(layout.parent ?? []))).replace(/^0$/, "");
-    const isChild = parent !== "" || holds(row, layout.isChild);
+    const isChild = parent !== "" || matchesCondition(row, layout.isChild);
     const key = keyOf(isChild ? parent : row(...(layout.handle ?? [])) || name || "") || this.#above[pass];
     this.#above[pass] = key;
     return { key, isChild, isVariant: isChild || optionsOf(row, layout).length > 0 };

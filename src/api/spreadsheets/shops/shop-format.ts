@@ -4,7 +4,7 @@
  */
 import type { Note } from "../cells/file-notes.ts";
 import type { Pair } from "../cells/pair-list.ts";
-import { no, yes } from "../cells/yes-no.ts";
+import { noPattern, yesPattern } from "../cells/yes-no.ts";
 import type { ColumnCells, ItemColumn } from "../columns/item-columns.ts";
 import type { TableVariant } from "../columns/item-row.ts";
 
@@ -86,7 +86,7 @@ export interface ShopFormat {
 }
 
 /** A count or code that a spreadsheet may have formatted: `1.0`, `1,200`. Empty is 0, and any other text `NaN`. */
-export function wholeIn(cell: string): number {
+export function parseIntegerCell(cell: string): number {
   const text = cell.normalize("NFKC").replace(/^'/, "");
   return Number(
     /^-?\d{1,3}(?:[ ,.']\d{3})+$/.test(text) ? text.replace(/[ ,.']/g, "") : text.replace(",", "."),
@@ -94,11 +94,11 @@ export function wholeIn(cell: string): number {
 }
 
 /** Converts a shop's product state to a `retired` cell. An unknown state is left for the import to refuse. */
-export const retiredBy =
+export const retiredCellConverter =
   (onSale: readonly (string | number)[], retired: readonly (string | number)[]) =>
   (cell: string): string => {
     if (cell === "") return "";
-    const state = Number.isNaN(wholeIn(cell)) ? cell.toLowerCase() : wholeIn(cell);
+    const state = Number.isNaN(parseIntegerCell(cell)) ? cell.toLowerCase() : parseIntegerCell(cell);
     if ([...onSale, "true", "yes", "y"].includes(state)) return "no";
     return [...retired, "false", "no", "n"].includes(state) ? "yes" : `status ${cell}`;
   };
@@ -106,9 +106,9 @@ export const retiredBy =
 /** Converts a shop's type of goods to a `requiresShipping` cell. An unknown type sets nothing. */
 export function shippingOfType(given: string): string {
   const cell = given.normalize("NFKC");
-  if (no.test(cell) || /\b(?:virtual|digital|service|gift_card)\b|^d(?:ownloadable)?$/i.test(cell))
+  if (noPattern.test(cell) || /\b(?:virtual|digital|service|gift_card)\b|^d(?:ownloadable)?$/i.test(cell))
     return "no";
-  return yes.test(cell) || /\b(?:simple|variation|physical)\b|^p$/i.test(cell) ? "yes" : "";
+  return yesPattern.test(cell) || /\b(?:simple|variation|physical)\b|^p$/i.test(cell) ? "yes" : "";
 }
 
 /** Reads columns such as `Option1 Name` and `Option1 Value`, for the numbers from 1 to `count`. */

@@ -8,16 +8,16 @@ import { foldHeading } from "../columns/heading-meaning.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
 import {
   numberedPairs,
-  retiredBy,
+  parseIntegerCell,
+  retiredCellConverter,
   type ShopFormat,
   type ShopReader,
   type ShopRow,
-  wholeIn,
 } from "./shop-format.ts";
 
 const optionNumbers = [1, 2, 3] as const;
 
-function open(): ShopReader {
+function createReader(): ShopReader {
   const products = new Map<string, { readonly cells: ColumnCells; readonly optionNames: string[] }>();
   const handleOf = (row: ShopRow, { name = "" }: ColumnCells): string => row("Handle", "URL handle") || name;
   return {
@@ -62,7 +62,7 @@ function open(): ShopReader {
 /** Exports put an apostrophe before codes of digits, so that spreadsheets keep them. */
 const sku = (cell: string): string => cell.replace(/^'(?=\d)/, "");
 
-const stocked = (cell: string): string => (/^not stocked$/i.test(cell) ? "" : cell);
+const stockCell = (cell: string): string => (/^not stocked$/i.test(cell) ? "" : cell);
 
 export const shopifyProducts: ShopFormat = {
   name: "shopify-products",
@@ -77,47 +77,54 @@ export const shopifyProducts: ShopFormat = {
     retired: ["Status"],
     requiresShipping: ["Requires shipping", "Variant Requires Shipping"],
   },
-  values: { sku, retired: retiredBy(["active", "unlisted"], ["draft", "archived"]) },
-  open,
+  values: { sku, retired: retiredCellConverter(["active", "unlisted"], ["draft", "archived"]) },
+  open: createReader,
 };
 
 /** Units on hand include those that are sold and not yet shipped. Only the others can be sold here. */
-function available(cell: string, row: ShopRow): string {
-  const state = (name: string): string => stocked(row(`${name} (not editable)`, name));
+function availableQuantity(cell: string, row: ShopRow): string {
+  const state = (name: string): string => stockCell(row(`${name} (not editable)`, name));
   const counted = row("On hand (new)") || row("On hand");
-  if (counted === "") return state("Available") || stocked(cell);
+  if (counted === "") return state("Available") || stockCell(cell);
   const before = row("On hand (current)");
   const isDifference = state("Committed") === "" && before !== "" && state("Available") !== "";
   const [first, second] = isDifference
     ? [before, state("Available")]
     : [state("Committed"), state("Unavailable")];
-  const unclear = [counted, first, second].find((text) => Number.isNaN(wholeIn(text)));
-  if (unclear !== undefined) return stocked(unclear);
-  const taken = wholeIn(first) + (isDifference ? -wholeIn(second) : wholeIn(second));
-  return String(wholeIn(counted) - taken);
+  const unclear = [counted, first, second].find((text) => Number.isNaN(parseIntegerCell(text)));
+  if (unclear !== undefined) return stockCell(unclear);
+  const taken =
+    parseIntegerCell(first) + (isDifference ? -parseIntegerCell(second) : parseIntegerCell(second));
+  return String(parseIntegerCell(counted) - taken);
 }
 
 const quantities = ["Available (not editable)", "Available", "On hand (current)", "On hand", "On hand (new)"];
 
-const inventory = { name: "shopify-inventory", isInventory: true, listsAllStores: true, open } as const;
+const inventory = {
+  name: "shopify-inventory",
+  isInventory: true,
+  listsAllStores: true,
+  open: createReader,
+} as const;
 const identity = { name: ["Title"], sku: ["SKU"], title: [] } as const;
 
 export const shopifyInventoryRows: ShopFormat = {
   ...inventory,
   signs: ["Handle", "Option1 Value|SKU", "Location", quantities.join("|")],
   columns: { ...identity, location: ["Location"], quantity: quantities },
-  values: { sku, quantity: available },
+  values: { sku, quantity: availableQuantity },
   committed: ["Committed (not editable)", "Committed"],
 };
 
 /** Any heading that does not match this pattern is the name of a store. */
-const noStore = /^(?:handle|title|sku|barcode|price|hscode|coo|binname|(?:option\d|variant).*)$/;
+const nonStoreHeading = /^(?:handle|title|sku|barcode|price|hscode|coo|binname|(?:option\d|variant).*)$/;
 
 export const shopifyInventoryColumns: ShopFormat = {
   ...inventory,
   signs: ["Handle", "SKU", "HS Code", "COO"],
   columns: identity,
   values: { sku },
-  storeOf: (heading) => (noStore.test(foldHeading(heading).replaceAll(" ", "")) ? undefined : heading),
-  storeValue: stocked,
+  storeOf: (heading) =>
+    nonStoreHeading.test(foldHeading(heading).replaceAll(" ", "")) ? undefined : heading,
+  storeValue: stockCell,
 };

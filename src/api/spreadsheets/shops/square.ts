@@ -13,7 +13,7 @@ const optionsMax = 6;
 const isRegular = (row: ShopRow): boolean =>
   /^(?:regular)?$/i.test(row("Variation Name")) && row("Option Value 1") === "";
 
-function open(): ShopReader {
+function createReader(): ShopReader {
   /** Items that have variations other than the one that Square gives to every item. */
   const products = new Set<string>();
   return {
@@ -65,5 +65,5 @@ export const square: ShopFormat = {
     if (/[1-9]/.test(quantity)) note("A quantity is left out, because the item is not enabled at its store.");
     return "";
   },
-  open,
+  open: createReader,
 };

@@ -5,16 +5,17 @@
 import type { ColumnCells } from "../columns/item-columns.ts";
 import type { ShopFormat, ShopReader } from "./shop-format.ts";
 
-const list = (cell: string): readonly string[] => cell.split("|").map((part) => part.trim());
+const splitList = (cell: string): readonly string[] => cell.split("|").map((part) => part.trim());
 
-function open(): ShopReader {
+function createReader(): ShopReader {
   let above: { readonly id: string; readonly cells: ColumnCells; readonly groups: readonly string[] };
   above = { id: "", cells: {}, groups: [] };
   return {
     item(row, cells) {
-      if (cells.name) above = { id: row("slug") || row("sku"), cells, groups: list(row("optionGroups")) };
+      if (cells.name)
+        above = { id: row("slug") || row("sku"), cells, groups: splitList(row("optionGroups")) };
       const { name = "", title = "", topic = "" } = above.cells;
-      const options = list(row("optionValues"))
+      const options = splitList(row("optionValues"))
         // A group's name may be followed by its code: `size:shoe-size`.
         .map((value, i) => ({ name: above.groups[i]?.split(":", 1)[0] || `Option ${i + 1}`, value }))
         .filter(({ value }) => value !== "");
@@ -41,5 +42,5 @@ export const vendure: ShopFormat = {
   },
   values: { topic: (cell) => /(?:^|\|)\s*category:([^|]*)/i.exec(cell)?.[1]?.trim() ?? "" },
   bareHeading: (heading) => heading.replace(/:[a-z]{2}(?:_\w+)?$/i, ""),
-  open,
+  open: createReader,
 };

@@ -7,7 +7,7 @@ import type { ColumnCells } from "../columns/item-columns.ts";
 import {
   noteOtherPrice,
   numberedPairs,
-  retiredBy,
+  retiredCellConverter,
   type ShopFormat,
   type ShopReader,
   type ShopRow,
@@ -15,10 +15,10 @@ import {
 } from "./shop-format.ts";
 
 /** Maximum number of attribute columns that are read. WooCommerce itself has no limit. */
-const attributesRead = 20;
+const attributesMax = 20;
 
 /** A row may have several types: `variation, virtual`. */
-const is = (type: string, row: ShopRow): boolean =>
+const hasType = (type: string, row: ShopRow): boolean =>
   row("Type")
     .toLowerCase()
     .split(",")
@@ -29,7 +29,7 @@ const keysOf = (row: ShopRow): readonly string[] => [idOf(row), row("SKU")].filt
 const parentOf = (row: ShopRow): string => integerId(row("Parent"));
 const inheritsStock = ({ quantity = "" }: ColumnCells): boolean => /^(?:parent)?$/i.test(quantity);
 
-function open(): ShopReader {
+function createReader(): ShopReader {
   const parents = new Map<string, { readonly id: string; readonly cells: ColumnCells }>();
   /** The products whose stock is shared by variations, by the identifier that those variations use. */
   const shared = new Set<string>();
@@ -40,17 +40,17 @@ function open(): ShopReader {
   const virtual = new Set<string>();
   return {
     survey(row, cells) {
-      if (is("variation", row) && inheritsStock(cells)) {
+      if (hasType("variation", row) && inheritsStock(cells)) {
         shared.add(parentOf(row));
         if (cells.requiresShipping === "no") virtual.add(parentOf(row));
       }
-      if (!is("variable", row)) return;
+      if (!hasType("variable", row)) return;
       for (const key of keysOf(row)) parents.set(key, { id: idOf(row), cells });
     },
     item(row, cells, note) {
       const id = idOf(row);
-      if (is("grouped", row)) return "it only groups other items";
-      if (is("variable", row)) {
+      if (hasType("grouped", row)) return "it only groups other items";
+      if (hasType("variable", row)) {
         if (!cells.quantity || !keysOf(row).some((key) => shared.has(key)))
           return "it is a product, whose variants are the items";
         note("The product's stock becomes a retired item, which its variants use.");
@@ -58,7 +58,7 @@ function open(): ShopReader {
         return { id, hint: row("ID"), cells: { price: "0", retired: "yes", ...shipping }, isPool: true };
       }
       if (cells.price !== row("Sale price")) noteOtherPrice(row, note, "Sale price");
-      if (!is("variation", row)) return { id, hint: row("ID") };
+      if (!hasType("variation", row)) return { id, hint: row("ID") };
       const parent = parents.get(parentOf(row));
       const quantity = inheritsStock(cells) ? "" : (cells.quantity ?? "");
       if (parent === undefined) {
@@ -66,7 +66,7 @@ function open(): ShopReader {
         return { id, hint: row("ID"), cells: { quantity } };
       }
       const { name: product = "", sku, title = "", topic = "", retired, maxPerOrder } = parent.cells;
-      const options = numberedPairs(attributesRead, (n) => ({
+      const options = numberedPairs(attributesMax, (n) => ({
         name: row(`Attribute ${n} name`),
         value: row(`Attribute ${n} value(s)`).replaceAll("\\,", ","),
       }));
@@ -131,8 +131,8 @@ export const wooCommerce: ShopFormat = {
     // The export writes line breaks as `\n`.
     title: (cell) => cell.replaceAll("\\n", " "),
     topic: (cell) => (cell.split(/(?<!\\),/, 1)[0] ?? "").replaceAll("\\,", ",").replace(/^.*>/s, "").trim(),
-    retired: retiredBy([1], [0, -1, 2]),
+    retired: retiredCellConverter([1], [0, -1, 2]),
     requiresShipping: shippingOfType,
   },
-  open,
+  open: createReader,
 };

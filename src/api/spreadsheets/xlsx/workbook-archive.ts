@@ -20,7 +20,7 @@ export type ReadPart = (path: string, visitor: XmlVisitor) => Promise<boolean>;
 const localName = (name: string): string => name.slice(name.indexOf(":") + 1);
 
 /** The XML parser truncates character references to 16 bits, which would corrupt emoji. */
-const withEmoji = (text: string): string =>
+const decodeAstralReferences = (text: string): string =>
   text.replace(/&#([1-9]\d{4,5}|x[1-9a-f][\da-f]{4});/gi, (_, code: string) =>
     String.fromCodePoint(Number(`0${code}`)),
   );
@@ -44,10 +44,10 @@ export async function openArchive(bytes: Uint8Array): Promise<ReadPart> {
       visitor.open(localName(name), (key) => {
         const all = attributes();
         const value = all[key] ?? all[Object.keys(all).find((one) => localName(one) === key) ?? key];
-        return value && decode(withEmoji(value));
+        return value && decode(decodeAstralReferences(value));
       });
     });
-    parser.on("text", (text, decode) => visitor.text?.(decode(withEmoji(text))));
+    parser.on("text", (text, decode) => visitor.text?.(decode(decodeAstralReferences(text))));
     parser.on("cdata", (text) => visitor.text?.(text));
     parser.on("closeTag", (name) => visitor.close?.(localName(name)));
     const decoder = new TextDecoder();

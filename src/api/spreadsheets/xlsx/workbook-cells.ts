@@ -8,32 +8,32 @@ import { dayMs } from "../../../lib/iso-time.ts";
  * A marker appended to a number whose decimal mark is certainly a point. The display format follows it: nothing, a
  * currency, or `date`. XML forbids this character, so no text contains it.
  */
-const numberSign = "\uffff";
+const numberMarker = "\uffff";
 
 /** Stands for a formula whose value was not saved. */
-export const uncomputed = "#FORMULA!";
+export const uncomputedFormula = "#FORMULA!";
 
 /** Spreadsheets show this many significant digits. The others are noise: 0.1 + 0.2 is stored as 0.30000000000000004. */
-const digitsKept = 15;
+const significantDigits = 15;
 
 /** Converts a number, as the workbook stores it, to a cell. */
 export function numberCell(stored: string, currency = ""): string {
   if (currency === "" && /^\d{1,15}$/.test(stored)) return stored;
-  const number = Number(Number(stored).toPrecision(digitsKept));
+  const number = Number(Number(stored).toPrecision(significantDigits));
   if (!Number.isFinite(number)) return stored;
   // A code this long has lost digits. Writing it with an exponent lets the import detect that.
-  if (Math.abs(number) >= 10 ** digitsKept) return number.toExponential().toUpperCase();
-  return currency === "" && Number.isInteger(number) ? String(number) : `${number}${numberSign}${currency}`;
+  if (Math.abs(number) >= 10 ** significantDigits) return number.toExponential().toUpperCase();
+  return currency === "" && Number.isInteger(number) ? String(number) : `${number}${numberMarker}${currency}`;
 }
 
 export const scientificCell = (stored: string): string =>
-  Number(stored).toExponential().toUpperCase() + numberSign;
+  Number(stored).toExponential().toUpperCase() + numberMarker;
 
-export const withoutNumberSign = (cell: string): string =>
-  cell.includes(numberSign) ? cell.replace(/\uffff.{0,4}$/, "") : cell;
+export const withoutNumberMarker = (cell: string): string =>
+  cell.includes(numberMarker) ? cell.replace(/\uffff.{0,4}$/, "") : cell;
 
 /** Returns a number cell's display format: a currency symbol, `date`, or an empty string. */
-export const shownAs = (cell: string): string => cell.slice(withoutNumberSign(cell).length + 1);
+export const displayFormatOf = (cell: string): string => cell.slice(withoutNumberMarker(cell).length + 1);
 
 /** Converts a workbook's serial day number to Unix milliseconds, rounded to seconds. */
 export function serialTime(days: number, countsFrom1904: boolean): number {
@@ -45,7 +45,7 @@ export function serialTime(days: number, countsFrom1904: boolean): number {
 export function dateCell(ms: number): string {
   const date = new Date(ms);
   if (Number.isNaN(date.getTime())) return "#VALUE!";
-  return `${date.toISOString().slice(0, -5).replace("T00:00:00", "").replace("T", " ")}${numberSign}date`;
+  return `${date.toISOString().slice(0, -5).replace("T00:00:00", "").replace("T", " ")}${numberMarker}date`;
 }
 
 /** Formats a CSV cell. Line breaks become vertical tabs, which are white space but do not shift line numbers. */

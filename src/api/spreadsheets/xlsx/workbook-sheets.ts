@@ -1,7 +1,14 @@
 /** Turns the sheets of a workbook into CSV, cell by cell. It takes seconds, so it runs in a thread. */
 import { type FileProblem, saveAsCsv } from "../cells/file-problem.ts";
 import { openArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
-import { csvCell, dateCell, numberCell, scientificCell, serialTime, uncomputed } from "./workbook-cells.ts";
+import {
+  csvCell,
+  dateCell,
+  numberCell,
+  scientificCell,
+  serialTime,
+  uncomputedFormula,
+} from "./workbook-cells.ts";
 import { readContents, valuesOf, type WorkbookContents } from "./workbook-contents.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 
@@ -59,7 +66,7 @@ function cellsOf(contents: WorkbookContents, writer: SheetWriter): XmlVisitor {
 function cellText(value: string, { type, style, isFormula }: StoredCell, contents: WorkbookContents): string {
   // Programs that write formulas without computing them store nothing, or 0.
   if (isFormula && (value === "" ? type === "n" : Number(value) === 0 && contents.needsCalculation))
-    return uncomputed;
+    return uncomputedFormula;
   if (value === "") return "";
   if (type === "s") return contents.strings[Number(value)] ?? "#REF!";
   if (type === "b") return value === "1" || value === "true" ? "TRUE" : "FALSE";

@@ -4,7 +4,7 @@
  * as soon as it is appended, and commits it when every holder has acknowledged it or its lease has expired.
  */
 import assert from "node:assert/strict";
-import type { CacheableRead, Content } from "../../../api/http/reads/item-read.ts";
+import type { CacheableRead, ItemReadResult } from "../../../api/http/reads/item-read.ts";
 import { itemId, logIndex, position, term } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { Claim, InvalidationScope } from "../../../protocol/lease.ts";
@@ -203,7 +203,7 @@ export class LeaseWorld {
     return { id: itemId(id), name: `Item${id}`, ...facts };
   }
 
-  contentAt(cacheable: CacheableRead, at: number): Content {
+  contentAt(cacheable: CacheableRead, at: number): ItemReadResult {
     const fits = (id: number): boolean => {
       if (cacheable.kind === "id") return id === cacheable.id;
       return cacheable.kind === "page" || `Item${id}` === cacheable.name;
@@ -212,7 +212,7 @@ export class LeaseWorld {
     return { position: position(at), rows: found.map((id) => this.rowAt(id, at)), more: false };
   }
 
-  #show(read: Read, { rows }: Content): void {
+  #show(read: Read, { rows }: ItemReadResult): void {
     this.#end(read, "shown");
     this.shown.push(read);
     for (const { id, changed } of rows) {

@@ -21,7 +21,7 @@
  * lost, and a read that waits for its position may wait for ever.
  */
 
-import type { CacheableRead, Content } from "../../../api/http/reads/item-read.ts";
+import type { CacheableRead, ItemReadResult } from "../../../api/http/reads/item-read.ts";
 import { cacheLimits } from "../../../api/http/request/limits.ts";
 import type { HeldLease } from "../../../api/http/services/read-positions.ts";
 import type { Position } from "../../../lib/units.ts";
@@ -59,7 +59,7 @@ export interface LeasedReadsHost<Reader> {
   sendClaim(link: number, claim: Claim): boolean;
   /** Sends a request. `completeFill` must then be called exactly once. */
   request(fill: CacheFill): void;
-  show(reader: Reader, content: Content, source: Source): void;
+  show(reader: Reader, content: ItemReadResult, source: Source): void;
   /** Fails a read that got no answer by its deadline. */
   fail(reader: Reader): void;
   /** Called if the lease ended while the reader waited. The read must be repeated without a lease. */
@@ -217,7 +217,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   }
 
   /** Handles the result of a cache fill. `content` is undefined if the deadline passed or the answer could not be decoded. */
-  completeFill(nowMs: number, fill: CacheFill, content: Content | undefined, source: Source): void {
+  completeFill(nowMs: number, fill: CacheFill, content: ItemReadResult | undefined, source: Source): void {
     const { cacheable, session } = fill;
     if (content !== undefined) {
       const key = cacheable.kind === "page" ? pageKey(cacheable) : content.rows[0]?.id;
@@ -231,7 +231,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     if (request !== undefined) this.#ask(request);
   }
 
-  #show(nowMs: number, key: SharedRequest["key"], content: Content, source: Source): void {
+  #show(nowMs: number, key: SharedRequest["key"], content: ItemReadResult, source: Source): void {
     for (const read of this.#waiting.release(key, content.position, content.rows.some(usesOthers))) {
       if (read.claim === 0 || this.#isBeyondClaims(content)) this.#host.show(read.reader, content, source);
       else this.#readAfterClaims(nowMs, read);
@@ -239,7 +239,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   }
 
   /** Whether this item is unaffected by all entries that claims cover, including entries whose invalidations are still in flight. */
-  #isBeyondClaims({ position, rows }: Content): boolean {
+  #isBeyondClaims({ position, rows }: ItemReadResult): boolean {
     const [row] = rows;
     if (row === undefined || this.#claims.includesAny(rows)) return false;
     return this.cache.isUnchanged(position, [row.id], false);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
-import type { Content } from "../../../api/http/reads/item-read.ts";
+import type { ItemReadResult } from "../../../api/http/reads/item-read.ts";
 import { itemId, type Position, position } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { often, step } from "../testing/steps.test-support.ts";
@@ -20,7 +20,7 @@ function rowOf(id: number, changed: number, topic?: string): ItemRow {
   return topic === undefined ? row : { ...row, topic };
 }
 
-function content(at: number, ...rows: readonly ItemRow[]): Content {
+function content(at: number, ...rows: readonly ItemRow[]): ItemReadResult {
   return { position: position(at), rows, more: false };
 }
 
@@ -35,7 +35,7 @@ const lists = (...ids: readonly number[]) => ({ kind: "lists", items: ids.map(it
 const all = { kind: "all" } as const;
 
 /** Offers a value to the cache, and returns whether it was cached. */
-function fill(cache: ReplyCache<string>, key: CacheKey, what: Content): boolean {
+function fill(cache: ReplyCache<string>, key: CacheKey, what: ItemReadResult): boolean {
   return cache.fill(cache.session, key, what);
 }
 
@@ -224,7 +224,7 @@ test("for any event sequence, the cache holds no invalidated value and stays wit
       let sessions = [cache.session];
       const rowAt = (id: number, when: number): ItemRow =>
         rowOf(id, history.get(id)?.findLast((changed) => changed <= when) ?? 0, topicOf(id));
-      const stateAt = (key: CacheKey, when: number): Content => {
+      const stateAt = (key: CacheKey, when: number): ItemReadResult => {
         const on = ids.filter((id) => id === key || key === "" || topicOf(id) === key);
         return content(when, ...on.map((id) => rowAt(id, when)));
       };

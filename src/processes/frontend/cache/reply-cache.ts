@@ -17,7 +17,7 @@
  * items that are being read. Pages are not pushed. An invalidation visits only the slots that it empties.
  */
 
-import type { CacheablePage, CacheableRead, Content } from "../../../api/http/reads/item-read.ts";
+import type { CacheablePage, CacheableRead, ItemReadResult } from "../../../api/http/reads/item-read.ts";
 import { present } from "../../../lib/assert.ts";
 import type { ItemId, Position } from "../../../lib/units.ts";
 import { position } from "../../../lib/units.ts";
@@ -47,7 +47,7 @@ export interface Slot<Reply> extends LruNode<Slot<Reply>> {
   /** Whether the item used the stock of other items when it was last read. Pushes do not fill such a slot. */
   usesOthers: boolean;
   /** The cached rows; undefined after an invalidation. Only the cache writes this field. */
-  content: Content | undefined;
+  content: ItemReadResult | undefined;
   /** The complete reply for this `content`, made by the code that sends it. The cache only drops it. */
   reply: Reply | undefined;
   /**
@@ -68,11 +68,11 @@ export interface Capacity {
 }
 
 /** All URLs that are answered with the slot's reply. */
-export type UrlsOf = (key: CacheKey, content: Content) => readonly string[];
+export type UrlsOf = (key: CacheKey, content: ItemReadResult) => readonly string[];
 
 export interface CachedValue {
   readonly key: CacheKey;
-  readonly content: Content;
+  readonly content: ItemReadResult;
 }
 
 /** Observes cache changes for request traces. It is called only while it is active, and never with an empty list. */
@@ -82,7 +82,7 @@ export interface CacheObserver {
   /** An entry has invalidated all values. */
   emptied(): void;
   refilled(at: Position, values: readonly CachedValue[]): void;
-  evicted(values: readonly CachedValue[], by: Content): void;
+  evicted(values: readonly CachedValue[], by: ItemReadResult): void;
 }
 
 const positionZero = position(0);
@@ -90,7 +90,7 @@ const positionZero = position(0);
 export const usesOthers = ({ links }: ItemRow): boolean => links?.uses !== undefined;
 
 /** Returns the items whose changes invalidate this content, except the item that the key names. */
-function dependenciesOf(key: CacheKey, { rows }: Content): readonly ItemId[] {
+function dependenciesOf(key: CacheKey, { rows }: ItemReadResult): readonly ItemId[] {
   const ids = typeof key === "number" ? [] : rows.map(({ id }) => id);
   for (const { links } of rows) if (links?.uses !== undefined) ids.push(...links.uses.map(({ id }) => id));
   return ids;
@@ -264,7 +264,7 @@ export class ReplyCache<Reply> {
   }
 
   /** Stores a value that was requested under `session`. Returns whether it was cached. */
-  fill(session: number, key: CacheKey, content: Content): boolean {
+  fill(session: number, key: CacheKey, content: ItemReadResult): boolean {
     const [first] = content.rows;
     if (first === undefined) return false;
     if (typeof key === "number") this.#learn(first);
@@ -298,7 +298,7 @@ export class ReplyCache<Reply> {
     this.#idsByName.set(folded, id);
   }
 
-  #isCurrent(key: CacheKey, content: Content): boolean {
+  #isCurrent(key: CacheKey, content: ItemReadResult): boolean {
     const at = content.position;
     if (at < (typeof key === "number" ? this.#minItemPosition(key) : this.#minListPosition)) return false;
     return this.isUnchanged(at, dependenciesOf(key, content), false);
@@ -325,7 +325,7 @@ export class ReplyCache<Reply> {
     this.#evict();
   }
 
-  #open(key: CacheKey, content: Content): Slot<Reply> {
+  #open(key: CacheKey, content: ItemReadResult): Slot<Reply> {
     const slot: Slot<Reply> = {
       key,
       name: "",
@@ -343,7 +343,7 @@ export class ReplyCache<Reply> {
     return slot;
   }
 
-  #setUrls(slot: Slot<Reply>, content: Content): void {
+  #setUrls(slot: Slot<Reply>, content: ItemReadResult): void {
     for (const url of slot.urls) if (this.#slotsByUrl.get(url) === slot) this.#slotsByUrl.delete(url);
     slot.name = content.rows[0]?.name ?? "";
     this.#bytes -= slotBytes(slot.urls);
@@ -352,7 +352,7 @@ export class ReplyCache<Reply> {
     for (const url of slot.urls) this.#slotsByUrl.set(url, slot);
   }
 
-  #put(slot: Slot<Reply>, content: Content): void {
+  #put(slot: Slot<Reply>, content: ItemReadResult): void {
     this.#empty(slot);
     slot.content = content;
     slot.unclaimedAt = 0;

@@ -7,7 +7,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { clientEnded } from "../../../api/http/request/abandoned-request.ts";
+import { clientEndedEvent } from "../../../api/http/request/abandoned-request.ts";
 import type { Peer } from "../../../api/http/request/caller.ts";
 import { httpLimits } from "../../../api/http/request/limits.ts";
 import type { ClientConnections, Slot } from "./client-connections.ts";
@@ -94,7 +94,7 @@ export class HttpConnection implements Peer {
     socket.setTimeout(host.keepAliveMs + 1_000);
     socket.on("data", (chunk: Buffer) => this.#received(chunk));
     socket.on("end", () => {
-      this.#stream?.emit(clientEnded);
+      this.#stream?.emit(clientEndedEvent);
       this.#finishIfAnswered();
     });
   }

@@ -6,9 +6,9 @@
 
 import type { AnswerFromCache } from "../../../api/dialects/dialect-handler.ts";
 import { renderItemPage } from "../../../api/http/pages/render-item-page.ts";
-import type { Content } from "../../../api/http/reads/item-read.ts";
-import type { Arrival, Gate, Peer } from "../../../api/http/request/caller.ts";
-import { audienceOf, staff, visitors } from "../../../api/http/request/caller.ts";
+import type { ItemReadResult } from "../../../api/http/reads/item-read.ts";
+import type { Gate, Peer, RequestHead } from "../../../api/http/request/caller.ts";
+import { allowStaff, audienceOf, visitors } from "../../../api/http/request/caller.ts";
 import { cacheControl, jsonType } from "../../../api/http/request/http-context.ts";
 import type { Metrics } from "../../../api/http/request/metrics.ts";
 import { present } from "../../../lib/assert.ts";
@@ -57,7 +57,7 @@ function pageQuery(key: string): string {
 
 /** All URLs that mean exactly this item or page, as most clients write them. */
 export function cachedUrls(resource: string): UrlsOf {
-  return (key: CacheKey, { rows }: Content) => {
+  return (key: CacheKey, { rows }: ItemReadResult) => {
     const mark = typeof key === "string" && key.startsWith(publicMark) ? publicMark : "";
     const endings =
       typeof key === "number"
@@ -77,7 +77,11 @@ export interface CacheContext {
   now(): number;
 }
 
-export function prepareReply(renderer: Renderer, slot: Slot<PreparedReply>, content: Content): PreparedReply {
+export function prepareReply(
+  renderer: Renderer,
+  slot: Slot<PreparedReply>,
+  content: ItemReadResult,
+): PreparedReply {
   const single = typeof slot.key === "number";
   const row = single ? present(content.rows[0], "the row of an item that is kept") : undefined;
   const text = row === undefined ? renderItemPage(renderer, content) : `{"data":${renderer.item(row)}}`;
@@ -109,7 +113,7 @@ export function prepareReply(renderer: Renderer, slot: Slot<PreparedReply>, cont
 /** The cached reply to a `GET` of this URL, and the value of its `Server-Timing`. It must be sent now. */
 export type FindCachedReply = (
   url: string,
-  request: Arrival,
+  request: RequestHead,
   peer: Peer,
 ) => { readonly reply: PreparedReply; readonly timing: string } | undefined;
 
@@ -120,7 +124,7 @@ export type FindCachedReply = (
 export function createReplyFinder({ leased, renderer, metrics, gate, now }: CacheContext): FindCachedReply {
   const isUsable = (
     slot: Slot<PreparedReply> | undefined,
-  ): slot is Slot<PreparedReply> & { content: Content } =>
+  ): slot is Slot<PreparedReply> & { content: ItemReadResult } =>
     slot?.content !== undefined && !leased.isClaimed(slot);
   const publicSlot = (
     url: string,
@@ -136,7 +140,7 @@ export function createReplyFinder({ leased, renderer, metrics, gate, now }: Cach
     const startedMs = now();
     if (!leased.use(startedMs)) return undefined;
     // Passing the gate counts against the caller's rate limit, so a limited caller passes here only on a cache hit.
-    const caller = gate.pass(request, peer, isUsable(visible) || gate.isOpen ? visitors : staff);
+    const caller = gate.pass(request, peer, isUsable(visible) || gate.isOpen ? visitors : allowStaff);
     if (caller === undefined) return undefined;
     const audience = audienceOf(caller);
     const slot = audience === "staff" ? full : visible;

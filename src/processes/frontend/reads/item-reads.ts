@@ -15,13 +15,13 @@
 
 import { ConcurrencyLimiter } from "../../../api/http/reads/concurrency-limiter.ts";
 import { readItemRows } from "../../../api/http/reads/decoding.ts";
-import type { CacheableRead, Content, ItemRead } from "../../../api/http/reads/item-read.ts";
+import type { CacheableRead, ItemRead, ItemReadResult } from "../../../api/http/reads/item-read.ts";
 import {
   ageHeader,
   failRead,
   freshnessAt,
   type ReadServices,
-  whenReached,
+  whenPositionReached,
 } from "../../../api/http/reads/read-services.ts";
 import { isPublic } from "../../../api/http/request/caller.ts";
 import { readDeadlineMs, serverTiming, type TierTimes } from "../../../api/http/request/http-context.ts";
@@ -85,7 +85,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   read(read: ItemRead): void {
     const { http, query, cacheable, consistency } = read;
     if (!isList(query)) return this.#readNow(read);
-    return whenReached(this.#services, this.leased, http, consistency, () => {
+    return whenPositionReached(this.#services, this.leased, http, consistency, () => {
       if (cacheable !== undefined) this.#readNow(read);
       else this.#limiter.run(http, () => this.#readNow(read));
     });
@@ -183,7 +183,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
 
   #answer(
     { http, query, consistency, show }: ItemRead,
-    content: Content,
+    content: ItemReadResult,
     cache: "hit" | "miss" | "bypass",
     tierTimes: TierTimes,
   ): void {
@@ -217,7 +217,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     });
   }
 
-  show(read: ItemRead, content: Content, source: Source): void {
+  show(read: ItemRead, content: ItemReadResult, source: Source): void {
     if (isRenamed(read, content)) return this.leaseLost(read);
     const tookMs = this.#services.now() - read.http.startedMs;
     const tierTimes = source === "catalog" ? { catalogMs: tookMs } : { orderMs: tookMs };
@@ -252,7 +252,7 @@ function isList(query: Query): query is Extract<Query, { kind: "items" | "ranked
 }
 
 /** Whether the item that had the requested name has another one now. Then the name must be looked up again. */
-function isRenamed({ cacheable }: ItemRead, { rows: [row] }: Content): boolean {
+function isRenamed({ cacheable }: ItemRead, { rows: [row] }: ItemReadResult): boolean {
   if (cacheable?.kind !== "name" || row === undefined || row.name === cacheable.name) return false;
   return foldName(cleanName(row.name)) !== foldName(cleanName(cacheable.name));
 }
@@ -273,7 +273,7 @@ function queryFor(cacheable: CacheableRead): Query {
 }
 
 /** Rows that cannot be decoded count as no answer. */
-function decodeContent(found: ReadResult, limit: number): Content | undefined {
+function decodeContent(found: ReadResult, limit: number): ItemReadResult | undefined {
   if (found.kind === "failed") return undefined;
   try {
     const rows = readItemRows(found.rows);

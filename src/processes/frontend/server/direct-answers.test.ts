@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { connect, type Socket } from "node:net";
 import { test } from "node:test";
 import { asterix } from "../../../api/dialects/asterix.ts";
-import { translatedBy } from "../../../api/dialects/dialect-handler.ts";
+import { createTranslationCheck } from "../../../api/dialects/dialect-handler.ts";
 import { toystore } from "../../../api/dialects/toystore.ts";
 import { until, type World, worldFor } from "../testing/fake-world.test-support.ts";
 
@@ -134,10 +134,10 @@ test("a dialect's requests are translated, and the API's are still answered dire
     assert.equal(comparable(second), comparable(first));
     assert.match(second, /^HTTP.1.1 200/);
   }
-  const isTranslated = translatedBy(asterix);
+  const isTranslated = createTranslationCheck(asterix);
   assert.deepEqual(
     ["/orders", "/orders/", "/api/orders", "/holds"].map((path) => isTranslated("POST", path)),
     [true, true, false, false],
   );
-  assert.equal(translatedBy(toystore)("GET", "/products/Tux"), true);
+  assert.equal(createTranslationCheck(toystore)("GET", "/products/Tux"), true);
 });

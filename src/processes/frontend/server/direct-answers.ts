@@ -4,7 +4,7 @@
  */
 
 import type { LoggedRequest } from "../../../api/http/request/access-log.ts";
-import { type Gate, nobody } from "../../../api/http/request/caller.ts";
+import { type Gate, uncheckedCaller } from "../../../api/http/request/caller.ts";
 import { type HttpServices, header, respondInternalError } from "../../../api/http/request/http-context.ts";
 import { requestIdHeader } from "../../../api/http/request/request-id.ts";
 import { answerPreflight, type Cors } from "../connections/cors.ts";
@@ -55,7 +55,10 @@ export function createDirectAnswers(host: DirectHost, findCachedReply: FindCache
     const preflight = cors?.preflight(head);
     if (preflight?.isAllowed) {
       const send = withId(head, sendWithCors, accessLog?.begin(head.requestId, head.method));
-      answerPreflight(new DirectHttpContext(send, head, body, peer, undefined, nobody, host), preflight);
+      answerPreflight(
+        new DirectHttpContext(send, head, body, peer, undefined, uncheckedCaller, host),
+        preflight,
+      );
       return true;
     }
     const found = head.method === "POST" ? router.findDirect(head.url) : undefined;

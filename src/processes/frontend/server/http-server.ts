@@ -5,7 +5,7 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Dialect } from "../../../api/dialects/dialect.ts";
-import { createDialectHandler, translatedBy } from "../../../api/dialects/dialect-handler.ts";
+import { createDialectHandler, createTranslationCheck } from "../../../api/dialects/dialect-handler.ts";
 import { AccessLog } from "../../../api/http/request/access-log.ts";
 import { openly, visitors } from "../../../api/http/request/caller.ts";
 import {
@@ -67,7 +67,7 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
   const answerFromCache = createCacheResponder(findCachedReply);
   const cors = createCors(options.allowedOrigins);
   const answerInDialect = dialect && createDialectHandler(options, dialect, serve, answerFromCache);
-  const isTranslated = dialect && translatedBy(dialect);
+  const isTranslated = dialect && createTranslationCheck(dialect);
   const answerDirectly = createDirectAnswers({ ...options, router, cors, isTranslated }, findCachedReply);
 
   const identify = (request: IncomingMessage, response: ServerResponse): void => {

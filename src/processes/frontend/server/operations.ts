@@ -3,7 +3,7 @@
  * description, and pages for browsers.
  */
 
-import { everybody, openly, visitors } from "../../../api/http/request/caller.ts";
+import { allowEverybody, openly, visitors } from "../../../api/http/request/caller.ts";
 import {
   header,
   type NodeHttpContext,
@@ -18,10 +18,10 @@ import {
   array,
   boolean,
   data,
-  described,
   integer,
   named,
   nullable,
+  rawJsonSchema,
   reply,
   string,
   words,
@@ -148,14 +148,14 @@ export const operationRoutes: readonly Route<Operations>[] = [
   }),
   route("GET /livez", {
     summary: "Whether the process runs.",
-    allow: everybody,
+    allow: allowEverybody,
     reply: health,
     handle: ({ http }) => respondData(http, `{"status":"live"}`),
   }),
   route("GET /readyz", {
     summary:
       "Whether it can take orders now: it has a session, a leader is known that commits, and its host is not draining.",
-    allow: everybody,
+    allow: allowEverybody,
     reply: health,
     errors: ["unavailable"],
     handle({ http, context: { replicas, sessionKeeper } }, { isStopping, isDraining }: Operations) {
@@ -182,7 +182,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
   route("GET /openapi.json", {
     summary: "The API's description in OpenAPI 3.1, for programs.",
     allow: visitors,
-    reply: described({ type: "object" }),
+    reply: rawJsonSchema({ type: "object" }),
     errors: ["not-found"],
     handle({ http }, { description }: Operations) {
       description().then(

@@ -3,7 +3,7 @@
  * While nobody watches, the overhead per request is one flag check.
  */
 
-import type { Content } from "../../../api/http/reads/item-read.ts";
+import type { ItemReadResult } from "../../../api/http/reads/item-read.ts";
 import type { LoggedRequest } from "../../../api/http/request/access-log.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { ProcessHost, RequestRecord } from "../../../protocol/process.ts";
@@ -61,7 +61,7 @@ export class RequestTracer implements CacheObserver {
   readonly #samplesRequest: () => boolean;
   readonly #samplesCacheChange: () => boolean;
   /** The values that were evicted, keyed by the content that took their place. */
-  readonly #evicted = new WeakMap<Content, readonly CachedValue[]>();
+  readonly #evicted = new WeakMap<ItemReadResult, readonly CachedValue[]>();
   #traced = 0;
   #skipped = 0;
   #reportedMs = 0;
@@ -110,7 +110,7 @@ export class RequestTracer implements CacheObserver {
     trace: TracedRequest,
     cache: "hit" | "miss" | "bypass",
     key: CacheKey | undefined,
-    content: Content,
+    content: ItemReadResult,
   ): void {
     const found = key === undefined ? undefined : foundIn({ key, content });
     if (cache === "hit") return trace.step({ kind: "items-read", cache, found });
@@ -120,7 +120,7 @@ export class RequestTracer implements CacheObserver {
     return evicted && trace.step({ kind: "cache-evicted", replies: excerpt(evicted, foundIn) });
   }
 
-  evicted(values: readonly CachedValue[], by: Content): void {
+  evicted(values: readonly CachedValue[], by: ItemReadResult): void {
     this.#evicted.set(by, values);
   }
 

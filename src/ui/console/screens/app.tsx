@@ -10,7 +10,7 @@ import type { Actions } from "../../shared/actions.ts";
 import { plural } from "../../shared/format.ts";
 import { type Area, Frame } from "../../shared/frame.tsx";
 import { useLoaded } from "../../shared/market-data.ts";
-import { MissingRight, type ScreenProps } from "../../shared/parts.tsx";
+import { MissingPermission, type ScreenProps } from "../../shared/parts.tsx";
 import { BreakScreen } from "./break-screen.tsx";
 import { ClusterScreen } from "./cluster-screen.tsx";
 import { LessonsScreen } from "./lessons-screen.tsx";
@@ -91,7 +91,7 @@ function LocalSell({ state, actions, api, place }: AppProps & { readonly place: 
     <Await loaded={loaded}>
       {(caller) => (
         <>
-          <MissingRight
+          <MissingPermission
             state={state}
             right="control"
             text="Open another one that may change orders and items"

@@ -11,7 +11,7 @@ import {
   ActionButton,
   Command,
   Empty,
-  MissingRight,
+  MissingPermission,
   Remedy,
   type ScreenProps,
   Section,
@@ -104,7 +104,7 @@ function Faults(props: ScreenProps & { readonly cluster: ClusterStatus }): JSX.E
       title="Break something"
       aside={<Chooser label="Which process?" value={name} cluster={cluster} choose={setName} />}
     >
-      <MissingRight
+      <MissingPermission
         state={state}
         right="lab"
         text="Type the commands, or open another one that may break things"

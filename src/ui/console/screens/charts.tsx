@@ -7,7 +7,7 @@ import { useState } from "preact/hooks";
 import { type Mark, marksOf, type Window } from "../../model/chart.ts";
 import type { Sample, ShownEvent } from "../../model/frames.ts";
 import type { ViewState } from "../../model/view-state.ts";
-import { duration, rate, timeOfDay } from "../../shared/format.ts";
+import { formatDuration, formatRate, timeOfDay } from "../../shared/format.ts";
 import { Section, Select } from "../../shared/parts.tsx";
 import { Chart } from "./chart.tsx";
 
@@ -19,10 +19,10 @@ const spans = [
 
 const markTexts = { fault: "fault", end: "healed", leader: "new leader" } as const;
 /** Event marks within this fraction of the time axis from the pointer get a label. */
-const nearShare = 0.012;
+const markLabelDistance = 0.012;
 const stepMs = 1_000;
 
-interface Frozen {
+interface FrozenCharts {
   readonly samples: readonly Sample[];
   readonly events: readonly ShownEvent[];
   readonly to: number;
@@ -30,9 +30,9 @@ interface Frozen {
 
 export function Charts({ state }: { readonly state: ViewState }): JSX.Element {
   const [seconds, setSeconds] = useState<number>(60);
-  const [frozen, setFrozen] = useState<Frozen>();
+  const [frozen, setFrozen] = useState<FrozenCharts>();
   const [pointed, setPointed] = useState<number>();
-  const now: Frozen = {
+  const now: FrozenCharts = {
     samples: state.samples,
     events: state.events,
     to: state.samples.at(-1)?.at ?? state.at,
@@ -61,7 +61,7 @@ export function Charts({ state }: { readonly state: ViewState }): JSX.Element {
     point(Math.min(to, Math.max(window.from, (pointed ?? to) + steps)));
   };
   const near = marks.filter(
-    ({ at }) => pointed !== undefined && Math.abs(at - pointed) < seconds * 1_000 * nearShare,
+    ({ at }) => pointed !== undefined && Math.abs(at - pointed) < seconds * 1_000 * markLabelDistance,
   );
   const common = { samples, marks, window, pointed };
   return (
@@ -90,7 +90,7 @@ export function Charts({ state }: { readonly state: ViewState }): JSX.Element {
           {...common}
           title="Orders a second"
           lines={[{ name: "", value: (sample) => sample.ordersPerSecond }]}
-          write={rate}
+          write={formatRate}
         />
         <Chart
           {...common}
@@ -99,13 +99,13 @@ export function Charts({ state }: { readonly state: ViewState }): JSX.Element {
             { name: "half of them up to", value: (sample) => sample.p50Ms },
             { name: "99 % up to", value: (sample) => sample.p99Ms },
           ]}
-          write={duration}
+          write={formatDuration}
         />
         <Chart
           {...common}
           title="Longest time without a new order"
           lines={[{ name: "", value: (sample) => sample.gapMs }]}
-          write={duration}
+          write={formatDuration}
         />
         <div class="axis">
           <span>{timeOfDay(window.from, false)}</span>

@@ -1,9 +1,9 @@
 /** The cluster screen: current problems with advice, then the cluster as a diagram and as a table. */
 import type { JSX } from "preact";
 import type { ClusterStatus } from "../../../protocol/process.ts";
-import { type ProcessRow, strengthOf } from "../../model/majority.ts";
+import { type ProcessRow, quorumStatusOf } from "../../model/majority.ts";
 import { type Problem, problemsOf } from "../../model/problems.ts";
-import { duration, formatInteger, memory, rate } from "../../shared/format.ts";
+import { formatDuration, formatInteger, formatMemory, formatRate } from "../../shared/format.ts";
 import { Empty, Remedy, type ScreenProps, Section, Table } from "../../shared/parts.tsx";
 import { Diagram, stateText, toneOf } from "./diagram.tsx";
 
@@ -14,7 +14,7 @@ const severityText = {
 } as const;
 
 /** The cluster's state at one time. For a past time, no fixes are offered. */
-interface Moment {
+interface ClusterSnapshot {
   readonly isPast: boolean;
 }
 
@@ -22,7 +22,7 @@ function ProblemRow({
   problem,
   isPast,
   ...props
-}: ScreenProps & Moment & { readonly problem: Problem }): JSX.Element {
+}: ScreenProps & ClusterSnapshot & { readonly problem: Problem }): JSX.Element {
   const { severity, title, meaning, remedy } = problem;
   return (
     <li class={`problem ${severity}`}>
@@ -39,8 +39,8 @@ function ProblemRow({
   );
 }
 
-function wellText(cluster: ClusterStatus): string {
-  const { spare } = strengthOf(cluster);
+function healthyText(cluster: ClusterStatus): string {
+  const { spare } = quorumStatusOf(cluster);
   const failures =
     spare === 0
       ? "No replica may fail."
@@ -48,14 +48,14 @@ function wellText(cluster: ClusterStatus): string {
   return `${cluster.leader} leads in term ${cluster.term}. ${failures}`;
 }
 
-function Problems(props: ScreenProps & Moment & { readonly cluster: ClusterStatus }): JSX.Element {
+function Problems(props: ScreenProps & ClusterSnapshot & { readonly cluster: ClusterStatus }): JSX.Element {
   const { state, actions, cluster, isPast } = props;
   const problems = problemsOf(cluster);
   if (problems.length === 0)
     return (
       <section class="card well" aria-label="What is wrong">
         <h2>Nothing is wrong</h2>
-        <p>{wellText(cluster)}</p>
+        <p>{healthyText(cluster)}</p>
       </section>
     );
   return (
@@ -82,9 +82,9 @@ function Figures({ state }: ScreenProps): JSX.Element {
     value === null || value === undefined ? "–" : write(value);
   return (
     <dl class="figures">
-      {figure("orders a second", shown(last?.ordersPerSecond, rate))}
-      {figure("half answered within", shown(last?.p50Ms, duration))}
-      {figure("99 % within", shown(last?.p99Ms, duration))}
+      {figure("orders a second", shown(last?.ordersPerSecond, formatRate))}
+      {figure("half answered within", shown(last?.p50Ms, formatDuration))}
+      {figure("99 % within", shown(last?.p99Ms, formatDuration))}
       {figure("orders in all", formatInteger(orders))}
     </dl>
   );
@@ -102,7 +102,7 @@ function ProcessTable({ cluster }: { readonly cluster: ClusterStatus }): JSX.Ele
     row.position === undefined ? "–" : formatInteger(row.position),
     row.position === undefined ? "–" : formatInteger(newest - row.position),
     hits(row),
-    row.rssBytes === undefined ? "–" : memory(row.rssBytes),
+    row.rssBytes === undefined ? "–" : formatMemory(row.rssBytes),
     formatInteger(row.restarts),
   ];
   return (

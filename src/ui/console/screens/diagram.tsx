@@ -37,7 +37,7 @@ export function linkState(a: ProcessRow, b: ProcessRow, { links }: ClusterStatus
 export const centre = (i: number, count: number): number => ((i + 0.5) * 100) / count;
 
 /** The share of the newest position that a replica is known to have reached, in percent. */
-function reached({ position = 0 }: ProcessRow, newest: number): number {
+function progressPercent({ position = 0 }: ProcessRow, newest: number): number {
   return (position * 100) / newest;
 }
 
@@ -78,7 +78,7 @@ function Position({ row, newest }: { row: ProcessRow; newest: number }): JSX.Ele
   return (
     <>
       <span class="bar">
-        <i style={{ width: `${reached(row, newest)}%` }} />
+        <i style={{ width: `${progressPercent(row, newest)}%` }} />
       </span>
       <small>{progress || "–"}</small>
     </>

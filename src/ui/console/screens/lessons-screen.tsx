@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { LessonProgress } from "../../model/lesson-progress.ts";
 import { useLoaded } from "../../shared/market-data.ts";
-import { ActionButton, MissingRight, type ScreenProps, Section } from "../../shared/parts.tsx";
+import { ActionButton, MissingPermission, type ScreenProps, Section } from "../../shared/parts.tsx";
 import { type LessonText, lessonTexts } from "./lesson-texts.ts";
 
 interface LessonProps extends ScreenProps {
@@ -113,7 +113,7 @@ export function LessonsScreen(props: ScreenProps): JSX.Element {
   });
   return (
     <div class="stack">
-      <MissingRight state={state} right="lab" text="Open another one that may break things" />
+      <MissingPermission state={state} right="lab" text="Open another one that may break things" />
       {failure !== "" && <p class="failure">{failure}</p>}
       <div class="columns lessons">
         {lessonTexts.map((lesson, i) => (

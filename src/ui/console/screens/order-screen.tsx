@@ -2,13 +2,13 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { type OrderTrace, reasonFor, slowMs } from "../../model/trace.ts";
-import { duration, formatInteger, plural, timeOfDay } from "../../shared/format.ts";
+import { explainOrderDelay, type OrderTrace, slowMs } from "../../model/trace.ts";
+import { formatDuration, formatInteger, plural, timeOfDay } from "../../shared/format.ts";
 import { money, type Order, useLoaded } from "../../shared/market-data.ts";
 import { Empty, LinkButton, type ScreenProps, Section, Table } from "../../shared/parts.tsx";
 import { eventRows } from "./timeline-screen.tsx";
 
-const listed = 30;
+const listedOrdersMax = 30;
 
 function Search({ actions }: ScreenProps): JSX.Element {
   const [number, setNumber] = useState("");
@@ -34,9 +34,9 @@ function Search({ actions }: ScreenProps): JSX.Element {
   );
 }
 
-function Slowest(props: ScreenProps): JSX.Element {
+function SlowestOrders(props: ScreenProps): JSX.Element {
   const { state, actions } = props;
-  const orders = state.orders.toSorted((a, b) => b.tookMs - a.tookMs).slice(0, listed);
+  const orders = state.orders.toSorted((a, b) => b.tookMs - a.tookMs).slice(0, listedOrdersMax);
   return (
     <Section title="Orders that clients waited for longest" aside={<Search {...props} />}>
       {orders.length === 0 ? (
@@ -50,7 +50,7 @@ function Slowest(props: ScreenProps): JSX.Element {
               <th scope="row">
                 <LinkButton text={formatInteger(number)} click={() => actions.go(`/orders/${number}`)} />
               </th>
-              <td class={tookMs > slowMs ? "odd" : ""}>{duration(tookMs)}</td>
+              <td class={tookMs > slowMs ? "odd" : ""}>{formatDuration(tookMs)}</td>
               <td>{timeOfDay(sentAt, false)}</td>
               <td>
                 {quantity} {item}
@@ -89,7 +89,7 @@ function stepsOf(trace: OrderTrace, frontends: readonly string[]): readonly Step
     ...replicas.map(({ process, at }) => ({ at, text: `${process} reported it as on disk and applied` })),
     timing && {
       at: timing.sentAt + timing.tookMs,
-      text: `The answer arrived, after ${duration(timing.tookMs)}`,
+      text: `The answer arrived, after ${formatDuration(timing.tookMs)}`,
     },
     cancelled && { at: cancelled.at, text: `It was cancelled, in entry ${formatInteger(cancelled.index)}` },
   ];
@@ -102,7 +102,7 @@ function stepsOf(trace: OrderTrace, frontends: readonly string[]): readonly Step
   return known;
 }
 
-function Traced(props: ScreenProps & { readonly number: string }): JSX.Element {
+function OrderTraceView(props: ScreenProps & { readonly number: string }): JSX.Element {
   const { state, actions, number } = props;
   const { data, failure } = useLoaded(
     number,
@@ -125,7 +125,7 @@ function Traced(props: ScreenProps & { readonly number: string }): JSX.Element {
           {order.type === "sell" ? "Sold to the market" : "Bought"}: {lines}, for{" "}
           {money(order.total, order.currency)}. It is {order.status}.
         </p>
-        <p class="reason">{reasonFor(data)}</p>
+        <p class="reason">{explainOrderDelay(data)}</p>
         <p>
           <LinkButton
             text="Its customer, lines and history"
@@ -166,5 +166,5 @@ export function OrderScreen({
   detail,
   ...props
 }: ScreenProps & { readonly detail?: string | undefined }): JSX.Element {
-  return detail === undefined ? <Slowest {...props} /> : <Traced {...props} number={detail} />;
+  return detail === undefined ? <SlowestOrders {...props} /> : <OrderTraceView {...props} number={detail} />;
 }

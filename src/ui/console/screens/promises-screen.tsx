@@ -24,19 +24,19 @@ const texts: Readonly<Record<PromiseName, readonly [string, string]>> = {
 const verdictTexts = { holds: "holds", "not-judged": "not judged yet", broken: "broken" } as const;
 
 /** A verdict older than this is outdated. New verdicts arrive every six seconds while the shoppers get answers. */
-const oldMs = 25_000;
+const verdictStaleMs = 25_000;
 
-interface JudgedProps {
+interface VerdictProps {
   readonly promise: PromiseVerdict;
   /** Unix milliseconds. */
   readonly now: number;
   readonly isShopping: boolean;
 }
 
-function Judged({ promise, now, isShopping }: JudgedProps): JSX.Element {
+function VerdictView({ promise, now, isShopping }: VerdictProps): JSX.Element {
   const { name, verdict, evidence, judgedAt, history } = promise;
   const [title, text] = texts[name];
-  const isOld = isShopping && judgedAt !== null && now - judgedAt > oldMs;
+  const isOld = isShopping && judgedAt !== null && now - judgedAt > verdictStaleMs;
   return (
     <li class={`promise ${verdict}`}>
       <div class="row">
@@ -74,7 +74,7 @@ export function PromisesScreen(props: ScreenProps): JSX.Element {
       <Section title="Seven promises">
         <ul class="promises">
           {shown.map((promise) => (
-            <Judged key={promise.name} promise={promise} now={at} isShopping={isShopping} />
+            <VerdictView key={promise.name} promise={promise} now={at} isShopping={isShopping} />
           ))}
         </ul>
       </Section>

@@ -3,9 +3,9 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { marksOf } from "../../model/chart.ts";
 import { clusterAfter, failuresIn, orderRates, type Recording } from "../../model/recording.ts";
-import { formatInteger, rate, timeOfDay } from "../../shared/format.ts";
+import { formatInteger, formatRate, timeOfDay } from "../../shared/format.ts";
 import { useLoaded } from "../../shared/market-data.ts";
-import { ActionButton, Empty, Outdated, type ScreenProps, Section } from "../../shared/parts.tsx";
+import { ActionButton, Empty, type ScreenProps, Section, StaleDataWarning } from "../../shared/parts.tsx";
 import { saveFile } from "../../shared/save-file.ts";
 import { Chart } from "./chart.tsx";
 import { ClusterView } from "./cluster-screen.tsx";
@@ -34,7 +34,7 @@ function Orders(props: {
       <Chart
         title="Orders a second"
         lines={[{ name: "", value: (sample) => sample.ordersPerSecond }]}
-        write={rate}
+        write={formatRate}
         samples={rates}
         everyMs={(recording.orders[1]?.at ?? 0) - (recording.orders[0]?.at ?? 0)}
         marks={marksOf(events)}
@@ -126,7 +126,7 @@ export function ReplayScreen(props: ScreenProps): JSX.Element {
   };
   return (
     <div class="stack">
-      <Outdated failure={failure} />
+      <StaleDataWarning failure={failure} />
       <div class="row">
         <button type="button" onClick={reload}>
           Read the logs again

@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { type ApiError, plainMessage } from "../../model/plain-message.ts";
-import { duration, formatInteger, plural } from "../../shared/format.ts";
+import { formatDuration, formatInteger, plural } from "../../shared/format.ts";
 import {
   dataOf,
   type Hold,
@@ -18,11 +18,11 @@ import {
   ActionButton,
   Empty,
   LinkButton,
-  MissingRight,
-  Outdated,
+  MissingPermission,
   type ScreenProps,
   Section,
   Select,
+  StaleDataWarning,
 } from "../../shared/parts.tsx";
 import { QueuesNote } from "../../shared/queues-note.tsx";
 
@@ -111,7 +111,7 @@ const messageOf = (body: unknown): string =>
   plainMessage((body as { error?: ApiError } | null)?.error ?? { message: "The market did not answer." });
 
 /** Units that "Leave only one" took out of the stock. */
-interface Removed {
+interface RemovedStock {
   readonly id: number;
   readonly name: string;
   readonly quantity: number;
@@ -121,7 +121,7 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
   const { state, actions } = props;
   const { resource, rights } = state;
   const [chosen, setChosen] = useState<string>();
-  const [removed, setRemoved] = useState<Removed>();
+  const [removed, setRemoved] = useState<RemovedStock>();
   const [results, setResults] = useState<Results>({ Ana: [], Ben: [] });
   const { data: items, failure, reload } = useLoaded(resource, () => loadItems(actions, resource), refreshMs);
   const item = items?.find(({ name }) => name === chosen) ?? items?.[0];
@@ -136,7 +136,7 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
     const reply = await actions.market("POST", "orders", { name: item.name, quantity: 1, customer: buyer });
     if (reply.status !== 200) return tell(buyer, { isGood: false, text: messageOf(reply.body) });
     const { number } = dataOf<Order>(reply);
-    tell(buyer, { isGood: true, text: `bought in ${duration(reply.tookMs)}`, order: number });
+    tell(buyer, { isGood: true, text: `bought in ${formatDuration(reply.tookMs)}`, order: number });
   };
   const restock = async (id: number, delta: number): Promise<void> => {
     dataOf(await actions.market("PATCH", `${resource}/${id}`, { delta }));
@@ -157,15 +157,15 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
       return reload();
     }
   };
-  const putBack = async ({ id, quantity }: Removed): Promise<void> => {
+  const putBack = async ({ id, quantity }: RemovedStock): Promise<void> => {
     await restock(id, quantity);
     setRemoved(undefined);
   };
   return (
     <div class="stack">
       <Section title="Two buyers, one stock">
-        <Outdated failure={failure} />
-        <MissingRight state={state} right="control" text="Open another one that may buy" />
+        <StaleDataWarning failure={failure} />
+        <MissingPermission state={state} right="control" text="Open another one that may buy" />
         <div class="row">
           <Select
             label="Item"
