@@ -29,7 +29,7 @@ export const mutants: MutantTable = {
   "cache-skips-the-gate": {
     rule: "a cached reply is only for callers who may read it",
     file: "processes/frontend/reads/cached-replies.ts",
-    from: "gate.pass(request, peer, isUsable(visible) || gate.isOpen ? visitors : staff)",
+    from: "gate.pass(request, peer, isUsable(visible) || gate.isOpen ? visitors : allowStaff)",
     to: "{ actor: undefined, lacks: () => undefined }",
   },
   "waiting-read-not-checked-again": {

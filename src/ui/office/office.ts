@@ -35,7 +35,7 @@ export class RequestRefusedError extends Error {
 
 /**
  * `path` follows `/api/-/`. `body` is sent as JSON unless it is a `Blob`, and an exported table is returned as a
- * `Blob`. Rejects with `Refused`.
+ * `Blob`. Rejects with `RequestRefusedError`.
  */
 export type Request = <Data>(method: string, path: string, body?: object) => Promise<Reply<Data>>;
 
