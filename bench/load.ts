@@ -49,7 +49,7 @@ export async function measure({ url, connections, seconds, script }: Load): Prom
     const load = ["-t1", `-c${connections}`, `-d${seconds}s`, "--latency", "-s", file, url];
     const { stdout } = await run("wrk", load);
     const line = stdout.split("\n").find((text) => text.startsWith("measured "));
-    if (line === undefined) throw new Error(`wrk said nothing of use:\n${stdout}`);
+    if (line === undefined) throw new Error(`wrk printed no results:\n${stdout}`);
     return JSON.parse(line.slice("measured ".length)) as Measured;
   } finally {
     directory.remove();

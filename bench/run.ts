@@ -43,7 +43,7 @@ function fail(message: string): never {
 /** `wrk` accepts only whole seconds. */
 function positive(name: "rounds" | "seconds"): number {
   const number = Number(values[name]);
-  if (!Number.isSafeInteger(number) || number < 1) fail(`--${name} must be a whole number from 1`);
+  if (!Number.isSafeInteger(number) || number < 1) fail(`--${name} must be a positive integer`);
   return number;
 }
 

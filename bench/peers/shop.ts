@@ -112,7 +112,7 @@ function lineOf(order: unknown): Line {
     !Number.isSafeInteger(quantity) ||
     Number(quantity) < 1
   ) {
-    throw new BadRequest("an order has one line, with an id and a quantity");
+    throw new BadRequest("an order must have one line, with an id and a quantity");
   }
   return { id: Number(id), quantity: Number(quantity) };
 }
@@ -159,7 +159,7 @@ async function handleOrder(shop: Shop, request: IncomingMessage, response: Serve
     return answerOutcome(response, { kind: "new", json: await shop.order({ id, quantity }) });
   }
   if (shop.keyed === undefined) throw new BadRequest("this peer stores neither keys nor customers");
-  if (customer !== null && typeof customer !== "string") throw new BadRequest("a customer is a text");
+  if (customer !== null && typeof customer !== "string") throw new BadRequest("customer must be a string");
   return answerOutcome(response, await shop.keyed.order({ id, quantity, customer, key: keyOf(request) }));
 }
 
@@ -187,7 +187,7 @@ async function handleHold(
   const { id, quantity } = lineOf(body);
   const { expiresIn } = body as { readonly expiresIn?: unknown };
   if (typeof expiresIn !== "number" || expiresIn < 1 || expiresIn > holdSecondsMax) {
-    throw new BadRequest(`expiresIn is from 1 to ${holdSecondsMax} seconds`);
+    throw new BadRequest(`expiresIn must be from 1 to ${holdSecondsMax} seconds`);
   }
   return answerOutcome(
     response,

@@ -78,12 +78,12 @@ function checkRefusal(operation: Operation, rules: MarketRules, findings: Findin
     if (units < 0 && !isTaken) return;
     const message =
       units < 0
-        ? `${-units} were refused where ${available} were available`
+        ? `${-units} units were refused although ${available} were available`
         : "a request that takes no stock was refused for insufficient stock";
     findings.add("refused-in-stock", message, [operation]);
   } else if (reason === priceChanged && lines !== undefined && priceMinor !== undefined) {
     if (lines.some((line) => line.item === item && isBeyond(side, priceMinor, line))) return;
-    const message = `${item} at ${priceMinor} was refused, which is beyond no limit of the order`;
+    const message = `${item} at ${priceMinor} was refused for its price, which is within the order's limits`;
     findings.add("price-limit", message, [operation]);
   } else if (reason === quantityExceeded && rules.maxQuantity !== undefined) {
     if (isRefusedForItsSize(operation, rules)) return;

@@ -1,10 +1,11 @@
 /**
- * Explains a contradiction that the linearizability checker found: the longest valid order of operations, the
+ * Explains a contradiction that the linearizability checker found: the longest valid sequence of operations, the
  * resulting state, and the operations that cannot follow; with a diagram in time.
  */
 import type { Recording } from "./history.ts";
 import type { ItemState } from "./item-model.ts";
 import type { Contradiction } from "./linearizable.ts";
+import { plural } from "./plural.ts";
 import type { DeadEnd } from "./search.ts";
 import { describeOperation, timeline } from "./timeline.ts";
 
@@ -23,7 +24,9 @@ function steps({ placed, last, state, stuck, open }: DeadEnd): string {
   );
   const width = Math.max(0, ...rows.map(([text]) => text.length));
   return [
-    earlier > 0 ? `  the longest valid order, after ${earlier} others:` : "  the longest valid order:",
+    earlier > 0
+      ? `  the longest valid sequence, after ${plural(earlier, "earlier operation")}:`
+      : "  the longest valid sequence:",
     ...rows.map(([text, after]) => `    ${text.padEnd(width)}   ${after}`),
     `  then, at ${shown(state)}, this operation must follow, but cannot:`,
     `    ${describeOperation(stuck)}`,
@@ -33,7 +36,7 @@ function steps({ placed, last, state, stuck, open }: DeadEnd): string {
 }
 
 function shown({ quantity, volume, placed }: ItemState): string {
-  const orders = placed === 1 ? "1 order" : `${placed} orders`;
+  const orders = plural(placed, "order");
   return Number.isNaN(quantity)
     ? `a volume of ${volume} or more, ${orders}`
     : `quantity ${quantity}, volume ${volume}, ${orders}`;

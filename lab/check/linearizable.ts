@@ -31,6 +31,7 @@ import { inferByFeatures } from "./feature-models.ts";
 import { alreadyCancelled, endOf, type Operation, type Recording } from "./history.ts";
 import { tasksByItem } from "./item-tasks.ts";
 import { searchObject } from "./object-search.ts";
+import { plural } from "./plural.ts";
 import { type Requests, readRequests } from "./requests.ts";
 import { type DeadEnd, type SearchResult, search } from "./search.ts";
 import type { Violation } from "./verdict.ts";
@@ -83,7 +84,7 @@ export function checkLinearizable(
     items.push({ item: name, kind, exact: isExact, operations: tasks.length, configurations });
     if (kind !== "illegal") continue;
     const { deadEnd } = result;
-    const message = `${name}: no order of its operations explains all answers; the longest valid one has ${deadEnd.placed} operations`;
+    const message = `${name}: no sequence of its operations explains all answers; the longest valid sequence has ${plural(deadEnd.placed, "operation")}`;
     const operations = [...new Set([...deadEnd.last.map(({ operation }) => operation), deadEnd.stuck])];
     contradictions.push({ violation: { rule: "linearizable", message, operations }, deadEnd });
   }
@@ -181,7 +182,7 @@ function revivedOrders({ operations }: Recording, { writes }: Requests): Found[]
   return [...Map.groupBy(atLeast, numberOf)].flatMap(([number, seen]) =>
     fallen(seen, later.get(number) ?? []).map(({ seen, later: { operation } }) => {
       const what = operation.op === "query" ? "is not cancelled" : "is cancelled";
-      const message = `order ${number} ${what} after it was seen to be`;
+      const message = `order ${number} ${what} after an answer had shown it as cancelled`;
       return { message, operations: [seen.operation, operation] };
     }),
   );

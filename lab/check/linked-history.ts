@@ -114,5 +114,5 @@ export function linkedFault(of: "header" | "operation", linked: unknown): string
   if (linked === undefined) return undefined;
   const [issue] = v.safeParse(of === "header" ? start : call, linked, { abortEarly: true }).issues ?? [];
   const path = ["linked", ...(issue?.path ?? []).map(({ key }) => key)].join(".");
-  return issue && `"${path}" must be ${issue.expected ?? "a whole number"}, not ${issue.received}`;
+  return issue && `"${path}" must be ${issue.expected ?? "an integer"}, not ${issue.received}`;
 }

@@ -17,7 +17,7 @@ test("a legal history is accepted, and its operations are counted", async () => 
   assert.equal(result.operations, 2);
   assert.equal(result.complete, true);
   assert.equal(verdictExitCode(result), 0);
-  assert.match(formatVerdict(result), /^ok: 2 operations \(1 orders/);
+  assert.match(formatVerdict(result), /^ok: 2 operations \(1 order,/);
 });
 
 test("a history without an answered order is inconclusive, unless it has a violation", async () => {
@@ -115,7 +115,7 @@ test("the rows of a list are parsed, and checked at the list's position", async 
     [
       `a list with "rows" needs its "position"`,
       `"rows" needs each row's "item"`,
-      `"rows": "volume" must be a whole number`,
+      `"rows": "volume" must be a non-negative integer`,
       `only a list has "rows"`,
     ],
   );
@@ -194,7 +194,7 @@ test("the text report begins with the minimized history, and has no other diagra
   const twice = [stale, stale.replace(`"client":2`, `"client":3`)];
   const result = await verifyHistory(Readable.from([[order, ...twice].join("\n")]), { smallest: true });
   const [, head, violation = "", others = ""] = formatVerdict(result).split("\n\n");
-  assert.equal(head, "The first of them, in 2 operations:");
+  assert.equal(head, "The first violation, reduced to 2 operations:");
   assert.match(violation, /^real-time-read: .*\n.*\nclient 1 {2}\|-+A-+\|\nclient \d {2} +\|-+B-+\|$/);
   assert.match(others, /^A \* order FishCo buy 2 .*\nB \* read FishCo .*$/);
   assert.equal(formatVerdict(result).match(/^client 1 /gm)?.length, 1);
@@ -247,7 +247,7 @@ test("the proof of an oversale has the orders that took the stock, and a restock
 test("minimizing an incomplete history keeps the limit that was exceeded", async () => {
   const source = Readable.from([`{"complete":false,"rules":{"maxPerOrder":1}}\n${order}\n${read}`]);
   const text = formatVerdict(await verifyHistory(source, { smallest: true }));
-  assert.match(text, /in 1 operations:\n {2}The market's rules: maxPerOrder 1\n\nquantity-limit/);
+  assert.match(text, /reduced to 1 operation:\n {2}The market's rules: maxPerOrder 1\n\nquantity-limit/);
 });
 
 longTest(

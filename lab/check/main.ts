@@ -14,6 +14,7 @@ import { type HistoryHeader, type Operation, placesOrder, type Recording } from 
 import { checkLinearizable, type ItemVerdict, type LinearizableVerdict } from "./linearizable.ts";
 import { minimizeViolation } from "./minimize.ts";
 import { parseLine } from "./parse-line.ts";
+import { plural } from "./plural.ts";
 import { proofText } from "./proof-text.ts";
 import { accountForRestocks, restockFault } from "./restocks.ts";
 import { timeline } from "./timeline.ts";
@@ -155,7 +156,7 @@ export function formatVerdict(result: VerifyResult): string {
   switch (result.kind) {
     case "unreadable": {
       const told = result.badLines.map(({ line, reason }) => `line ${line}: ${reason}`);
-      return [`not a history: ${result.badLinesTotal} bad lines`, ...told, ""].join("\n");
+      return [`not a history: ${plural(result.badLinesTotal, "bad line")}`, ...told, ""].join("\n");
     }
     case "inconclusive":
       return `${summary(result)}\nNo order was placed, and none was refused for its item, so the history shows nothing about orders. Record one in which the market answers orders.\n`;
@@ -173,7 +174,7 @@ export function formatVerdict(result: VerifyResult): string {
           ? violations.map((violation, at) => drawn(violation, pictures[at]))
           : smallestFirst(smallest, violations);
       return [
-        `ILLEGAL: ${result.violationsTotal} violations in ${result.operations} operations`,
+        `ILLEGAL: ${plural(result.violationsTotal, "violation")} in ${plural(result.operations, "operation")}`,
         ...told,
         searchText(result.linearizable),
       ].join("\n\n");
@@ -183,22 +184,24 @@ export function formatVerdict(result: VerifyResult): string {
 
 function summary(result: { readonly kind: string } & Counts): string {
   const { kind, operations, orders, refused, unknown, reads, queries, lists, items } = result;
-  return `${kind}: ${operations} operations (${orders} orders, ${refused} refused, ${unknown} of unknown outcome, ${reads} reads, ${queries} queries, ${lists} lists${amended(result)}) on ${items} items`;
+  return `${kind}: ${plural(operations, "operation")} (${plural(orders, "order")}, ${refused} refused, ${unknown} of unknown outcome, ${plural(reads, "read")}, ${plural(queries, "query", "queries")}, ${plural(lists, "list")}${amended(result)}) on ${plural(items, "item")}`;
 }
 
 function amended({ cancellations, changes, holds }: Counts): string {
-  const ofHolds = holds === 0 ? "" : `, ${holds} requests about holds`;
+  const ofHolds = holds === 0 ? "" : `, ${plural(holds, "request")} about holds`;
   const ofOthers =
-    cancellations + changes === 0 ? "" : `, ${cancellations} cancellations, ${changes} changes`;
+    cancellations + changes === 0
+      ? ""
+      : `, ${plural(cancellations, "cancellation")}, ${plural(changes, "change")}`;
   return ofOthers + ofHolds;
 }
 
 function searchText(report: SearchReport | undefined): string {
-  if (report === undefined) return "not searched for a linearization: --linearizable does\n";
+  if (report === undefined) return "not searched for a linearization: add --linearizable to search\n";
   const undecided = report.items.filter(({ kind }) => kind === "undecided");
   const configurations = report.items.reduce((sum, item) => sum + item.configurations, 0);
   const lines = [
-    `searched for a linearization: ${report.items.length} items, ${configurations} configurations, ${report.kind}`,
+    `searched for a linearization: ${plural(report.items.length, "item")}, ${plural(configurations, "configuration")}, ${report.kind}`,
     ...undecided.map(({ item }) => `UNDECIDED: ${item}, search given up, no verdict`),
   ];
   return `${lines.join("\n")}\n`;
@@ -217,7 +220,9 @@ function smallestFirst(smallest: Recording, violations: readonly Violation[]): s
   if (first === undefined) return [];
   const { premises, violation, picture } = proofText(smallest, first);
   return [
-    [`The first of them, in ${smallest.operations.length} operations:`, ...premises].join("\n  "),
+    [`The first violation, reduced to ${plural(smallest.operations.length, "operation")}:`, ...premises].join(
+      "\n  ",
+    ),
     drawn(violation, picture),
     ...(others.length === 0 ? [] : [["Others:", ...others.map(lineOf)].join("\n")]),
   ];

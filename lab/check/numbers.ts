@@ -40,7 +40,7 @@ function checkSequence(inOrder: readonly Write[], findings: Findings): void {
   for (const write of inOrder) {
     const position = positionOf(write);
     if (previous !== undefined && positionOf(previous) === position) {
-      const message = `two orders or changes are at ${position}`;
+      const message = `two orders or changes are at position ${position}`;
       findings.add("duplicate-position", message, [previous.operation, write.operation]);
     }
     previous = write;
@@ -74,7 +74,7 @@ function checkGaps(orders: readonly Write[], unknown: readonly Operation[], find
     const next = begun.findIndex((start) => start > order.end);
     const possible = next < 0 ? begun.length : next;
     if (missing <= possible) continue;
-    const message = `between orders ${numberOf(previous)} and ${numberOf(order)}: ${missing} numbers are nobody's so far, and only ${possible} orders of unknown outcome had begun`;
+    const message = `between orders ${numberOf(previous)} and ${numberOf(order)}: ${missing} numbers belong to no known order, and only ${possible} orders of unknown outcome had begun`;
     findings.add("number-gap", message, [previous.operation, order.operation]);
     return;
   }

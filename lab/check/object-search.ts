@@ -3,6 +3,7 @@
  * first: an observation that fits is placed at once, and a configuration is tried only once.
  */
 import type { Operation } from "./history.ts";
+import { plural } from "./plural.ts";
 import type { Requests } from "./requests.ts";
 import { type Call, callsOf, isObservation, type SequentialObject } from "./sequential-object.ts";
 
@@ -57,7 +58,7 @@ export function searchObject(
   }
   const stuck = furthest.open.reduce((a, b) => (b.end < a.end ? b : a));
   const step = object.step(furthest.state, stuck);
-  const message = `${object.name}: no order of their operations explains all answers; the longest valid one has ${placedIn(furthest)} operations${"fault" in step ? `, and then ${step.fault}` : ""}`;
+  const message = `${object.name}: no sequence of their operations explains all answers; the longest valid sequence has ${plural(placedIn(furthest), "operation")}${"fault" in step ? `, and then ${step.fault}` : ""}`;
   const culprits = [furthest.lastWrite ?? [], stuck.operation].flat();
   return { kind: "illegal", message, culprits, ...counts() };
 }

@@ -28,8 +28,8 @@ function isWhole(value: unknown): value is number {
 type Kind = readonly [accepts: (value: unknown) => boolean, description: string];
 type Kinds = readonly (readonly [name: string, kind: Kind])[];
 
-const integer: Kind = [isWhole, "a whole number"];
-const signed: Kind = [Number.isSafeInteger, "a whole number"];
+const integer: Kind = [isWhole, "a non-negative integer"];
+const signed: Kind = [Number.isSafeInteger, "an integer"];
 const text: Kind = [(value) => typeof value === "string", "a string"];
 const flag: Kind = [(value) => typeof value === "boolean", "true or false"];
 const value: Kinds = [
@@ -65,7 +65,7 @@ const lists = {
     needs: ["item", "quantity"],
     kinds: [
       ["item", text],
-      ["quantity", [(quantity) => isWhole(quantity) && quantity > 0, "a whole number from 1"]],
+      ["quantity", [(quantity) => isWhole(quantity) && quantity > 0, "a positive integer"]],
       ["priceMinor", integer],
       ["limitMinor", integer],
     ],
@@ -113,11 +113,11 @@ function listFault(fields: Fields, name: keyof typeof lists): string | undefined
 
 /** The first error in the fields that all operations have, or `undefined`. */
 function commonFault({ client, start, end, status }: Fields): string | undefined {
-  if (!isWhole(client)) return `"client" must be a whole number`;
-  if (!isWhole(start)) return `"start" must be a whole number of nanoseconds`;
-  if (end !== null && !isWhole(end)) return `"end" must be a whole number of nanoseconds, or null`;
+  if (!isWhole(client)) return `"client" must be a non-negative integer`;
+  if (!isWhole(start)) return `"start" must be a non-negative integer (nanoseconds)`;
+  if (end !== null && !isWhole(end)) return `"end" must be a non-negative integer (nanoseconds), or null`;
   if (end !== null && end < start) return `"end" is before "start"`;
-  if (status !== null && !isWhole(status)) return `"status" must be a whole number or null`;
+  if (status !== null && !isWhole(status)) return `"status" must be a non-negative integer or null`;
   return status !== null && end === null ? `a "status" without an "end"` : undefined;
 }
 

@@ -137,14 +137,14 @@ class Sweep {
       const seen = this.#seen.get(item);
       if ((op !== "order" && op !== "hold") || reason !== insufficientStock || position >= positionOf(seen))
         return;
-      const message = `a refusal at position ${position} began after ${seen?.position} was seen`;
+      const message = `a refusal at position ${position} began after position ${seen?.position} was seen`;
       this.#findings.add("real-time-refusal", message, [seen, operation]);
     } else if (outcome === "done") {
       const isOrder = placesOrder(operation);
       const what = isOrder ? `order ${number}` : "a change";
       const highest = this.#highest?.number ?? -1;
       if (position <= this.position) {
-        const message = `${what} is at position ${position}, and began after ${this.position} was seen`;
+        const message = `${what} is at position ${position}, and began after position ${this.position} was seen`;
         this.#findings.add("real-time-order", message, [this.#latest, operation]);
       } else if (isOrder && number <= highest) {
         const message = `order ${number} began after order ${highest} was seen`;
@@ -166,7 +166,7 @@ class Sweep {
     const { op, item = "", status, position } = operation;
     const expired = this.#expired.get(item);
     if (status === 200 && expired !== undefined && positionOf(operation) <= expired.after) {
-      const message = `a ${op === "list" ? "list with" : "read of"} ${item} shows position ${position}, after a hold was seen to have expired, which was after ${expired.after}`;
+      const message = `a ${op === "list" ? "list with" : "read of"} ${item} shows position ${position}, although an earlier answer showed that a hold expired after position ${expired.after}`;
       this.#findings.add(op === "list" ? "older-list" : "real-time-read", message, [expired.told, operation]);
       return;
     }
@@ -176,8 +176,8 @@ class Sweep {
     const isSeen = position < positionOf(seen);
     const where = `${op === "list" ? "a list with" : "a read of"} ${item} shows position ${position}, after`;
     const message = isSeen
-      ? `${where} ${seen?.position} was seen`
-      : `${where} a state at ${this.position} was seen, below which it changed at ${change?.position}`;
+      ? `${where} position ${seen?.position} was seen`
+      : `${where} position ${this.position} was seen, although the item changed at position ${change?.position}`;
     const rule = isSeen ? (seen?.op === "read" ? "backward-read" : "real-time-read") : "older-state";
     const culprits = isSeen ? [seen, operation] : [this.#latest, change, operation];
     this.#findings.add(op === "list" ? "older-list" : rule, message, culprits);
@@ -187,7 +187,7 @@ class Sweep {
   #checkHold(query: Operation): void {
     const end = this.#holdEnds.get(query.hold);
     if (query.state !== "active" || end === undefined || positionOf(end) > this.position) return;
-    const message = `hold ${query.hold} is shown as active, after a state at ${this.position} was seen, and it ended at ${end.position}`;
+    const message = `hold ${query.hold} is shown as active after position ${this.position} was seen, although it ended at position ${end.position}`;
     this.#findings.add("hold-after-end", message, [this.#latest, end, query]);
   }
 
@@ -199,7 +199,7 @@ class Sweep {
       const message = `order ${number} was acknowledged and is not found`;
       this.#findings.add("lost-order", message, [order.operation, query]);
     } else if (position !== undefined && position <= this.position) {
-      const message = `order ${number} at position ${position} is not found, after a state at ${this.position} was seen`;
+      const message = `order ${number} at position ${position} is not found, after position ${this.position} was seen`;
       this.#findings.add("lost-order", message, [this.#latest, order?.operation, query]);
     } else if (number < (this.#highest?.number ?? -1)) {
       const message = `order ${number} is not found, after order ${this.#highest?.number} was seen`;
@@ -213,10 +213,10 @@ class Sweep {
     const seen = this.#cancelled.get(number);
     const cancellation = this.#requests.cancellations.get(number);
     if (seen !== undefined) {
-      const message = `order ${number} is not cancelled, after it was seen to be`;
+      const message = `order ${number} is shown as not cancelled, after an answer had shown it as cancelled`;
       this.#findings.add("older-status", message, [seen, query]);
     } else if (cancellation !== undefined && positionOf(cancellation) <= this.position) {
-      const message = `order ${number} is not cancelled, after a state at ${this.position} was seen, and it was at ${cancellation.position}`;
+      const message = `order ${number} is shown as not cancelled after position ${this.position} was seen, although it was cancelled at position ${cancellation.position}`;
       this.#findings.add("older-status", message, [this.#latest, cancellation, query]);
     }
   }

@@ -164,12 +164,12 @@ class Replay {
     } else this.#price = operation.priceMinor ?? this.#price;
     const { most } = this.#bounds();
     const { least } = this.#existingBounds();
-    if (most < 0) return { rule: "negative-stock", message: `at most ${most} after ${what}` };
+    if (most < 0) return { rule: "negative-stock", message: `the stock is at most ${most} after ${what}` };
     const { maxQuantity = Number.POSITIVE_INFINITY } = this.#rules;
     // A cancellation returns its units regardless of the maximum.
     if (existing <= 0 || ["cancel", "return"].includes(operation.op) || least <= maxQuantity)
       return undefined;
-    const message = `at least ${least} after ${what}, and ${maxQuantity} are the most`;
+    const message = `the stock is at least ${least} after ${what}, but the maximum is ${maxQuantity}`;
     return { rule: "quantity-limit", message };
   }
 
@@ -206,14 +206,14 @@ class Replay {
     if (reason === insufficientStock && told === undefined && least >= -units)
       return {
         rule: "refused-in-stock",
-        message: `${-units} were refused where at least ${least} were left`,
+        message: `${-units} units were refused although at least ${least} were left`,
       };
     const { maxQuantity } = this.#rules;
     if (reason !== quantityExceeded || maxQuantity === undefined) return undefined;
     const room = Math.max(0, maxQuantity - this.#existingBounds().most);
     if (isRefusedForItsSize(operation, this.#rules) || (units > room && (told ?? room) >= room))
       return undefined;
-    const message = `${units} were refused for want of room, where there was room for at least ${room}`;
+    const message = `${units} units were refused for exceeding the maximum stock, although there was room for at least ${room}`;
     return { rule: "quantity-limit", message };
   }
 
@@ -227,14 +227,14 @@ class Replay {
     const existing = maxQuantity - room;
     return existing >= least && existing <= most
       ? undefined
-      : `room for ${room}, although between ${least} and ${most} exist`;
+      : `the refusal reports room for ${room}, although between ${least} and ${most} units exist`;
   }
 
   /** What is wrong with the values that an answer shows. Remembers what it proves about unknown outcomes. */
   valueFault(operation: Operation): Fault | undefined {
     const { value = {} } = operation;
     const fault = this.#isAnotherPrice(value.priceMinor)
-      ? `another price than ${this.#price}`
+      ? `the price differs from the expected ${this.#price}`
       : this.#stockFault(operation);
     this.#price ??= value.priceMinor;
     return fault === undefined ? undefined : { rule: "value", message: fault };
@@ -274,7 +274,7 @@ class Replay {
     const [first] = solutions;
     const last = solutions.at(-1);
     if (first === undefined || last === undefined)
-      return `quantity ${quantity} and volume ${volume ?? "unknown"}, by the orders and holds ${this.#quantity} and ${this.#volume}, and ${before} to ${this.#returns.total} units of expired holds`;
+      return `quantity ${quantity} and volume ${volume ?? "unknown"}, but the orders and holds imply ${this.#quantity} and ${this.#volume}, plus ${before} to ${this.#returns.total} units of expired holds`;
     const isSame = last.returned === this.#returned;
     const fault = isSame ? this.#positionFault(operation) : undefined;
     // Only a read shows at which position the units came back.
@@ -301,13 +301,13 @@ class Replay {
       return undefined;
     this.#changed ??= positionOf(operation);
     if (operation.position === this.#changed) return undefined;
-    return `nothing changed it there; its last change is at ${this.#changed}`;
+    return `nothing changed the item at this position; its last change is at ${this.#changed}`;
   }
 
   #tradesFault(quantity: number | undefined, volume: number | undefined): string | undefined {
     if (quantity === undefined) return undefined;
     const gain = quantity - this.#quantity;
-    const fault = `quantity ${quantity} and volume ${volume ?? "unknown"}, by the orders ${this.#quantity} and ${this.#volume}`;
+    const fault = `quantity ${quantity} and volume ${volume ?? "unknown"}, but the orders imply ${this.#quantity} and ${this.#volume}`;
     if (volume === undefined)
       return gain >= -this.#buys.total && gain <= this.#sells.total ? undefined : fault;
     const bought = (volume - this.#volume - gain) / 2;
@@ -325,14 +325,14 @@ class Replay {
   #boundsFault(quantity: number | undefined, volume = this.#volume): string | undefined {
     const traded = volume - this.#volume;
     if (traded < 0 || traded > this.#buys.total + this.#sells.total)
-      return `${traded} more were traded than orders tell`;
+      return `${traded} more units were traded than the orders explain`;
     if (quantity === undefined) return undefined;
     const returned = Math.max(this.#returned, this.#expired);
     const gain = quantity - this.#quantity;
     if (gain < returned - this.#buys.total - this.#removed)
-      return `${returned - gain} fewer are left than orders and changes leave`;
+      return `${returned - gain} fewer units are left than the orders and changes explain`;
     return gain > this.#sells.total + this.#added + this.#returns.total
-      ? `${gain} more are left than orders and changes leave`
+      ? `${gain} more units are left than the orders and changes explain`
       : undefined;
   }
 }

@@ -154,7 +154,7 @@ function compareOutcomes(write: Write, line: Operation, report: Report): void {
       !isDeepStrictEqual(operation.linked, line.linked);
     const fact = isOther ? "outcome" : differentFact(operation, line);
     if (fact === undefined && !differ(operation.position, line.position)) return;
-    const message = `one key, answered again with another ${fact ?? "position"}`;
+    const message = `a repeated request with the same key got a different ${fact ?? "position"}`;
     report("answer-changed", message, [operation, line], fact === undefined);
   }
 }

@@ -54,7 +54,7 @@ for (const [what, kind, steps] of cases) {
       const result = await verify(steps, toTen, positions);
       const text = formatVerdict(result);
       assert.equal(result.kind, kind, text);
-      assert.match(text, kind === "ok" ? /, values exact\n/ : /The first of them, in \d operations/);
+      assert.match(text, kind === "ok" ? /, values exact\n/ : /The first violation, reduced to \d operation/);
     }
   });
 }

@@ -42,7 +42,9 @@ export function restockFault({ rules: { restock } = {} }: RestockingHeader): str
   if (restock === undefined) return undefined;
   const { when, to } = { ...restock };
   const isRule = Number.isSafeInteger(when) && Number.isSafeInteger(to) && when >= 0 && to > when;
-  return isRule ? undefined : `"restock" needs the whole numbers "when" and "to", of which "to" is larger`;
+  return isRule
+    ? undefined
+    : `"restock" needs the non-negative integers "when" and "to", and "to" must be larger`;
 }
 
 export function accountForRestocks(history: Recording): CheckedHistories {

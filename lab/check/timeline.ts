@@ -23,7 +23,14 @@ interface Drawn {
   readonly culprit: boolean;
 }
 
-export function timeline(history: Recording, culprits: readonly Operation[]): string {
+/** The words of a diagram: what a row is called, and how the legend describes an operation. */
+interface Wording {
+  readonly rowName: string;
+  readonly describe: (operation: Operation) => string;
+}
+
+/** Without `wording`, the legend has the history's own fields and times. */
+export function timeline(history: Recording, culprits: readonly Operation[], wording?: Wording): string {
   const finite = culprits.map(({ end }) => end).filter((end) => end !== null);
   const from = Math.min(...culprits.map(({ start }) => start));
   const to = Math.max(from, ...finite, ...culprits.map(({ start }) => start));
@@ -36,7 +43,11 @@ export function timeline(history: Recording, culprits: readonly Operation[]): st
     Math.floor(from - (to - from) / 4),
   );
   const right = Math.max(to, ...drawn.map(({ operation }) => operation.end ?? operation.start));
-  return [...rows(drawn, left, right), "", ...drawn.map(legendLine)].join("\n");
+  const legend = drawn.map(({ operation, culprit }, index) => {
+    const text = wording?.describe(operation) ?? legendText(operation, index, drawn);
+    return `${letter(index)} ${culprit ? "*" : " "} ${text}`;
+  });
+  return [...rows(drawn, left, right, wording?.rowName), "", ...legend].join("\n");
 }
 
 /**
@@ -65,7 +76,7 @@ function neighbours(
 const letter = (index: number): string => String.fromCharCode((index < 26 ? 65 : 97) + (index % 26));
 
 /** One row for each client, or several if its operations overlap. */
-function rows(drawn: readonly Drawn[], left: number, right: number): string[] {
+function rows(drawn: readonly Drawn[], left: number, right: number, rowName = "client"): string[] {
   const column = (time: number): number =>
     right === left ? 0 : Math.round(((time - left) / (right - left)) * (timelineColumns - 1));
   const byRow = new Map<string, string[]>();
@@ -77,7 +88,7 @@ function rows(drawn: readonly Drawn[], left: number, right: number): string[] {
     bar[bar.length - 1] = operation.end === null ? ">" : "|";
     bar[Math.floor(bar.length / 2)] = letter(index);
     for (let row = 0; ; row++) {
-      const name = `client ${operation.client}${"'".repeat(row)}`;
+      const name = `${rowName} ${operation.client}${"'".repeat(row)}`;
       const cells = byRow.get(name) ?? [];
       if (cells.slice(start, end + 1).some((cell) => cell !== undefined && cell !== " ")) continue;
       bar.forEach((cell, at) => {
@@ -93,11 +104,11 @@ function rows(drawn: readonly Drawn[], left: number, right: number): string[] {
     .map(([name, cells]) => `${name.padEnd(width)}  ${Array.from(cells, (cell) => cell ?? " ").join("")}`);
 }
 
-function legendLine({ operation, culprit }: Drawn, index: number, all: readonly Drawn[]): string {
+function legendText(operation: Operation, index: number, all: readonly Drawn[]): string {
   const { start, end, key } = operation;
   const first = key === undefined ? index : all.findIndex((one) => one.operation.key === key);
   const repeated = first === index ? "" : `, with the same key as ${letter(first)}`;
-  return `${letter(index)} ${culprit ? "*" : " "} ${describeOperation(operation)}${repeated} [${start} … ${end ?? "never"}]`;
+  return `${describeOperation(operation)}${repeated} [${start} … ${end ?? "never"}]`;
 }
 
 /** Each field that is present, as its name and its value. */

@@ -68,7 +68,7 @@ function checkSamePosition(
     if (effect?.position !== here) {
       const order = orders.get(here);
       if (order === undefined || sharesOf(order).length === 0) continue;
-      const message = `position ${here} is an order on another item than ${name}`;
+      const message = `position ${here} belongs to an order of an item other than ${name}`;
       findings.add("foreign-position", message, [order, operation]);
     } else if (
       tellsPrice(effect.operation, isConfirmed) &&
@@ -97,7 +97,7 @@ function checkVolumes({ name, effects, shown }: ItemHistory, findings: Findings)
     if (volume === undefined) continue;
     const rise = volume - (previous?.value?.volume ?? Number.NEGATIVE_INFINITY);
     if (rise < units) {
-      const message = `${name}: its volume rose by ${rise} from position ${previous?.position} to ${here}, where orders of ${units} units lie`;
+      const message = `${name}: its volume rose by ${rise} from position ${previous?.position} to ${here}, but the orders in between traded ${units} units`;
       findings.add("value", message, [previous, operation]);
       return;
     }

@@ -7,18 +7,20 @@ export const rules = {
   "duplicate-position": "two different orders, cancellations or changes never have the same position",
   "number-order": "order numbers rise with positions",
   "number-gap":
-    "between two orders lie at least as many positions as numbers, and in a complete history no numbers that nobody asked for in time",
+    "order numbers rise no faster than positions, and in a complete history every skipped number belongs to a request that had begun",
   "real-time-order":
-    "an order, cancellation or change that begins after something was seen has a higher position than that",
-  "real-time-read": "a read that begins after an order on its item was acknowledged shows it",
-  "backward-read": "a read that begins after another read of its item ended shows no less",
+    "an order, cancellation or change that begins after a position was seen has a higher position",
+  "real-time-read":
+    "a read that begins after an order on its item was acknowledged shows that order's effect",
+  "backward-read": "a read that begins after another read of its item ended does not show an older state",
   "older-state":
     "a read that begins after a state was seen, even through another item, shows every change of its item up to that state",
   "older-list":
-    "a list shows every change of its items that was seen when it began, or lies below a state that was seen",
+    "a list shows every change of its items that was seen when it began, or that precedes a position that was seen",
   "real-time-refusal":
-    "a refusal for stock that begins after a change of the item was seen is not older than that",
-  "lost-order": "an order that was acknowledged, or lies below a state or a number that was seen, is found",
+    "a refusal for stock that begins after a change of the item was seen takes that change into account",
+  "lost-order":
+    "an order that was acknowledged, or that precedes a position or an order number that was seen, is found",
   "key-two-numbers": "a key always yields the same order number",
   "key-two-outcomes": "a request with a key is either carried out or refused, never both",
   "cancelled-twice": "an order is cancelled once",
@@ -30,17 +32,17 @@ export const rules = {
     "no order is traded beyond its price limit, and a refusal because of the price requires that a limit was exceeded",
   "quantity-limit":
     "sales, changes and orders stay within the market's maximum quantities, and a refusal because of them requires that one would have been exceeded",
-  "real-time-number": "an order that begins after a number was seen has a higher one",
+  "real-time-number": "an order that begins after a number was seen gets a higher number",
   "answer-changed": "the same request is answered with the same facts each time",
-  "query-mismatch": "a query or cancellation tells the facts of the order that were acknowledged",
+  "query-mismatch": "a query or cancellation shows the order as it was acknowledged",
   "phantom-order": "in a complete history every order that a query finds had been requested",
   "hold-ended-twice": "a hold ends once: it is confirmed, released or expires",
   "hold-expired-early": "a hold lasts as long as was promised, unless its client ends it",
   "hold-after-end": "a hold that has ended is neither extended nor shown as active",
   "hold-lost": "a hold that was acknowledged is found as long as it lasts",
-  "hold-mismatch": "a hold keeps its items, quantities and prices, and becomes an order with the same",
+  "hold-mismatch": "a hold keeps its items, quantities and prices, also when it becomes an order",
   "value-changed": "one item at one position has one value",
-  "foreign-position": "an item's last change is no order on another item",
+  "foreign-position": "the position of an item's last change does not belong to an order of another item",
   value: "what a read shows is explained by the orders up to its position",
   "negative-stock": "stock is never below zero",
   linearizable: "a sequential execution of the operations explains all answers",

@@ -65,7 +65,7 @@ export class Catalog {
       case "update":
         return await this.#update(request.name, request.update);
       default:
-        throw new NoAnswer(`a catalog does not ${request.kind}`);
+        throw new NoAnswer(`a catalog does not handle ${request.kind} requests`);
     }
   };
 

@@ -43,7 +43,8 @@ export class FrontEnd {
 
   /** Requests from the catalog. If an invalidation is lost, the old item stays in the cache until it is evicted. */
   readonly handle: Handler = async (request: Request): Promise<Reply> => {
-    if (request.kind !== "invalidate") throw new NoAnswer(`a front-end does not ${request.kind}`);
+    if (request.kind !== "invalidate")
+      throw new NoAnswer(`a front-end does not handle ${request.kind} requests`);
     this.forget(request.name);
     return { kind: "done" };
   };

@@ -94,7 +94,7 @@ export class OrderReplica {
       case "missed":
         return { kind: "orders", orders: this.#after(request.after) };
       default:
-        throw new NoAnswer(`an order replica does not ${request.kind}`);
+        throw new NoAnswer(`an order replica does not handle ${request.kind} requests`);
     }
   };
 

@@ -56,7 +56,7 @@ export class Timeline {
   /** The next event of this kind from this process. Throws after a minute. */
   async next<Kind extends Event["kind"]>(name: string, kind: Kind): Promise<EventOf<Kind>> {
     const found = await this.find((one) => one.process === name && one.event.kind === kind, nextWithinMs);
-    if (found === undefined) throw new Error(`waited in vain for ${kind} of ${name}`);
+    if (found === undefined) throw new Error(`timed out waiting for ${kind} of ${name}`);
     return found.event as EventOf<Kind>;
   }
 

@@ -19,6 +19,6 @@ export async function poll<T>(condition: Condition<T>, withinMs: number): Promis
 /** Polls `condition` until it returns a value. Throws after `withinMs`. */
 export async function eventually<T>(what: string, condition: Condition<T>, withinMs = 15_000): Promise<T> {
   const value = await poll(condition, withinMs);
-  if (value === undefined) throw new Error(`waited ${withinMs} ms in vain for: ${what}`);
+  if (value === undefined) throw new Error(`timed out after ${withinMs} ms waiting for: ${what}`);
   return value;
 }

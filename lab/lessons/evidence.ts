@@ -72,7 +72,7 @@ export async function gatherEvidence(data: string, references: readonly string[]
         exitCodes.failure,
         "This market has already dropped the beginning of its log, which the lessons need.",
         [
-          "Start a new market for the lessons: `npm start -- --data lessons`, and `--data lessons` behind every subcommand.",
+          "Start a new market for the lessons: `npm start -- --data lessons`, and add `--data lessons` to every subcommand.",
         ],
       );
 }

@@ -135,8 +135,8 @@ export const lessons: readonly Lesson[] = [
         ),
         readerStep(
           requestsAfter(election, requests).find(({ outcome }) => outcome.kind === "placed"),
-          () => "Another order of yours was the new leader's.",
-          "Order once more: the same command does.",
+          () => "The new leader carried out another order of yours.",
+          "Order once more, with the same command.",
         ),
       ];
     },

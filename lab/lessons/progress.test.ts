@@ -109,10 +109,10 @@ test("the hint says that the reader's order was refused, or how to begin if no o
 });
 
 test("each fault that remains after a lesson gets a hint with the subcommand that repairs it", () => {
-  const mend = (changed: object): string | undefined =>
+  const repairHint = (changed: object): string | undefined =>
     repairSteps({ ...cluster, ...changed }).find(isMissing)?.missing;
-  assert.equal(mend({}), undefined);
-  assert.match(mend({ links: { cuts: [], slows: [] } }) ?? "", /heal$/);
-  assert.match(mend({ processes: [{ life: "paused" }, { life: "down" }] }) ?? "", /resume all$/);
-  assert.match(mend({ processes: [{ life: "down" }] }) ?? "", /start all$/);
+  assert.equal(repairHint({}), undefined);
+  assert.match(repairHint({ links: { cuts: [], slows: [] } }) ?? "", /heal$/);
+  assert.match(repairHint({ processes: [{ life: "paused" }, { life: "down" }] }) ?? "", /resume all$/);
+  assert.match(repairHint({ processes: [{ life: "down" }] }) ?? "", /start all$/);
 });

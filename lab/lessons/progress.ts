@@ -27,7 +27,7 @@ export function progressOf(lesson: Lesson, reference: string, evidence: Evidence
   const requests = evidence.requests.filter((request) => request.reference === reference);
   const none =
     requests.length === 0
-      ? `No order names this lesson: send the one of the page, with "reference": "${reference}".`
+      ? `No order names this lesson: send the order from the lesson's page, with "reference": "${reference}".`
       : "Your order was refused, so the lesson cannot continue. Order an item that exists and is in stock.";
   let best: readonly Step[] = [readerStep(undefined, () => "", none)];
   for (const order of requests.filter(isPlaced)) {

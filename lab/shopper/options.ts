@@ -85,12 +85,12 @@ export function shopOptionFaults(options: ShopOptions): string[] {
   need(p >= 0 && p <= 1, "p must be between 0 and 1");
   need(
     iterations === undefined || (Number.isSafeInteger(iterations) && iterations >= 0),
-    "iterations must be a whole number",
+    "iterations must be a non-negative integer",
   );
   need(seconds === undefined || seconds > 0, "seconds must be positive");
   need(rate === undefined || rate > 0, "rate must be positive");
-  need(Number.isSafeInteger(options.seed) && options.seed >= 0, "seed must be a whole number");
+  need(Number.isSafeInteger(options.seed) && options.seed >= 0, "seed must be a non-negative integer");
   need(quantity.low >= 1 && quantity.low <= quantity.high, "quantity must be LOW..HIGH, from 1");
-  need(typeof items === "string" || items.length > 0, "items must name at least one");
+  need(typeof items === "string" || items.length > 0, "items must name at least one item");
   return faults;
 }

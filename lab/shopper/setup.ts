@@ -47,8 +47,7 @@ export async function setUp(options: ShopOptions): Promise<Setup> {
 function unsupportedOption({ mode, record, sides }: ShopOptions, service: Service): string | undefined {
   const { name, search, query } = service;
   if (mode === "search" && search === undefined) return `${name} has no search; choose another mode`;
-  if (mode === "query" && query === undefined)
-    return `${name} cannot be asked for orders; choose another mode`;
+  if (mode === "query" && query === undefined) return `${name} has no order queries; choose another mode`;
   if (record !== undefined && !service.numbered)
     return `${name} returns no order numbers, without which a history cannot be verified; leave out the recording`;
   if (sides !== "mix" && !service.sides.includes(sides))

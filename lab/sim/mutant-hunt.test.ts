@@ -8,11 +8,11 @@ const quick = [
   // A negative stock can also fail to decode in a copied state, so that the replica never recovers.
   [
     "oversold-by-one",
-    /is oversold: order-\d has -\d+ of it|all have applied the same|at least \d+ after order \d+, and \d+ are the most|DecodeError/,
+    /is oversold: order-\d has -\d+ of it|all have applied the same|at least \d+ after order \d+, but the maximum is \d+|DecodeError/,
   ],
   ["time-of-its-own", /has state/],
   ["keys-not-looked-up", /key|has state|duplicate|phantom-order|number|an order of a batch came to/],
-  ["cancellation-returns-the-last-line", /were supplied|units, but supplied|by the orders|the shelf of/],
+  ["cancellation-returns-the-last-line", /were supplied|units, but supplied|but the orders|the shelf of/],
   ["admission-used-again", /taken without an admission \(used\)/],
 ] as const;
 const options = { from: 1, seeds: 60, seconds: 20, workers: 1 };

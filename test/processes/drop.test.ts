@@ -62,7 +62,7 @@ test("the example does not overwrite an existing directory, and reports an inval
   const directory = temporaryDirectory(t);
   for (const [words, message] of [
     [[], /exists, but each start needs a new market/],
-    [["--crowd", "many"], /--crowd must be a whole number/],
+    [["--crowd", "many"], /--crowd must be an integer/],
   ] as const) {
     const program = startProgram("demo/start.ts", ["--data", directory, ...words]);
     await assert.rejects(program.says(/^shop/m), message);

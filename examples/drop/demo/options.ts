@@ -18,7 +18,7 @@ export const usage = `npm run drop -- [flags]
 
 function whole(flag: string, text: string, min: number, max: number): number {
   if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
-  throw new Error(`--${flag} must be a whole number from ${min} to ${max}, not "${text}".`);
+  throw new Error(`--${flag} must be an integer from ${min} to ${max}, not "${text}".`);
 }
 
 /** Parses the flags, and throws if they are invalid. Returns `undefined` if the user asks for help. */

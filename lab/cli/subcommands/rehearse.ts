@@ -26,7 +26,10 @@ function sharesOf(flags: Flags): Shares {
     // Sums of decimal fractions are not exact.
     if (names.reduce((sum, name) => sum + flags[name], 0) <= 1 + 1e-9) continue;
     const given = names.map((name) => `--${name} ${flags[name]}`).join(" and ");
-    throw usageFailure(`${given} are more than all buyers.`, "Lower them until their sum is at most 1.");
+    throw usageFailure(
+      `${given} add up to more than all buyers.`,
+      "Lower them until their sum is at most 1.",
+    );
   }
   const { greedy, leave, cancel } = flags;
   const payments = { payLate: flags["pay-late"], payTwice: flags["pay-twice"], payNever: flags["pay-never"] };

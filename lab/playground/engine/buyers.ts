@@ -9,6 +9,7 @@ import type { ItemName, RequestView, VerdictView } from "../protocol.ts";
 import type { Narrate } from "./implementation.ts";
 import { judge } from "./judge.ts";
 import { keepNewest } from "./newest.ts";
+import { requestText } from "./proof.ts";
 import { addressOf, market } from "./shop.ts";
 
 /** The timeout is longer than the time for which either system's front-end retries. */
@@ -135,9 +136,8 @@ export class Buyers {
 }
 
 function viewOf({ by, operation, answer, trace = [] }: BuyerRequest): RequestView {
-  const { client, op, item, quantity, start } = operation;
-  const text = op === "read" ? `Look up ${item}` : `Buy ${quantity} ${item}`;
-  return { id: client, by, text, sentMs: start / 1e6, answer, trace };
+  const { client, start } = operation;
+  return { id: client, by, text: requestText(operation), sentMs: start / 1e6, answer, trace };
 }
 
 /** With status 503, Bazaar promises that the order was not carried out. The checkers hold it to that. */

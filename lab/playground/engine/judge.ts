@@ -1,10 +1,10 @@
 /** Gives the buyers' history to the checkers (lab/check), and puts their verdict into plain words. */
 import { count } from "../../../src/protocol/process-events.ts";
 import { checkByPosition } from "../../check/by-position.ts";
-import { explain } from "../../check/explanation.ts";
 import type { Operation, Recording } from "../../check/history.ts";
 import { type Contradiction, checkLinearizable } from "../../check/linearizable.ts";
 import type { VerdictView } from "../protocol.ts";
+import { proofOf } from "./proof.ts";
 import { market } from "./shop.ts";
 
 const initial = market.items.map(({ name, quantity }) => ({ item: name, quantity, volume: 0 }));
@@ -49,7 +49,7 @@ export function judge(
 
 function broken(history: Recording, contradiction: Contradiction, doubled: ReadonlySet<number>): VerdictView {
   const { violation, deadEnd } = contradiction;
-  const proof = `${violation.message}\n\n${explain(history, contradiction)}`;
+  const proof = proofOf(history, contradiction);
   const shown = deadEnd?.stuck.value?.quantity;
   if (deadEnd === undefined || shown === undefined) {
     const finding =

@@ -42,6 +42,10 @@ longTest("the playground's engine simulates and checks both systems", async (t) 
           assert.ok(story?.steps.every((step) => step.bazaar && step.published));
           assert.deepEqual([bazaar.verdict.kind, lastAnswer(bazaar)], ["holds", "9 in stock"]);
           assert.match(published.verdict.text, verdict);
+          assert.match(
+            published.verdict.proof ?? "",
+            /stock at 9, .* Look up Lamp: (8|10) in stock.*^request \d/ms,
+          );
           assert.deepEqual(accused(published), ["Buy 1 Lamp", "Look up Lamp"]);
         }
       },

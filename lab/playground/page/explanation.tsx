@@ -24,7 +24,7 @@ const terms = {
   Lease:
     "Bazaar's front-end may use its cache only for this long, unless the leader renews the permission. So a front-end that is cut off soon stops showing old numbers.",
   Checker:
-    "It sees only what the buyers were told. It asks whether a single shop, serving one request at a time, could have said the same (linearizability). Its proof calls each request a client, and counts nanoseconds.",
+    "It sees only what the buyers were told. It asks whether a single shop, serving one request at a time, could have said the same (linearizability).",
 };
 
 export function Explanation({ view }: { readonly view: View | undefined }): JSX.Element {

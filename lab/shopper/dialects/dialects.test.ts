@@ -160,7 +160,7 @@ test("an option that a dialect does not support is refused with advice", async (
     await assert.rejects(visit(t, dialect, options), { name: "RangeError", message });
   };
   await refuses("asterix", { mode: "search" }, /asterix has no search; choose another mode/);
-  await refuses("pygmy", { mode: "query" }, /pygmy cannot be asked for orders/);
+  await refuses("pygmy", { mode: "query" }, /pygmy has no order queries/);
   await refuses("pygmy", { record: "/dev/null" }, /pygmy returns no order numbers/);
   await refuses("toystore", { sides: "sell" }, /toystore takes no orders of type sell/);
   await refuses("flask", { items: ["NoCo"] }, /not found.*stock_name=NoCo was answered with 404/);

@@ -180,7 +180,9 @@ export class MarketHistory implements History {
       const placed = this.#placeOrder(schedule.pick(this.#cluster.frontendPorts));
       schedule.after(answeredWithinMs, () => {
         if (!placed.isAnswered && !isOver())
-          schedule.fail(new Error(`an order waits for ${answeredWithinMs} ms, and most disks work`));
+          schedule.fail(
+            new Error(`an order waits for ${answeredWithinMs} ms, although a majority of the disks work`),
+          );
       });
       this.#orderInTime(isOver);
     });

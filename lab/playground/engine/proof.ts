@@ -1,0 +1,50 @@
+/** Explains a violation for learners, in the words of the playground's page. Its buyers only look up and buy. */
+import { count } from "../../../src/protocol/process-events.ts";
+import { insufficientStock, type Operation, type Recording } from "../../check/history.ts";
+import type { Contradiction } from "../../check/linearizable.ts";
+import type { DeadEnd } from "../../check/search.ts";
+import { timeline } from "../../check/timeline.ts";
+
+/** The maximum number of concurrent requests that are listed. */
+const concurrentListedMax = 6;
+
+export const requestText = ({ op, item, quantity }: Operation): string =>
+  op === "read" ? `Look up ${item}` : `Buy ${quantity} ${item}`;
+
+export function proofOf(history: Recording, { violation, deadEnd }: Contradiction): string {
+  // Without a dead end, the checker's message may refer to log positions, which the default legend shows.
+  if (deadEnd === undefined) return `${violation.message}\n\n${timeline(history, violation.operations)}`;
+  return [
+    ...reasoning(deadEnd),
+    "",
+    "Time runs to the right. Each bar lasts from a request to its answer.",
+    "A star marks the requests that the proof uses.",
+    "",
+    timeline(history, violation.operations, { rowName: "request", describe }),
+  ].join("\n");
+}
+
+function reasoning({ placed, last, state, stuck, open }: DeadEnd): readonly string[] {
+  const omitted = placed - last.length;
+  return [
+    "A correct shop acts as if it served one request at a time.",
+    `No sequence of the requests for ${stuck.item} explains all the answers.`,
+    "",
+    ...(last.length > 0 ? ["This is the longest sequence that works:"] : []),
+    ...(omitted > 0 ? [`  (${count(omitted, "earlier request")})`] : []),
+    ...last.map((step) => `  ${describe(step.operation)}, leaving ${step.state.quantity}`),
+    `With the stock at ${state.quantity}, this answer must follow, but is impossible:`,
+    `  ${describe(stuck)}`,
+    ...(open.length > 0 ? ["Serving one of these requests first does not help:"] : []),
+    ...open.slice(0, concurrentListedMax).map((operation) => `  ${describe(operation)}`),
+  ];
+}
+
+const describe = (operation: Operation): string => `${requestText(operation)}: ${answerText(operation)}`;
+
+function answerText({ op, status, number, reason, value }: Operation): string {
+  if (status === null) return "outcome unknown";
+  const stock = `${value?.quantity} in stock`;
+  if (status !== 200) return `refused (${reason === insufficientStock ? stock : reason})`;
+  return op === "order" ? `confirmed as order #${number}` : stock;
+}
