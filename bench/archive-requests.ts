@@ -23,7 +23,7 @@ const now = (): number => Date.now();
 const lastIndex = (): number => Math.floor(now() / orderMs);
 
 /** Wraps the archive so that its requests are counted in `month`, scaled from a run of `runMs` to a month. */
-function counted(objects: MarketObjects, runMs: number): MarketObjects {
+function withRequestCounting(objects: MarketObjects, runMs: number): MarketObjects {
   const count = (name: keyof typeof month): MarketObjects => {
     month[name] += (30 * dayMs) / runMs;
     return objects;
@@ -48,7 +48,7 @@ function counted(objects: MarketObjects, runMs: number): MarketObjects {
 }
 
 async function ship(runMs: number): Promise<void> {
-  const objects = counted(new MemoryObjects(), runMs);
+  const objects = withRequestCounting(new MemoryObjects(), runMs);
   const entries: LogEntry[] = [];
   const read = async (from: number): Promise<LogEntry[]> => entries.slice(from - 1);
   const shippers: Shipper[] = replicas.map((id) => {
@@ -126,7 +126,7 @@ async function maintain(runMs: number): Promise<void> {
   };
   // The requests of the first round are not counted.
   await round(archive);
-  for (let ms = 0; ms < runMs; ms += maintenanceMs) await round(counted(archive, runMs));
+  for (let ms = 0; ms < runMs; ms += maintenanceMs) await round(withRequestCounting(archive, runMs));
 }
 
 mock.timers.enable({ apis: ["Date"] });

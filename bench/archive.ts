@@ -13,21 +13,21 @@ import { present } from "../src/lib/assert.ts";
 import { caughtUp } from "../test/processes/archive.test-support.ts";
 import { ordersOf } from "../test/proof/large-market.ts";
 import { requireWrk } from "./load.ts";
-import { figure, round } from "./numbers.ts";
+import { formatInteger, formatSignificant } from "./numbers.ts";
 import { processorTime, processTree } from "./processes.ts";
-import { spread } from "./report.ts";
-import { batches, itemCount, unitsOfEach } from "./workload.ts";
-import { closedLoop, keyedOrders, storedEverywhere, type Work } from "./works.ts";
+import { formatMedianAndRange } from "./report.ts";
+import { batches, itemCount, unitsPerItem } from "./workload.ts";
+import { closedLoop, keyedOrders, type Workload, waitUntilStored } from "./works.ts";
 
 const { values } = parseArgs({
   options: { orders: { type: "string", default: "5000000" }, rounds: { type: "string", default: "5" } },
 });
 const roundSeconds = 4;
-const inBatches = closedLoop({ requests: batches(500), connections: 4 });
+const batchWorkload = closedLoop({ requests: batches(500), connections: 4 });
 const items = Array.from({ length: itemCount }, (_, i) => ({
   name: `item ${i}`,
   priceMinor: 100,
-  quantity: unitsOfEach,
+  quantity: unitsPerItem,
 }));
 const definition = { name: "stocks", resource: "stocks", items };
 
@@ -37,14 +37,19 @@ function processorSeconds(market: Market): number {
 }
 
 /** Measures the processor time per order of all the market's processes, in microseconds. */
-async function costOf(market: Market, work: Work["measure"]): Promise<number> {
+async function costOf(market: Market, work: Workload["measure"]): Promise<number> {
   const [orders, seconds] = [await ordersOf(market), processorSeconds(market)];
   await work({ url: market.url, parts: async () => new Map(), close: async () => {} }, roundSeconds);
-  await storedEverywhere(market);
+  await waitUntilStored(market);
   return ((processorSeconds(market) - seconds) * 1e6) / ((await ordersOf(market)) - orders);
 }
 
-async function compare(name: string, work: Work["measure"], plain: Market, archived: Market): Promise<void> {
+async function compare(
+  name: string,
+  work: Workload["measure"],
+  plain: Market,
+  archived: Market,
+): Promise<void> {
   const rounds: (readonly [number, number])[] = [];
   for (let i = 0; i <= Number(values.rounds); i++)
     rounds.push([await costOf(plain, work), await costOf(archived, work)]);
@@ -52,16 +57,18 @@ async function compare(name: string, work: Work["measure"], plain: Market, archi
   const of = (value: (without: number, kept: number) => number): number[] =>
     rounds.slice(1).map(([a, b]) => value(a, b));
   const [without, kept] = [
-    spread(
+    formatMedianAndRange(
       of((a) => a),
       " µs",
     ),
-    spread(
+    formatMedianAndRange(
       of((_, b) => b),
       " µs",
     ),
   ];
-  console.log(`${name}: ${without} without, ${kept} with an archive: ${spread(of((a, b) => b / a))} times`);
+  console.log(
+    `${name}: ${without} without, ${kept} with an archive: ${formatMedianAndRange(of((a, b) => b / a))} times`,
+  );
 }
 
 async function timeRestore(name: string, market: Market, archive: string): Promise<void> {
@@ -74,20 +81,22 @@ async function timeRestore(name: string, market: Market, archive: string): Promi
   const seconds = (performance.now() - began) / 1_000;
   if (code !== 0 || !stdout.includes(` ${orders} orders`)) throw new Error(stdout + stderr);
   rmSync(market.file("restored"), { recursive: true });
-  console.log(`restore of ${round(orders)} orders ${name}, ${round(bytes / 1e6)} MB: ${figure(seconds)} s`);
+  console.log(
+    `restore of ${formatInteger(orders)} orders ${name}, ${formatInteger(bytes / 1e6)} MB: ${formatSignificant(seconds)} s`,
+  );
 }
 
 await requireWrk();
-const plain = await Market.start({ definition });
+const marketWithoutArchive = await Market.start({ definition });
 try {
-  const [first, second] = [plain.file("archive-1"), plain.file("archive-2")];
+  const [first, second] = [marketWithoutArchive.file("archive-1"), marketWithoutArchive.file("archive-2")];
   const archived = await Market.start({ definition, words: ["--archive", first] });
   try {
     await caughtUp(archived);
-    await compare("orders with keys", keyedOrders, plain, archived);
-    await compare("orders in batches", inBatches, plain, archived);
-    await plain.stop();
-    while ((await ordersOf(archived)) < Number(values.orders)) await costOf(archived, inBatches);
+    await compare("orders with keys", keyedOrders, marketWithoutArchive, archived);
+    await compare("orders in batches", batchWorkload, marketWithoutArchive, archived);
+    await marketWithoutArchive.stop();
+    while ((await ordersOf(archived)) < Number(values.orders)) await costOf(archived, batchWorkload);
     await timeRestore("from the archived log", archived, first);
     await archived.up({ words: ["--archive", second] });
     await timeRestore("from a full copy", archived, second);
@@ -95,5 +104,5 @@ try {
     await archived.close();
   }
 } finally {
-  await plain.close();
+  await marketWithoutArchive.close();
 }

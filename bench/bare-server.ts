@@ -3,7 +3,7 @@
  * and answers with JSON. `GET` returns a prepared reply: one item, or what the parent process sent.
  */
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import type { Started } from "./servers.ts";
+import type { StartedMessage } from "./servers.ts";
 
 /** The answer to a `GET`, with the headers as a flat list. */
 export interface BareReply {
@@ -60,7 +60,7 @@ process.on("message", ({ headers, body }: BareReply) => {
 server.listen(0, "127.0.0.1", () => {
   const address = server.address();
   if (typeof address !== "object" || address === null) throw new Error("the server has no port");
-  const started: Started = { url: `http://127.0.0.1:${address.port}`, pids: {} };
+  const started: StartedMessage = { url: `http://127.0.0.1:${address.port}`, pids: {} };
   process.send?.(started);
 });
 process.once("disconnect", () => process.exit(0));

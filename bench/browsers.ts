@@ -35,12 +35,12 @@ export interface CrowdResult {
 }
 
 /** The crowd grows until it has this many buyers, or until this multiple of the measurement's duration has passed. */
-const gathering = { buyers: 200_000, times: 2.5 } as const;
+const rampUpLimits = { buyers: 200_000, times: 2.5 } as const;
 /** Buyers who join together return together, so the crowd's growth per second is limited to the greater of these two values. */
-const growth = { buyers: 600, share: 0.05 } as const;
+const growthLimits = { buyers: 600, share: 0.05 } as const;
 const inFlightMax = 2_000;
 /** No buyer joins while this many requests are unanswered. */
-const joiningMax = 32;
+const inFlightMaxForJoining = 32;
 const lateMs = 3_000;
 const tickMs = 5;
 
@@ -69,7 +69,7 @@ function open(buyer: Buyer): Socket {
   // On loopback, a short reply arrives in one piece.
   const callback = (bytes: number): boolean => {
     isUsed = true;
-    received(buyer, buffer.toString("latin1", 0, bytes));
+    handleReply(buyer, buffer.toString("latin1", 0, bytes));
     return true;
   };
   // Each buyer has a loopback address of their own. One address would run out of ports.
@@ -85,7 +85,7 @@ function open(buyer: Buyer): Socket {
     if (buyer.awaits === undefined) return;
     // A browser retries a request if the server closed the keep-alive connection just as the request was sent.
     if (isUsed) send(buyer, buyer.awaits);
-    else received(buyer, "");
+    else handleReply(buyer, "");
   });
 }
 
@@ -98,7 +98,7 @@ function send(buyer: Buyer, what: "preflight" | "poll"): void {
   );
 }
 
-function received(buyer: Buyer, reply: string): void {
+function handleReply(buyer: Buyer, reply: string): void {
   const isGood = reply.startsWith("HTTP/1.1 200") && performance.now() < buyer.dueMs + lateMs;
   if (!isGood || reply.includes("Connection: close")) {
     buyer.socket?.destroy();
@@ -143,7 +143,7 @@ function joinThroughShop(buyer: Buyer): void {
   socket.write(pollRequest(secret, `{"customer":"browser-${buyer.number}"}`), "latin1");
   socket.once("data", (chunk: Buffer) => {
     shopSockets.push(socket);
-    received(buyer, chunk.toString("latin1"));
+    handleReply(buyer, chunk.toString("latin1"));
   });
 }
 
@@ -176,14 +176,17 @@ async function* play(durationSeconds: number): AsyncGenerator<number> {
   }
 }
 
-async function gather(): Promise<void> {
+async function rampUpCrowd(): Promise<void> {
   // With TLS, a crowd must not grow faster than this machine can complete its handshakes.
   const join = secureContext ? visit : joinThroughShop;
   let allowed = 0;
-  for await (const passed of play(gathering.times * seconds)) {
-    if (counts.buyers >= gathering.buyers) return;
-    allowed = Math.min(joiningMax, allowed + passed * Math.max(growth.buyers, growth.share * counts.buyers));
-    for (; allowed >= 1 && inFlight < joiningMax; allowed--) join(newBuyer());
+  for await (const passed of play(rampUpLimits.times * seconds)) {
+    if (counts.buyers >= rampUpLimits.buyers) return;
+    allowed = Math.min(
+      inFlightMaxForJoining,
+      allowed + passed * Math.max(growthLimits.buyers, growthLimits.share * counts.buyers),
+    );
+    for (; allowed >= 1 && inFlight < inFlightMaxForJoining; allowed--) join(newBuyer());
   }
 }
 
@@ -192,12 +195,12 @@ async function measure(): Promise<void> {
   let needed = 0;
   for await (const passed of play(seconds)) {
     needed += passed * counts.demand;
-    while (inFlight < joiningMax && counts.polls + inFlight < needed) visit(newBuyer());
+    while (inFlight < inFlightMaxForJoining && counts.polls + inFlight < needed) visit(newBuyer());
   }
 }
 
 process.once("disconnect", () => process.exit(0));
-await gather();
+await rampUpCrowd();
 process.send?.({ hasGathered: true });
 await measure();
 process.send?.({ ...counts, buyers: counts.buyers - counts.errors - inFlight } satisfies CrowdResult);

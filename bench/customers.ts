@@ -10,10 +10,10 @@ import { readFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import { Market } from "../lab/harness/market.ts";
 import { ordersOf } from "../test/proof/large-market.ts";
-import { type Load, measure, requireWrk, scriptAdding } from "./load.ts";
-import { median, round } from "./numbers.ts";
-import { spread } from "./report.ts";
-import { storedEverywhere } from "./works.ts";
+import { cyclingScript, type Load, measure, requireWrk } from "./load.ts";
+import { formatInteger, median } from "./numbers.ts";
+import { formatMedianAndRange } from "./report.ts";
+import { waitUntilStored } from "./works.ts";
 
 const { values } = parseArgs({
   options: {
@@ -22,7 +22,7 @@ const { values } = parseArgs({
     "skip-references": { type: "boolean", default: false },
   },
 });
-const ordersAtFirst = Number(values.orders);
+const initialOrders = Number(values.orders);
 const seconds = Number(values.seconds);
 const customers = 10_000;
 /** This is small enough that a batch is submitted in one part, with or without names. */
@@ -52,7 +52,7 @@ const bodiesMax = 200;
 
 /** `fields` is a Lua expression for an order's extra JSON fields. In it, `n` is the order's running number. */
 function namedBatches(orders: number, fields: string): string {
-  return scriptAdding(`
+  return cyclingScript(`
   for batch = 1, ${bodiesMax} do
     local lines = {}
     for i = 1, ${orders} do
@@ -77,7 +77,7 @@ async function costOf(market: Market, fields: string): Promise<Cost> {
   const [ordersBefore, bytesBefore] = [await ordersOf(market), await bytesWritten(market)];
   const { errors } = await measure(loadOf(market, fields, roundSeconds));
   // Rows that are written afterwards count for this market, and do not disturb the next one.
-  const storing = await storedEverywhere(market);
+  const storing = await waitUntilStored(market);
   const placed = (await ordersOf(market)) - ordersBefore;
   if (errors > 0) console.error(`${errors} batches were refused or lost`);
   return {
@@ -91,13 +91,13 @@ await requireWrk();
 const kinds = [
   { name: "without a name", fields: '""' },
   {
-    name: `of ${round(customers)} returning customers`,
+    name: `of ${formatInteger(customers)} returning customers`,
     fields: `',"customer":"customer ' .. n % ${customers} .. '"'`,
   },
   { name: "with references", fields: `',"reference":"reference ' .. n .. '"'` },
 ];
 console.log(
-  `batches of ${round(ordersPerBatch)} to a market of ${round(ordersAtFirst)} orders, for ${seconds} s`,
+  `batches of ${formatInteger(ordersPerBatch)} to a market of ${formatInteger(initialOrders)} orders, for ${seconds} s`,
 );
 const runs: {
   readonly name: string;
@@ -109,8 +109,8 @@ try {
   for (const { name, fields } of values["skip-references"] ? kinds.slice(0, -1) : kinds) {
     const market = await Market.start();
     runs.push({ name, fields, market, costs: [] });
-    while ((await ordersOf(market)) < ordersAtFirst) await measure(loadOf(market, fields, fillSeconds));
-    await storedEverywhere(market);
+    while ((await ordersOf(market)) < initialOrders) await measure(loadOf(market, fields, fillSeconds));
+    await waitUntilStored(market);
   }
   for (let i = 0; i < rounds; i++)
     for (const { market, fields, costs } of runs) costs.push(await costOf(market, fields));
@@ -119,7 +119,7 @@ try {
     const ratios = rates.map((rate, i) => rate / (runs[0]?.costs[i]?.ordersPerSecond ?? Number.NaN));
     const bytes = median(costs.map(({ bytesPerOrder }) => bytesPerOrder));
     console.log(
-      `orders ${name.padEnd(32)} ${round(median(rates))}/s  ${spread(ratios)}  ${round(bytes)} bytes written for each`,
+      `orders ${name.padEnd(32)} ${formatInteger(median(rates))}/s  ${formatMedianAndRange(ratios)}  ${formatInteger(bytes)} bytes written for each`,
     );
   }
 } finally {

@@ -1,14 +1,14 @@
 /** Formats the main ("headline") benchmark results as one table. Each row compares one system with one peer. */
 import type { Result, Sample } from "./measurement.ts";
-import { figure, median } from "./numbers.ts";
+import { formatSignificant, median } from "./numbers.ts";
 import {
   caption,
+  formatMedianAndRange,
   memoryOf,
   processorUs,
   type RunFacts,
   rateOf,
   ratios,
-  spread,
   type Table,
   withErrors,
 } from "./report.ts";
@@ -49,7 +49,7 @@ const quantities = {
 } as const;
 
 /** The measurements that a row needs: first the system's, then the peer's. */
-export const sidesOf = ({
+export const measurementsFor = ({
   work,
   system,
   peer,
@@ -61,7 +61,7 @@ export const sidesOf = ({
 
 export function compare(rows: readonly HeadlineRow[], results: readonly Result[]): readonly Comparison[] {
   return rows.flatMap((row) => {
-    const [own, peer] = sidesOf(row).map((side) =>
+    const [own, peer] = measurementsFor(row).map((side) =>
       results.find(({ work, system }) => work === side.work && system === side.system),
     );
     if (own === undefined || peer?.system !== row.peer) return [];
@@ -73,13 +73,16 @@ function crowdText(samples: readonly Sample[]): string {
   const crowds = samples.flatMap(({ crowd, seconds }) => (crowd ? { ...crowd, seconds } : []));
   if (crowds.length === 0) return "";
   const opened = median(crowds.map(({ connections, seconds }) => connections / seconds));
-  return `${figure(median(crowds.map(({ buyers }) => buyers)))} buyers who need ${figure(median(crowds.map(({ demand }) => demand)))} polls/s and got ${figure(median(samples.map(rateOf)))}, ${figure(opened)} new connections/s, `;
+  return `${formatSignificant(median(crowds.map(({ buyers }) => buyers)))} buyers who need ${formatSignificant(median(crowds.map(({ demand }) => demand)))} polls/s and got ${formatSignificant(median(samples.map(rateOf)))}, ${formatSignificant(opened)} new connections/s, `;
 }
 
 function resultCell({ shows }: HeadlineRow, { samples }: Result): string {
   const { of, unit } = quantities[shows];
-  const memory = shows === "start" ? `${figure(median(samples.map(memoryOf)) / 1_024)} GiB, ` : "";
-  return withErrors(`${memory}${crowdText(samples)}${figure(median(samples.map(of)))}${unit}`, samples);
+  const memory = shows === "start" ? `${formatSignificant(median(samples.map(memoryOf)) / 1_024)} GiB, ` : "";
+  return withErrors(
+    `${memory}${crowdText(samples)}${formatSignificant(median(samples.map(of)))}${unit}`,
+    samples,
+  );
 }
 
 export function headlineTable(comparisons: readonly Comparison[], facts: RunFacts): Table {
@@ -88,7 +91,7 @@ export function headlineTable(comparisons: readonly Comparison[], facts: RunFact
       [own, peer]
         .map((result) => result?.samples.flatMap((sample) => sample[name] ?? []) ?? [])
         .filter((values) => values.length > 0)
-        .map((values) => figure(median(values)))
+        .map((values) => formatSignificant(median(values)))
         .join(" / ");
     return [
       row.title,
@@ -97,7 +100,7 @@ export function headlineTable(comparisons: readonly Comparison[], facts: RunFact
       peer === undefined ? "" : resultCell(row, peer),
       ofRounds.length === 0
         ? ""
-        : `${spread(ofRounds)}${quantities[row.shows].unit === " ms" ? " of the time" : ""}`,
+        : `${formatMedianAndRange(ofRounds)}${quantities[row.shows].unit === " ms" ? " of the time" : ""}`,
       latency("p50Ms"),
       latency("p99Ms"),
     ];

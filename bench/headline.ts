@@ -1,12 +1,12 @@
 /** The rows that `npm run bench` measures without flags: typical shop workloads, on Bazaar and on its alternatives. */
 import type { HeadlineRow } from "./headline-table.ts";
-import { queue, shop } from "./scenarios.ts";
+import { queueSystems, shopSystems } from "./scenarios.ts";
 
-const ours = shop.ours.name;
-const sqlite = shop.sqlite.name;
-const untuned = shop.untuned.name;
-const standalone = shop.standalone.name;
-const postgres = shop.postgres.name;
+const ours = shopSystems.ours.name;
+const sqlite = shopSystems.sqlite.name;
+const untuned = shopSystems.untuned.name;
+const standalone = shopSystems.standalone.name;
+const postgres = shopSystems.postgres.name;
 
 export const headline: readonly HeadlineRow[] = [
   {
@@ -69,24 +69,24 @@ export const headline: readonly HeadlineRow[] = [
     name: "polls",
     title: "polls of a queue",
     work: "kept-polls",
-    system: queue.open.name,
-    peer: shop.bare.name,
+    system: queueSystems.open.name,
+    peer: shopSystems.bare.name,
     shows: "rate",
   },
   {
     name: "token-polls",
     title: "polls with token and CORS",
     work: "kept-polls",
-    system: queue.closed.name,
-    peer: (queue.basePolled ?? shop.bare).name,
+    system: queueSystems.closed.name,
+    peer: (queueSystems.basePolled ?? shopSystems.bare).name,
     shows: "rate",
   },
   {
     name: "waiting",
     title: "p99 of checkout beside a crowd",
     work: "browser-polls",
-    system: queue.closed.name,
-    peer: queue.baseOrdered.name,
+    system: queueSystems.closed.name,
+    peer: queueSystems.baseOrdered.name,
     peerWork: "busy-orders",
     shows: "p99",
   },
@@ -94,8 +94,8 @@ export const headline: readonly HeadlineRow[] = [
     name: "waiting-tls",
     title: "the same with TLS",
     work: "browser-polls-tls",
-    system: queue.tls.name,
-    peer: queue.baseOrdered.name,
+    system: queueSystems.tls.name,
+    peer: queueSystems.baseOrdered.name,
     peerWork: "busy-orders",
     shows: "p99",
   },
@@ -128,8 +128,8 @@ export const headline: readonly HeadlineRow[] = [
     name: "warmed",
     title: "the same after a warm-up",
     work: "shop-cold",
-    system: shop.warmed.name,
-    peer: shop.warmed.name,
+    system: shopSystems.warmed.name,
+    peer: shopSystems.warmed.name,
     peerWork: "shop-orders",
     shows: "rate",
   },
@@ -138,7 +138,7 @@ export const headline: readonly HeadlineRow[] = [
     title: "an order over 20 ms of network",
     work: "shop-distant",
     system: ours,
-    peer: shop.noCache.name,
+    peer: shopSystems.noCache.name,
     shows: "latency",
   },
   {
@@ -146,14 +146,14 @@ export const headline: readonly HeadlineRow[] = [
     title: "reads of any item",
     work: "shop-reads",
     system: ours,
-    peer: shop.bare.name,
+    peer: shopSystems.bare.name,
     shows: "rate",
   },
   {
     name: "etcd",
     title: "orders, log on etcd",
     work: "shop-orders",
-    system: shop.onEtcd.name,
+    system: shopSystems.onEtcd.name,
     peer: ours,
     shows: "rate",
   },
@@ -169,7 +169,7 @@ export const headline: readonly HeadlineRow[] = [
     name: "million-items",
     title: "a million items: memory, start",
     work: "million-start",
-    system: shop.million.name,
+    system: shopSystems.million.name,
     shows: "start",
   },
   {

@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 import { TemporaryDirectory } from "./temporary-directory.ts";
 import type { Request } from "./workload.ts";
 
-const run = promisify(execFile);
+const execFileAsync = promisify(execFile);
 
 export interface Load {
   readonly url: string;
@@ -19,7 +19,7 @@ export interface Load {
   readonly script: string;
 }
 
-export interface Measured {
+export interface LoadResult {
   readonly requestsPerSecond: number;
   /** The rate of the operations that the script has counted, or `null` if it counts none. */
   readonly operationsPerSecond: number | null;
@@ -32,7 +32,7 @@ export interface Measured {
 /** Throws an error that says what to install if `wrk` is missing. */
 export async function requireWrk(): Promise<void> {
   try {
-    await run("wrk", ["--version"]);
+    await execFileAsync("wrk", ["--version"]);
   } catch (error) {
     // `wrk --version` prints its version and exits with 1.
     if (error instanceof Error && "code" in error && error.code === "ENOENT") {
@@ -41,22 +41,22 @@ export async function requireWrk(): Promise<void> {
   }
 }
 
-export async function measure({ url, connections, seconds, script }: Load): Promise<Measured> {
+export async function measure({ url, connections, seconds, script }: Load): Promise<LoadResult> {
   const directory = new TemporaryDirectory("load");
   try {
     const file = join(directory.path, "load.lua");
-    await writeFile(file, `${script}\n${report}`);
+    await writeFile(file, `${script}\n${reportScript}`);
     const load = ["-t1", `-c${connections}`, `-d${seconds}s`, "--latency", "-s", file, url];
-    const { stdout } = await run("wrk", load);
+    const { stdout } = await execFileAsync("wrk", load);
     const line = stdout.split("\n").find((text) => text.startsWith("measured "));
     if (line === undefined) throw new Error(`wrk printed no results:\n${stdout}`);
-    return JSON.parse(line.slice("measured ".length)) as Measured;
+    return JSON.parse(line.slice("measured ".length)) as LoadResult;
   } finally {
     directory.remove();
   }
 }
 
-const report = `
+const reportScript = `
 local loadThread
 setup = function(thread) loadThread = thread end
 done = function(summary, latency, requests)
@@ -81,7 +81,7 @@ request = function()
 end`;
 
 /** Builds a `wrk` script that cycles through requests. `calls` is Lua that adds each one with `add(method, path, body)`. */
-export const scriptAdding = (calls: string): string => `${preamble}\ninit = function(args)\n${calls}\nend`;
+export const cyclingScript = (calls: string): string => `${preamble}\ninit = function(args)\n${calls}\nend`;
 
 /** Builds a `wrk` script that cycles through these requests. */
 export function wrkScript(requests: readonly Request[]): string {
@@ -89,5 +89,5 @@ export function wrkScript(requests: readonly Request[]): string {
     const text = body === undefined ? "nil" : `[==[${body}]==]`;
     return `  add("${method}", "${path}", ${text})`;
   });
-  return scriptAdding(calls.join("\n"));
+  return cyclingScript(calls.join("\n"));
 }

@@ -1,6 +1,6 @@
 /** What a benchmark measures. */
 
-export interface Measured {
+export interface Measurement {
   /** Orders, reads or other operations that succeeded. */
   readonly operations: number;
   readonly seconds: number;
@@ -14,7 +14,7 @@ export interface Measured {
 }
 
 /** The resource use of all processes with one role. */
-export interface PartUse {
+export interface RoleUsage {
   readonly part: string;
   /** Microseconds of processor time for each operation. */
   readonly userUs: number;
@@ -22,9 +22,9 @@ export interface PartUse {
   readonly memoryMiB: number;
 }
 
-export interface Sample extends Measured {
+export interface Sample extends Measurement {
   readonly round: number;
-  readonly parts: readonly PartUse[];
+  readonly parts: readonly RoleUsage[];
   /** What the load generator used, in microseconds of processor time for each operation. */
   readonly clientUs: number;
   /** The share of the machine's processors that other programs, or other machines on the host, used. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { figure, median, percentile } from "./numbers.ts";
+import { formatSignificant, median, percentile } from "./numbers.ts";
 
 test("the median is the middle number, or the mean of the two in the middle", () => {
   assert.equal(median([9, 1, 5]), 5);
@@ -17,6 +17,6 @@ test("a percentile is always one of the samples, and the 100th is the maximum", 
 });
 
 test("figures are formatted with three significant digits", () => {
-  const texts = [14_649, 999.6, 123.4, 12.34, 1.234, 0.1234, 0.001_234, 0, Number.NaN].map(figure);
+  const texts = [14_649, 999.6, 123.4, 12.34, 1.234, 0.1234, 0.001_234, 0, Number.NaN].map(formatSignificant);
   assert.deepEqual(texts, ["14,600", "1,000", "123", "12.3", "1.23", "0.123", "0.001", "0", "–"]);
 });

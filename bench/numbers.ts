@@ -15,12 +15,12 @@ export function median(numbers: readonly number[]): number {
 }
 
 /** An integer with thousands separators. */
-export const round = (n: number): string => Math.round(n).toLocaleString("en-US");
+export const formatInteger = (n: number): string => Math.round(n).toLocaleString("en-US");
 
 /** Formats a number with three significant digits and without an exponent: 0.123, 1.23, 12.3, 123, 12,300. */
-export function figure(n: number): string {
+export function formatSignificant(n: number): string {
   if (n === 0 || !Number.isFinite(n)) return n === 0 ? "0" : "–";
   const digits = 2 - Math.floor(Math.log10(Math.abs(n)));
-  if (digits <= 0) return round(Math.round(n * 10 ** digits) / 10 ** digits);
+  if (digits <= 0) return formatInteger(Math.round(n * 10 ** digits) / 10 ** digits);
   return n.toFixed(Math.min(digits, 3));
 }

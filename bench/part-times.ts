@@ -2,12 +2,12 @@
 import { type ProcessorTime, processorTime } from "./processes.ts";
 
 /** The processor time of a process since it started, and its current role. */
-export interface Reading extends ProcessorTime {
+export interface ProcessReading extends ProcessorTime {
   readonly pid: number;
   readonly part: string;
 }
 
-export function readTimes(parts: ReadonlyMap<string, readonly number[]>): readonly Reading[] {
+export function readTimes(parts: ReadonlyMap<string, readonly number[]>): readonly ProcessReading[] {
   return [...parts].flatMap(([part, pids]) => pids.map((pid) => ({ pid, part, ...processorTime([pid]) })));
 }
 
@@ -17,8 +17,8 @@ export function readTimes(parts: ReadonlyMap<string, readonly number[]>): readon
  * PostgreSQL. The total is always right.
  */
 export function timeByPart(
-  before: readonly Reading[],
-  after: readonly Reading[],
+  before: readonly ProcessReading[],
+  after: readonly ProcessReading[],
 ): ReadonlyMap<string, ProcessorTime> {
   const used = new Map<string, ProcessorTime>();
   const add = (part: string, time: ProcessorTime, sign: 1 | -1): void => {

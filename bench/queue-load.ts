@@ -19,7 +19,7 @@ import { startProgram } from "./program.ts";
 import { bazaar, type Server, type System } from "./servers.ts";
 import { TemporaryDirectory } from "./temporary-directory.ts";
 import { shopOrigin } from "./workload.ts";
-import { scripted, type Work } from "./works.ts";
+import { scriptedLoop, type Workload } from "./works.ts";
 
 const tokenLifetimeMs = 3_600_000;
 /** This exceeds the size of a front-end's token cache, so each poll's token is verified, as in a large crowd. */
@@ -55,7 +55,11 @@ async function post(
 }
 
 /** Starts a new market with a sale for each round. The kind `tls` is the kind `shop` plus a P-256 certificate. */
-export function saleBazaar(name: string, kind: "open" | "shop" | "tls", options: MarketOptions = {}): System {
+export function bazaarWithSale(
+  name: string,
+  kind: "open" | "shop" | "tls",
+  options: MarketOptions = {},
+): System {
   const start = async (): Promise<Server> => {
     const token = randomUUID();
     const directory = new TemporaryDirectory("sale");
@@ -89,7 +93,7 @@ export function saleBazaar(name: string, kind: "open" | "shop" | "tls", options:
 }
 
 /** Buyers poll in turn over 64 connections, with tokens if the market needs them. Their tickets are signed here, to save time. */
-export const polls: Work["measure"] = async (server, seconds) => {
+export const measurePolls: Workload["measure"] = async (server, seconds) => {
   const { market, secret } = server;
   const keys = new IdempotencyKeys(present(market && readSecret(market.data), "the market's secret"));
   const { ticket } = await post(server, queuePath, secret, { customer: "first" });
@@ -111,7 +115,7 @@ request = function()
   n = n + 1
   return requests[n % #requests + 1]
 end`;
-  return await scripted(script, 64, 1)(server, seconds);
+  return await scriptedLoop(script, 64, 1)(server, seconds);
 };
 
 /**
@@ -128,7 +132,7 @@ async function checkOut(server: Server, secret: string): Promise<readonly number
 }
 
 /** Runs the crowd of browsers.ts. Its polls count as operations, and the latencies are those of concurrent checkouts. */
-export const crowd: Work["measure"] = async (server, seconds) => {
+export const measureCrowd: Workload["measure"] = async (server, seconds) => {
   const secret = present(server.secret, "a key");
   const options: CrowdOptions = { port: Number(new URL(server.url).port), secret, ca: server.ca, seconds };
   for (let i = 0; i < warmUpCheckouts; i++) await checkOut(server, secret);

@@ -3,7 +3,7 @@
  * background, because a page's theme need not be the system's.
  */
 import type { Comparison } from "./headline-table.ts";
-import { figure, median } from "./numbers.ts";
+import { formatSignificant, median } from "./numbers.ts";
 
 const width = 760;
 const rowHeight = 24;
@@ -18,10 +18,10 @@ line { stroke: #1f2328 } .grid { stroke: #d0d7de } .page { fill: #fff } .faster 
   line { stroke: #e6edf3 } .grid { stroke: #3d444d } .page { fill: #0d1117 } .faster { fill: #1f6feb } .slower { fill: #bd561d }
 }`;
 
-const escaped = (text: string): string => text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
+const escapeXml = (text: string): string => text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
 
 const text = (x: number, y: number, anchor: string, content: string): string =>
-  `<text x="${x}" y="${y}" text-anchor="${anchor}">${escaped(content)}</text>`;
+  `<text x="${x}" y="${y}" text-anchor="${anchor}">${escapeXml(content)}</text>`;
 
 export function ratioPlot(comparisons: readonly Comparison[]): string {
   const bars = comparisons.flatMap(({ row, ratios }) => {
@@ -54,7 +54,7 @@ export function ratioPlot(comparisons: readonly Comparison[]): string {
       text(axis.left - 14, y + 4, "end", label),
       `<rect class="${middle < 1 ? "slower" : "faster"}" x="${from}" y="${y - 7}" width="${to - from}" height="14"/>`,
       `<line x1="${xOf(low)}" x2="${xOf(high)}" y1="${y}" y2="${y}"/>`,
-      text(width - 12, y + 4, "end", `${figure(middle)} ×`),
+      text(width - 12, y + 4, "end", `${formatSignificant(middle)} ×`),
     ];
   });
   const title = "Bazaar's speed as a multiple of the peer's: the median, and the range of the rounds";
@@ -62,7 +62,7 @@ export function ratioPlot(comparisons: readonly Comparison[]): string {
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img">`,
     `<title>${title}</title>`,
-    `<desc>${escaped(bars.map(({ label, middle }) => `${label}: ${figure(middle)}`).join("; "))}</desc>`,
+    `<desc>${escapeXml(bars.map(({ label, middle }) => `${label}: ${formatSignificant(middle)}`).join("; "))}</desc>`,
     `<style>${style}\n</style>`,
     `<rect class="page" width="${width}" height="${height}" rx="6"/>`,
     text(width / 2, 20, "middle", title),

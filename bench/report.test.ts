@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Result, Sample } from "./measurement.ts";
-import { groupTable, markdown, plainText, processorTable, spread, withTable } from "./report.ts";
+import {
+  formatMedianAndRange,
+  groupTable,
+  markdown,
+  plainText,
+  processorTable,
+  withTable,
+} from "./report.ts";
 
 const sample = (round: number, operations: number, errors = 0): Sample => {
   return {
@@ -73,8 +80,8 @@ test("the processor time of an operation is listed by kind of process", () => {
 });
 
 test("a single measurement is shown without a range", () => {
-  assert.equal(spread([3]), "3.00");
-  assert.equal(spread([3, 5], " s"), "4.00 s (3.00–5.00)");
+  assert.equal(formatMedianAndRange([3]), "3.00");
+  assert.equal(formatMedianAndRange([3, 5], " s"), "4.00 s (3.00–5.00)");
 });
 
 test("the columns of plain text are aligned", () => {

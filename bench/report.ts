@@ -1,6 +1,6 @@
 /** Results as tables: plain ones for a terminal, and Markdown for the documents. */
 import type { Result, Sample } from "./measurement.ts";
-import { figure, median } from "./numbers.ts";
+import { formatSignificant, median } from "./numbers.ts";
 
 export interface Table {
   readonly title: string;
@@ -29,9 +29,9 @@ export interface RunFacts {
 }
 
 /** The median, and the range if there are several values. */
-export function spread(values: readonly number[], unit = ""): string {
-  const middle = `${figure(median(values))}${unit}`;
-  const [low, high] = [figure(Math.min(...values)), figure(Math.max(...values))];
+export function formatMedianAndRange(values: readonly number[], unit = ""): string {
+  const middle = `${formatSignificant(median(values))}${unit}`;
+  const [low, high] = [formatSignificant(Math.min(...values)), formatSignificant(Math.max(...values))];
   return low === high ? middle : `${middle} (${low}–${high})`;
 }
 
@@ -57,7 +57,7 @@ export function ratios(samples: readonly Sample[], first: readonly Sample[], of 
 
 const column = (samples: readonly Sample[], pick: (sample: Sample) => number | undefined): string => {
   const values = samples.flatMap((sample) => pick(sample) ?? []);
-  return values.length === 0 ? "" : spread(values);
+  return values.length === 0 ? "" : formatMedianAndRange(values);
 };
 
 export function caption(results: readonly Result[], { date, commit, seconds }: RunFacts): string {
@@ -77,11 +77,11 @@ export function withErrors(result: string, samples: readonly Sample[]): string {
 
 function resultCell({ samples }: Result, isDuration: boolean): string {
   const result = isDuration
-    ? spread(
+    ? formatMedianAndRange(
         samples.map(({ seconds }) => seconds),
         " s",
       )
-    : spread(samples.map(rateOf), "/s");
+    : formatMedianAndRange(samples.map(rateOf), "/s");
   return withErrors(result, samples);
 }
 
@@ -97,16 +97,16 @@ export function groupTable(group: ReportedGroup, results: readonly Result[], fac
         result === first ? title : "",
         system,
         resultCell(result, isDuration),
-        result === first ? "1" : figure(median(ratios(samples, first.samples))),
+        result === first ? "1" : formatSignificant(median(ratios(samples, first.samples))),
         column(samples, ({ p50Ms }) => p50Ms),
         column(samples, ({ p99Ms }) => p99Ms),
         isDuration
-          ? spread(
+          ? formatMedianAndRange(
               samples.map((one) => (processorUs(one) * one.operations) / 1e6),
               " s",
             )
-          : spread(samples.map(processorUs), " µs"),
-        figure(median(samples.map(memoryOf))),
+          : formatMedianAndRange(samples.map(processorUs), " µs"),
+        formatSignificant(median(samples.map(memoryOf))),
       ];
     });
   });
@@ -123,9 +123,9 @@ export function processorTable(title: string, results: readonly Result[], facts:
       return [
         i === 0 ? system : "",
         part,
-        spread(uses.map(({ userUs }) => userUs)),
-        spread(uses.map(({ systemUs }) => systemUs)),
-        figure(median(uses.map(({ memoryMiB }) => memoryMiB))),
+        formatMedianAndRange(uses.map(({ userUs }) => userUs)),
+        formatMedianAndRange(uses.map(({ systemUs }) => systemUs)),
+        formatSignificant(median(uses.map(({ memoryMiB }) => memoryMiB))),
       ];
     });
   });

@@ -10,14 +10,14 @@ import { promisify } from "node:util";
 import { headline } from "./headline.ts";
 import { hasWrk } from "./peers/programs.ts";
 import { groups } from "./scenarios.ts";
-import { selected } from "./selection.ts";
+import { selectBenchmarks } from "./selection.ts";
 import { startForked } from "./servers.ts";
 import { oneItemOrders } from "./workload.ts";
 import { closedLoop } from "./works.ts";
 
 test("each headline row selects only the workload and the systems that it compares", () => {
   for (const { name, work, system, peer, peerWork = work } of headline) {
-    const measured = selected(groups, headline, [name]).flatMap(({ systems, works }) =>
+    const measured = selectBenchmarks(groups, headline, [name]).flatMap(({ systems, works }) =>
       works
         .filter(({ isWarmUp }) => !isWarmUp)
         .flatMap((one) =>

@@ -22,7 +22,7 @@ import { ratioPlot } from "./ratio-plot.ts";
 import { groupTable, plainText, processorTable, type RunFacts } from "./report.ts";
 import { run } from "./runner.ts";
 import { groups } from "./scenarios.ts";
-import { knownNames, selected } from "./selection.ts";
+import { knownNames, selectBenchmarks } from "./selection.ts";
 
 const { values } = parseArgs({
   options: {
@@ -41,7 +41,7 @@ function fail(message: string): never {
 }
 
 /** `wrk` accepts only whole seconds. */
-function positive(name: "rounds" | "seconds"): number {
+function positiveIntegerFlag(name: "rounds" | "seconds"): number {
   const number = Number(values[name]);
   if (!Number.isSafeInteger(number) || number < 1) fail(`--${name} must be a positive integer`);
   return number;
@@ -60,15 +60,15 @@ if (values.list) {
 }
 
 const options = {
-  rounds: positive("rounds"),
-  seconds: positive("seconds"),
+  rounds: positiveIntegerFlag("rounds"),
+  seconds: positiveIntegerFlag("seconds"),
 };
-const unknown = values.only?.filter((name) => !knownNames(groups, headline).includes(name)) ?? [];
-if (unknown.length > 0) fail(`no benchmark ${unknown.join(", ")}; --list shows their names`);
+const unknownNames = values.only?.filter((name) => !knownNames(groups, headline).includes(name)) ?? [];
+if (unknownNames.length > 0) fail(`no benchmark ${unknownNames.join(", ")}; --list shows their names`);
 const isHeadlineOnly = values.only === undefined;
-const chosen = selected(groups, headline, values.only ?? headline.map(({ name }) => name));
-const installed = installMissing(databaseTools);
-if (installed.length > 0) console.error(`installed ${installed.join(", ")}`);
+const chosenGroups = selectBenchmarks(groups, headline, values.only ?? headline.map(({ name }) => name));
+const installedPackages = installMissing(databaseTools);
+if (installedPackages.length > 0) console.error(`installed ${installedPackages.join(", ")}`);
 await requireWrk().catch((error: Error) => fail(error.message));
 
 /** `unknown` if git is missing, or does not know the directory. */
@@ -79,9 +79,9 @@ function currentCommit(): string {
 
 // The commit is read first, because the sources may be edited while the benchmarks run.
 const commit = currentCommit();
-const began = performance.now();
-const minutes = (): string => ((performance.now() - began) / 60_000).toFixed(1);
-const { results, failures } = await run(chosen, {
+const startedAt = performance.now();
+const minutes = (): string => ((performance.now() - startedAt) / 60_000).toFixed(1);
+const { results, failures } = await run(chosenGroups, {
   ...options,
   log: (line) => console.error(`${minutes().padStart(5)} min  ${line}`),
 });
@@ -91,13 +91,13 @@ const facts: RunFacts = {
   date: new Date().toISOString().slice(0, 10),
   commit,
 };
-const tables = chosen.map((group) => groupTable(group, results, facts));
+const tables = chosenGroups.map((group) => groupTable(group, results, facts));
 const orders = results.filter(({ work }) => work === "shop-orders");
 if (orders.length > 0)
   tables.push(processorTable("Where the processor time of an order goes", orders, facts));
 const comparisons = compare(headline, results);
 const summary = headlineTable(comparisons, facts);
-const shown = [...(isHeadlineOnly ? [] : tables), ...(comparisons.length > 0 ? [summary] : [])];
+const shownTables = [...(isHeadlineOnly ? [] : tables), ...(comparisons.length > 0 ? [summary] : [])];
 const machine = {
   processor: cpus()[0]?.model ?? "unknown",
   processors: availableParallelism(),
@@ -108,7 +108,7 @@ const machine = {
 console.log(
   `${machine.processors} × ${machine.processor}, ${machine.memoryGiB} GiB, Node.js ${machine.node}; took ${minutes()} minutes\n`,
 );
-console.log([...shown.map(plainText), ...failures].join("\n\n"));
+console.log([...shownTables.map(plainText), ...failures].join("\n\n"));
 if (values.json !== undefined) {
   const report = { ...facts, machine, failures, results };
   writeFileSync(values.json, `${JSON.stringify(report, undefined, 1)}\n`);

@@ -1,11 +1,11 @@
 /** Runs groups of benchmarks. The systems take turns in every round, so that a slow period of the machine affects them all. */
-import type { Measured, PartUse, Result, Sample } from "./measurement.ts";
-import { figure } from "./numbers.ts";
+import type { Measurement, Result, RoleUsage, Sample } from "./measurement.ts";
+import { formatSignificant } from "./numbers.ts";
 import { readTimes, timeByPart } from "./part-times.ts";
 import { machineTime, memoryMiB, type ProcessorTime, processorTime } from "./processes.ts";
 import type { Group } from "./scenarios.ts";
 import type { Server, System } from "./servers.ts";
-import type { Work } from "./works.ts";
+import type { Workload } from "./works.ts";
 
 export interface RunOptions {
   readonly rounds: number;
@@ -23,18 +23,18 @@ export interface Outcome {
 
 const sumOf = ({ userSeconds, systemSeconds }: ProcessorTime): number => userSeconds + systemSeconds;
 
-async function sample(work: Work, server: Server, seconds: number, round: number): Promise<Sample> {
+async function sample(work: Workload, server: Server, seconds: number, round: number): Promise<Sample> {
   const before = work.sinceStart ? [] : readTimes(await server.parts());
   // Load generators are children of this process that end before `measure` resolves.
   const clientBefore = sumOf(processorTime([process.pid]));
   const machineBefore = machineTime();
-  const measured: Measured = await work.measure(server, seconds);
+  const measured: Measurement = await work.measure(server, seconds);
   const machineAfter = machineTime();
   const clientSeconds = sumOf(processorTime([process.pid])) - clientBefore;
   const pids = await server.parts();
   const perOperation = (used: number): number => (used * 1e6) / measured.operations;
   let usedSeconds = clientSeconds;
-  const parts = [...timeByPart(before, readTimes(pids))].map(([part, used]): PartUse => {
+  const parts = [...timeByPart(before, readTimes(pids))].map(([part, used]): RoleUsage => {
     usedSeconds += sumOf(used);
     return {
       part,
@@ -50,7 +50,7 @@ async function sample(work: Work, server: Server, seconds: number, round: number
 }
 
 /** Rotates the list of systems in each round, so that no system is always measured first. */
-const rotated = (systems: readonly System[], round: number): readonly System[] => {
+const rotateSystems = (systems: readonly System[], round: number): readonly System[] => {
   const first = (round - 1) % systems.length;
   return [...systems.slice(first), ...systems.slice(0, first)];
 };
@@ -58,10 +58,10 @@ const rotated = (systems: readonly System[], round: number): readonly System[] =
 export async function run(groups: readonly Group[], options: RunOptions): Promise<Outcome> {
   const samples = new Map<string, Sample[]>();
   const failures: string[] = [];
-  const keyOf = (group: Group, work: Work, system: System): string =>
+  const keyOf = (group: Group, work: Workload, system: System): string =>
     `${group.name}/${work.name}/${system.name}`;
 
-  const worksOf = (group: Group, system: System): readonly Work[] =>
+  const worksOf = (group: Group, system: System): readonly Workload[] =>
     group.works.filter(({ systems }) => systems?.includes(system.name) !== false);
 
   const runSystem = async (group: Group, system: System, round: number): Promise<void> => {
@@ -73,8 +73,8 @@ export async function run(groups: readonly Group[], options: RunOptions): Promis
         const key = keyOf(group, work, system);
         samples.set(key, [...(samples.get(key) ?? []), measured]);
         const value = work.isDuration
-          ? `${figure(measured.seconds)} s`
-          : `${figure(measured.operations / measured.seconds)}/s`;
+          ? `${formatSignificant(measured.seconds)} s`
+          : `${formatSignificant(measured.operations / measured.seconds)}/s`;
         const errors = measured.errors > 0 ? `, ${measured.errors} errors` : "";
         options.log(
           `${group.name} ${round}/${options.rounds}  ${system.name}  ${work.title}  ${value}${errors}`,
@@ -106,7 +106,7 @@ export async function run(groups: readonly Group[], options: RunOptions): Promis
     try {
       for (const system of systems) await attempt(system, () => system.prepare?.());
       for (let round = 1; round <= Math.min(options.rounds, group.roundsMax ?? options.rounds); round++) {
-        for (const system of rotated(systems, round)) {
+        for (const system of rotateSystems(systems, round)) {
           await attempt(system, () => runSystem(group, system, round));
         }
       }

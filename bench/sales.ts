@@ -26,7 +26,7 @@ import { revenueQuery } from "../src/storage/sqlite/revenue/revenue-query.ts";
 import { revenueWriter } from "../src/storage/sqlite/revenue/revenue-writer.ts";
 import { EntryGroup } from "../src/storage/sqlite/tables/entry-group.ts";
 import { groupWriter } from "../src/storage/sqlite/write-group.ts";
-import { figure, median, round } from "./numbers.ts";
+import { formatInteger, formatSignificant, median } from "./numbers.ts";
 
 const { values } = parseArgs({
   options: { orders: { type: "string", default: "10000000" }, items: { type: "string", default: "100000" } },
@@ -34,7 +34,7 @@ const { values } = parseArgs({
 const [orders, items] = [Number(values.orders), Number(values.items)];
 /** The applied orders come in groups. A replica under load writes groups of this size. */
 const [groups, ordersPerGroup] = [40, 10_000];
-const applied = groups * ordersPerGroup;
+const appliedOrderCount = groups * ordersPerGroup;
 const [firstDay, days] = [Date.parse("2025-01-01") / dayMs, 730];
 
 const dir = mkdtempSync(join(tmpdir(), "bazaar-sales-"));
@@ -100,8 +100,8 @@ function applyOrders(): void {
     });
     allMs += timeMs(() => run([...commands, { kind: "acknowledge", session, below: sequence, open: [] }]));
   }
-  assert(market.nextOrder === applied, "every order is placed");
-  const each = (ms: number): string => figure((1_000 * ms) / applied);
+  assert(market.nextOrder === appliedOrderCount, "every order is placed");
+  const each = (ms: number): string => formatSignificant((1_000 * ms) / appliedOrderCount);
   console.log(`an order: ${each(allMs - sumsMs)} µs to apply and store, ${each(sumsMs)} µs for the sums`);
 }
 
@@ -109,12 +109,12 @@ function insertOrders(): void {
   database.exec(`
     PRAGMA journal_mode = OFF;
     WITH RECURSIVE made(number, item) AS (
-      SELECT ${applied}, 1 UNION ALL SELECT number + 1, 1 + abs(random() % ${items}) FROM made WHERE number + 1 < ${orders})
+      SELECT ${appliedOrderCount}, 1 UNION ALL SELECT number + 1, 1 + abs(random() % ${items}) FROM made WHERE number + 1 < ${orders})
     INSERT INTO orders SELECT number, 2 * number, 'buy', 'single',
       format('[{"id":%d,"name":"item %d","quantity":1,"priceMinor":%d}]', item, item, 100 + item % 9900),
-      100 + item % 9900, NULL, NULL, ${firstDay * dayMs} + (number - ${applied}) * ${Math.floor((days * dayMs) / (orders - applied))}
+      100 + item % 9900, NULL, NULL, ${firstDay * dayMs} + (number - ${appliedOrderCount}) * ${Math.floor((days * dayMs) / (orders - appliedOrderCount))}
     FROM made;
-    INSERT INTO cancellations SELECT position + 1, number, at FROM orders WHERE number >= ${applied} AND number % 50 = 0;
+    INSERT INTO cancellations SELECT position + 1, number, at FROM orders WHERE number >= ${appliedOrderCount} AND number % 50 = 0;
     UPDATE state SET next_order = ${orders}, position = ${2 * orders};
     PRAGMA journal_mode = WAL;`);
 }
@@ -126,8 +126,12 @@ function sumEarlierOrders(): void {
     while (sales.isBehind);
   });
   database.pragma("wal_checkpoint(TRUNCATE)");
-  const [before, more] = [bytesBefore, statSync(file).size - bytesBefore].map((bytes) => round(bytes / 1e6));
-  console.log(`summing earlier orders: ${figure(ms / 1_000)} s, and ${more} MB more than ${before} MB`);
+  const [before, more] = [bytesBefore, statSync(file).size - bytesBefore].map((bytes) =>
+    formatInteger(bytes / 1e6),
+  );
+  console.log(
+    `summing earlier orders: ${formatSignificant(ms / 1_000)} s, and ${more} MB more than ${before} MB`,
+  );
 }
 
 function readReports(): void {
@@ -147,13 +151,13 @@ function readReports(): void {
       (sum, period) => sum + Number(period.orders),
       0,
     );
-    console.log(`${length} days by ${by}, ${round(counted)} orders: ${figure(ms)} ms`);
+    console.log(`${length} days by ${by}, ${formatInteger(counted)} orders: ${formatSignificant(ms)} ms`);
   }
   reader.close();
 }
 
 try {
-  assert(orders > applied, `--orders must be more than ${applied}`);
+  assert(orders > appliedOrderCount, `--orders must be more than ${appliedOrderCount}`);
   applyOrders();
   database.unsafeMode();
   insertOrders();

@@ -3,11 +3,27 @@
 import { resolve } from "node:path";
 import { cacheLimits } from "../src/api/http/request/limits.ts";
 import { startEtcd } from "../test/proof/engine-log.ts";
-import { crowd, polls, saleBazaar } from "./queue-load.ts";
-import { bazaar, bazaarOn, closedBazaar, closedPeer, filledBazaar, forked, type System } from "./servers.ts";
+import { bazaarWithSale, measureCrowd, measurePolls } from "./queue-load.ts";
+import {
+  bazaar,
+  bazaarOnEngine,
+  bazaarWithKeys,
+  filledBazaar,
+  forkedSystem,
+  peerWithKeys,
+  type System,
+} from "./servers.ts";
 import { hotItemHolds, shopOrders, shopReads } from "./shop-load.ts";
 import { batches, oneItemOrders, shopItemCount } from "./workload.ts";
-import { closedLoop, overNetwork, ownWarmUp, preferredLeader, rest, startTime, type Work } from "./works.ts";
+import {
+  closedLoop,
+  measureIdle,
+  overNetwork,
+  startTime,
+  type Workload,
+  waitForPreferredLeader,
+  waitForWarmUp,
+} from "./works.ts";
 
 /**
  * Systems that take turns running the same workloads. Each system is restarted for each round, and runs the workloads
@@ -20,17 +36,17 @@ export interface Group {
   readonly systems: readonly System[];
   /** Limits the rounds for a group whose round takes minutes. */
   readonly roundsMax?: number;
-  readonly works: readonly Work[];
+  readonly works: readonly Workload[];
 }
 
-const ours = bazaar("Bazaar, 3 copies");
-const bare = forked("bare node:http, no disk", "./bare-server.ts");
+const defaultBazaar = bazaar("Bazaar, 3 copies");
+const bareServer = forkedSystem("bare node:http, no disk", "./bare-server.ts");
 
-const warmUp = (times: number, measure: Work["measure"]): Work => {
+const warmUp = (times: number, measure: Workload["measure"]): Workload => {
   return { name: "warm-up", title: "", isWarmUp: true, times, measure };
 };
 
-const start: Work = {
+const start: Workload = {
   name: "start",
   title: "start until ready",
   isDuration: true,
@@ -38,34 +54,34 @@ const start: Work = {
   measure: startTime,
 };
 
-const batchWork = (name: string, size: number, items: string): Work => {
+const batchWork = (name: string, size: number, items: string): Workload => {
   const title = `orders in batches of ${size.toLocaleString("en-US")}, ${items}, 4 connections`;
   const measure = closedLoop({ requests: batches(size), connections: 4, operationsPerRequest: size });
   return { name, title, measure };
 };
 
-const filled = (items: number, count: number): System => {
+const filledSystem = (items: number, count: number): System => {
   const of = (n: number): string => n.toLocaleString("en-US");
   return filledBazaar(`${of(items)} items, ${of(count)} orders`, { items, orders: count });
 };
 
-const shopWords = ["--items", `${shopItemCount}`];
-const standbyWords = [...shopWords, "--standby"];
+const shopFlags = ["--items", `${shopItemCount}`];
+const standbyFlags = [...shopFlags, "--standby"];
 
 /** The systems of the headline. */
-export const shop = {
-  ours: bazaar(ours.name, {}, shopItemCount),
+export const shopSystems = {
+  ours: bazaar(defaultBazaar.name, {}, shopItemCount),
   standalone: bazaar("Bazaar, standalone", { words: ["--standalone"] }, shopItemCount),
   warmed: bazaar("Bazaar, --warm-up", { words: ["--warm-up"] }, shopItemCount),
   noCache: bazaar("Bazaar, no cache", { cache: "off" }, shopItemCount),
-  onEtcd: bazaarOn("Bazaar, log on 3 etcd members", startEtcd, shopItemCount),
-  closed: closedBazaar(ours.name, shopItemCount),
-  sqlite: forked("SQLite, 1 copy", "./peers/sqlite.ts", [...shopWords, "--tuned"]),
-  untuned: forked("SQLite at its defaults", "./peers/sqlite.ts", shopWords),
-  postgres: forked("PostgreSQL, 2 copies", "./peers/postgres.ts", standbyWords),
-  closedPostgres: closedPeer("PostgreSQL, 2 copies", "./peers/postgres.ts", standbyWords),
-  million: filled(1_000_000, 100_000),
-  bare,
+  onEtcd: bazaarOnEngine("Bazaar, log on 3 etcd members", startEtcd, shopItemCount),
+  closed: bazaarWithKeys(defaultBazaar.name, shopItemCount),
+  sqlite: forkedSystem("SQLite, 1 copy", "./peers/sqlite.ts", [...shopFlags, "--tuned"]),
+  untuned: forkedSystem("SQLite at its defaults", "./peers/sqlite.ts", shopFlags),
+  postgres: forkedSystem("PostgreSQL, 2 copies", "./peers/postgres.ts", standbyFlags),
+  closedPostgres: peerWithKeys("PostgreSQL, 2 copies", "./peers/postgres.ts", standbyFlags),
+  million: filledSystem(1_000_000, 100_000),
+  bare: bareServer,
 } as const;
 
 /** `BAZAAR_BENCH_BASE` names a built checkout of another version to compare with. Without it, the base is this checkout. */
@@ -73,11 +89,11 @@ const basePath = process.env.BAZAAR_BENCH_BASE;
 const base = basePath === undefined ? {} : { entry: resolve(basePath, "bin/bazaar.mjs") };
 
 /** The systems of the waiting room's rows. */
-export const queue = {
-  open: saleBazaar("Bazaar, open", "open"),
-  closed: saleBazaar(ours.name, "shop"),
-  tls: saleBazaar("Bazaar, TLS", "tls"),
-  basePolled: basePath === undefined ? undefined : saleBazaar("base version", "shop", base),
+export const queueSystems = {
+  open: bazaarWithSale("Bazaar, open", "open"),
+  closed: bazaarWithSale(defaultBazaar.name, "shop"),
+  tls: bazaarWithSale("Bazaar, TLS", "tls"),
+  basePolled: basePath === undefined ? undefined : bazaarWithSale("base version", "shop", base),
   baseOrdered: bazaar(
     `${basePath === undefined ? "Bazaar" : "base version"}, 64 ordering connections`,
     base,
@@ -85,31 +101,48 @@ export const queue = {
   ),
 } as const;
 
-const polled = [queue.open, queue.closed, ...(queue.basePolled ? [queue.basePolled] : [])];
-const pollsOrPosts: Work["measure"] = (server, seconds) =>
-  (server.market === undefined ? closedLoop({ requests: oneItemOrders }) : polls)(server, seconds);
+const polledSystems = [
+  queueSystems.open,
+  queueSystems.closed,
+  ...(queueSystems.basePolled ? [queueSystems.basePolled] : []),
+];
+const pollsOrPosts: Workload["measure"] = (server, seconds) =>
+  (server.market === undefined ? closedLoop({ requests: oneItemOrders }) : measurePolls)(server, seconds);
 
-const settled: Work = { ...warmUp(1, preferredLeader), systems: [ours.name] };
+const leaderWarmUp: Workload = { ...warmUp(1, waitForPreferredLeader), systems: [defaultBazaar.name] };
 
-const bothCaches = [shop.ours.name, shop.noCache.name];
-const readers = [shop.ours.name, bare.name];
+const bothCaches = [shopSystems.ours.name, shopSystems.noCache.name];
+const readers = [shopSystems.ours.name, bareServer.name];
 
 export const groups: readonly Group[] = [
   {
     name: "shop",
     title: "Orders with key and customer",
-    systems: [shop.ours, shop.sqlite, shop.standalone, shop.postgres, shop.onEtcd, shop.untuned, shop.warmed],
+    systems: [
+      shopSystems.ours,
+      shopSystems.sqlite,
+      shopSystems.standalone,
+      shopSystems.postgres,
+      shopSystems.onEtcd,
+      shopSystems.untuned,
+      shopSystems.warmed,
+    ],
     works: [
-      { ...warmUp(1, ownWarmUp), systems: [shop.warmed.name] },
+      { ...warmUp(1, waitForWarmUp), systems: [shopSystems.warmed.name] },
       { name: "shop-cold", title: "the first seconds, 64 connections", measure: shopOrders(64) },
       warmUp(5, shopOrders(64)),
-      settled,
+      leaderWarmUp,
       { name: "shop-orders", title: "64 connections", times: 2, measure: shopOrders(64) },
       { name: "shop-512", title: "512 connections", times: 2, measure: shopOrders(512) },
       {
         name: "shop-alone",
         title: "1 connection",
-        systems: [shop.ours.name, shop.standalone.name, shop.sqlite.name, shop.untuned.name],
+        systems: [
+          shopSystems.ours.name,
+          shopSystems.standalone.name,
+          shopSystems.sqlite.name,
+          shopSystems.untuned.name,
+        ],
         measure: shopOrders(1),
       },
     ],
@@ -117,10 +150,10 @@ export const groups: readonly Group[] = [
   {
     name: "hot-item",
     title: "Holds on one item",
-    systems: [shop.closed, shop.closedPostgres],
+    systems: [shopSystems.closed, shopSystems.closedPostgres],
     works: [
       warmUp(3, hotItemHolds(64)),
-      settled,
+      leaderWarmUp,
       {
         name: "hot-holds",
         title: "a buyer's hold and its confirmation, 64 connections",
@@ -131,7 +164,7 @@ export const groups: readonly Group[] = [
   {
     name: "polling",
     title: "Polls of a sale's queue",
-    systems: [bare, ...polled],
+    systems: [bareServer, ...polledSystems],
     works: [
       warmUp(3, pollsOrPosts),
       { name: "kept-polls", title: "64 connections", times: 2, measure: pollsOrPosts },
@@ -140,38 +173,38 @@ export const groups: readonly Group[] = [
   {
     name: "browsers",
     title: "Checkout beside waiting buyers",
-    systems: [queue.closed, queue.tls, queue.baseOrdered],
+    systems: [queueSystems.closed, queueSystems.tls, queueSystems.baseOrdered],
     roundsMax: 1,
     works: [
-      { ...warmUp(3, shopOrders(64)), systems: [queue.baseOrdered.name] },
-      warmUp(1, preferredLeader),
+      { ...warmUp(3, shopOrders(64)), systems: [queueSystems.baseOrdered.name] },
+      warmUp(1, waitForPreferredLeader),
       {
         name: "busy-orders",
         title: "orders, 64 connections",
-        systems: [queue.baseOrdered.name],
+        systems: [queueSystems.baseOrdered.name],
         times: 2,
         measure: shopOrders(64),
       },
       {
         name: "browser-polls",
         title: "polls; latencies of checkout",
-        systems: [queue.closed.name],
+        systems: [queueSystems.closed.name],
         times: 30,
-        measure: crowd,
+        measure: measureCrowd,
       },
       {
         name: "browser-polls-tls",
         title: "the same with TLS",
-        systems: [queue.tls.name],
+        systems: [queueSystems.tls.name],
         times: 10,
-        measure: crowd,
+        measure: measureCrowd,
       },
     ],
   },
   {
     name: "cache",
     title: "What the cache gains and costs",
-    systems: [shop.ours, shop.noCache, bare],
+    systems: [shopSystems.ours, shopSystems.noCache, bareServer],
     works: [
       { ...warmUp(1, shopOrders(64)), systems: bothCaches },
       { ...warmUp(2, shopReads(64)), systems: readers },
@@ -187,7 +220,7 @@ export const groups: readonly Group[] = [
   {
     name: "bulk",
     title: "Batches",
-    systems: [ours, forked(shop.sqlite.name, "./peers/sqlite.ts")],
+    systems: [defaultBazaar, forkedSystem(shopSystems.sqlite.name, "./peers/sqlite.ts")],
     works: [
       { ...batchWork("warm-up", 1_000, ""), isWarmUp: true, times: 3 },
       batchWork("bulk-batches", 1_000, "all of the same items"),
@@ -196,25 +229,25 @@ export const groups: readonly Group[] = [
   {
     name: "million",
     title: "A million items",
-    systems: [shop.million],
+    systems: [shopSystems.million],
     works: [{ ...start, name: "million-start" }],
   },
   {
     name: "footprint",
     title: "A new market",
-    systems: [ours, bazaar(shop.standalone.name, { words: ["--standalone"] })],
+    systems: [defaultBazaar, bazaar(shopSystems.standalone.name, { words: ["--standalone"] })],
     works: [
       start,
-      { name: "started", title: "some seconds later", isDuration: true, times: 2, measure: rest },
+      { name: "started", title: "some seconds later", isDuration: true, times: 2, measure: measureIdle },
     ],
   },
   {
     name: "rest",
     title: "At rest",
-    systems: [ours],
+    systems: [defaultBazaar],
     works: [
-      warmUp(1, (server) => rest(server, cacheLimits.unusedMs / 1_000 + 2)),
-      { name: "idle", title: "no requests", isDuration: true, times: 5, measure: rest },
+      warmUp(1, (server) => measureIdle(server, cacheLimits.unusedMs / 1_000 + 2)),
+      { name: "idle", title: "no requests", isDuration: true, times: 5, measure: measureIdle },
     ],
   },
 ];

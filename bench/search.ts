@@ -14,7 +14,7 @@ import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { Market } from "../lab/harness/market.ts";
 import { processorTime, processTree } from "./processes.ts";
-import { storedEverywhere } from "./works.ts";
+import { waitUntilStored } from "./works.ts";
 
 const { values } = parseArgs({
   options: {
@@ -144,7 +144,7 @@ async function compare(
       let steps = 0;
       while (steps * perStep < count && (maxMs === undefined || usedMs(market) - before < maxMs))
         await run(market, steps++);
-      await storedEverywhere(market);
+      await waitUntilStored(market);
       return (usedMs(market) - before) / (steps * perStep);
     }),
   );
@@ -182,7 +182,7 @@ try {
     batchOf(() => ticket),
   );
   await Promise.all(
-    markets.map((market) => placeKeyedOrders(market, keyed.warmUp).then(() => storedEverywhere(market))),
+    markets.map((market) => placeKeyedOrders(market, keyed.warmUp).then(() => waitUntilStored(market))),
   );
   await compare("single order with a key and a customer", Number(values.keyed), keyed.perStep, (market) =>
     placeKeyedOrders(market, keyed.perStep),

@@ -1,8 +1,8 @@
 /** Selects the systems and workloads to run from the names given to `--only`. */
 import type { HeadlineRow } from "./headline-table.ts";
-import { sidesOf } from "./headline-table.ts";
+import { measurementsFor } from "./headline-table.ts";
 import type { Group } from "./scenarios.ts";
-import type { Work } from "./works.ts";
+import type { Workload } from "./works.ts";
 
 /** Everything that `--only` accepts. */
 export function knownNames(groups: readonly Group[], rows: readonly HeadlineRow[]): readonly string[] {
@@ -10,16 +10,16 @@ export function knownNames(groups: readonly Group[], rows: readonly HeadlineRow[
 }
 
 /** A name selects a group, a workload, or the systems that a headline row compares. Warm-ups are always included. */
-export function selected(
+export function selectBenchmarks(
   groups: readonly Group[],
   rows: readonly HeadlineRow[],
   names: readonly string[],
 ): readonly Group[] {
-  const narrowed = (work: Work): Work | readonly Work[] => {
+  const narrowed = (work: Workload): Workload | readonly Workload[] => {
     if (work.isWarmUp || names.includes(work.name)) return work;
     const systems = rows
       .filter((row) => names.includes(row.name))
-      .flatMap(sidesOf)
+      .flatMap(measurementsFor)
       .flatMap((side) => (side.work === work.name ? side.system : []));
     return systems.length === 0 ? [] : { ...work, systems };
   };

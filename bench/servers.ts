@@ -6,7 +6,7 @@ import { ordersOf } from "../test/proof/large-market.ts";
 import { measure, wrkScript } from "./load.ts";
 import { processTree } from "./processes.ts";
 import { startProgram } from "./program.ts";
-import { batches, itemCount, shopOrigin, unitsOfEach } from "./workload.ts";
+import { batches, itemCount, shopOrigin, unitsPerItem } from "./workload.ts";
 
 export interface Server {
   readonly url: string;
@@ -35,19 +35,19 @@ export interface System {
 }
 
 /** The first message of a forked server. */
-export interface Started {
+export interface StartedMessage {
   readonly url: string;
   /** The ids of the server's other processes. */
   readonly pids: Readonly<Record<string, number>>;
 }
 
-/** A program that sends `Started` and ends when this process disconnects. */
-export function forked(name: string, program: string, words: readonly string[] = []): System {
+/** A program that sends `StartedMessage` and ends when this process disconnects. */
+export function forkedSystem(name: string, program: string, words: readonly string[] = []): System {
   return { name, start: () => startForked(program, words) };
 }
 
 /** A peer that takes holds only from buyers with a token. */
-export function closedPeer(name: string, program: string, words: readonly string[]): System {
+export function peerWithKeys(name: string, program: string, words: readonly string[]): System {
   const secret = `bzk_1_${randomUUID()}`;
   return {
     name,
@@ -57,7 +57,7 @@ export function closedPeer(name: string, program: string, words: readonly string
 
 export async function startForked(file: string, words: readonly string[] = []): Promise<Server> {
   const program = startProgram(file, words);
-  const { url, pids } = (await program.reply()) as Started;
+  const { url, pids } = (await program.reply()) as StartedMessage;
   return {
     url,
     parts: async () => {
@@ -88,7 +88,7 @@ function serverOf(market: Market, startSeconds: number, close: () => Promise<voi
 /** The content of a market file with this many items. */
 function definition(items: number): object {
   const all = Array.from({ length: items }, (_, i) => {
-    return { name: `item ${i + 1}`, priceMinor: 100 + (i % 1_000), quantity: unitsOfEach };
+    return { name: `item ${i + 1}`, priceMinor: 100 + (i % 1_000), quantity: unitsPerItem };
   });
   return { name: "benchmark", resource: "stocks", items: all };
 }
@@ -106,7 +106,7 @@ export function bazaar(name: string, options: MarketOptions = {}, items = itemCo
 }
 
 /** Starts a new market for each round. It requires keys, allows the shop's origin, and has the default limits for buyers. */
-export function closedBazaar(name: string, items: number): System {
+export function bazaarWithKeys(name: string, items: number): System {
   const token = randomUUID();
   const words = ["--access", "shop", "--allow-origin", shopOrigin];
   const { start } = bazaar(name, { words, environment: { BAZAAR_TOKEN: token } }, items);
@@ -132,7 +132,11 @@ export function closedBazaar(name: string, items: number): System {
 }
 
 /** A new market for each round, with its log on newly started etcd or PostgreSQL servers. */
-export function bazaarOn(name: string, startEngine: () => Promise<EngineServers>, items = itemCount): System {
+export function bazaarOnEngine(
+  name: string,
+  startEngine: () => Promise<EngineServers>,
+  items = itemCount,
+): System {
   return {
     name,
     start: async () => {

@@ -5,7 +5,7 @@
 import { randomInt } from "node:crypto";
 import { buyerToken } from "../lab/harness/buyer-token.ts";
 import { customerCount, shopItemCount, shopOrigin } from "./workload.ts";
-import { scripted, type Work } from "./works.ts";
+import { scriptedLoop, type Workload } from "./works.ts";
 
 /** The Lua that begins each script. Every run has its own seed, so that it repeats no idempotency key of the previous run. */
 const preamble = (): string => `
@@ -21,14 +21,14 @@ local function post(path, headers, body)
 end`;
 
 /** Each request orders one unit of a random item for a random customer. */
-export function shopOrders(connections: number): Work["measure"] {
+export function shopOrders(connections: number): Workload["measure"] {
   return (server, seconds) => {
     const script = `${preamble()}
 request = function()
   local order = '{"lines":[{"id":%d,"quantity":1}],"customer":"customer-%d"}'
   return post("/orders", "", string.format(order, random(${shopItemCount}), random(${customerCount})))
 end`;
-    return scripted(script, connections, 1)(server, seconds);
+    return scriptedLoop(script, connections, 1)(server, seconds);
   };
 }
 
@@ -38,7 +38,7 @@ const tokenLifetimeMs = 3_600_000;
  * A buyer's browser holds a unit of the first item, with its token. The shop's server then confirms the hold, with its
  * key. An operation is a confirmed hold, and so two requests.
  */
-export function hotItemHolds(connections: number): Work["measure"] {
+export function hotItemHolds(connections: number): Workload["measure"] {
   return (server, seconds) => {
     const { secret } = server;
     if (secret === undefined) throw new Error("this system has no key");
@@ -63,17 +63,17 @@ response = function(status, headers, body)
   local id = string.match(body, '^{"data":{"id":"(%x+)"')
   if id then ids[#ids + 1] = id elseif status == 200 then operations = operations + 1 end
 end`;
-    return scripted(script, connections, 1)(server, seconds);
+    return scriptedLoop(script, connections, 1)(server, seconds);
   };
 }
 
 /** Reads random items. With sequential reads, a cache that is slightly too small would miss every time. */
-export function shopReads(connections: number): Work["measure"] {
+export function shopReads(connections: number): Workload["measure"] {
   const script = `
 local random, requests = math.random, {}
 init = function(args)
   for id = 1, ${shopItemCount} do requests[id] = wrk.format("GET", "/stocks/" .. id) end
 end
 request = function() return requests[random(#requests)] end`;
-  return scripted(script, connections, 1);
+  return scriptedLoop(script, connections, 1);
 }

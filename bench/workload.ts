@@ -18,13 +18,13 @@ export const customerCount = 100_000;
 export const shopOrigin = "https://shop.example";
 
 /** Enough units of each item that none runs out. PostgreSQL's `integer` must hold it. */
-export const unitsOfEach = 1_000_000_000;
+export const unitsPerItem = 1_000_000_000;
 
 /**
  * Returns `length` distinct numbers below `count`, of which consecutive ones are far apart. `count` must not be
  * divisible by 7,919.
  */
-const scattered = (count: number, length = count): number[] =>
+const scatteredIndexes = (count: number, length = count): number[] =>
   Array.from({ length }, (_, i) => (i * 7_919) % count);
 
 const orderBody = (id: number): string => `{"lines":[{"id":${id},"quantity":1}],"type":"buy"}`;
@@ -38,7 +38,7 @@ export const oneItemOrders: readonly Request[] = [order(1)];
  * all of them.
  */
 export function batches(orders: number, itemsMax = itemCount): readonly Request[] {
-  const items = scattered(Math.min(itemCount, itemsMax));
+  const items = scatteredIndexes(Math.min(itemCount, itemsMax));
   return Array.from({ length: 10 }, (_, batch) => {
     const bodies = Array.from({ length: orders }, (_, i) =>
       orderBody((items[(batch * orders + i) % items.length] ?? 0) + 1),

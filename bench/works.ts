@@ -3,11 +3,11 @@ import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually, poll } from "../lab/harness/wait.ts";
 import { measure, wrkScript } from "./load.ts";
-import type { Measured } from "./measurement.ts";
+import type { Measurement } from "./measurement.ts";
 import type { Server } from "./servers.ts";
 import { itemCount, type Request } from "./workload.ts";
 
-export interface Work {
+export interface Workload {
   readonly name: string;
   readonly title: string;
   /** The names of the systems to run. The default is all systems of the group. */
@@ -20,7 +20,7 @@ export interface Work {
   readonly isDuration?: true;
   /** Processor time counts from the server's start. */
   readonly sinceStart?: true;
-  readonly measure: (server: Server, seconds: number) => Promise<Measured>;
+  readonly measure: (server: Server, seconds: number) => Promise<Measurement>;
 }
 
 interface ClosedLoop {
@@ -34,12 +34,16 @@ export function closedLoop({
   requests,
   connections = 64,
   operationsPerRequest = 1,
-}: ClosedLoop): Work["measure"] {
-  return scripted(wrkScript(requests), connections, operationsPerRequest);
+}: ClosedLoop): Workload["measure"] {
+  return scriptedLoop(wrkScript(requests), connections, operationsPerRequest);
 }
 
 /** A closed loop with this Lua for `wrk`. */
-export function scripted(script: string, connections: number, operationsPerRequest: number): Work["measure"] {
+export function scriptedLoop(
+  script: string,
+  connections: number,
+  operationsPerRequest: number,
+): Workload["measure"] {
   return async ({ url }, seconds) => {
     const measured = await measure({ url, connections, seconds, script });
     const { requestsPerSecond, operationsPerSecond, p50Ms, p99Ms, errors } = measured;
@@ -51,7 +55,7 @@ export function scripted(script: string, connections: number, operationsPerReque
 }
 
 /** Runs `measure` with a round-trip time of `roundTripMs` between a front-end and every other process. */
-export function overNetwork(roundTripMs: number, measureWork: Work["measure"]): Work["measure"] {
+export function overNetwork(roundTripMs: number, measureWork: Workload["measure"]): Workload["measure"] {
   return async (server, seconds) => {
     const { market } = server;
     if (market === undefined) throw new Error("this system has no front-end");
@@ -67,7 +71,7 @@ export function overNetwork(roundTripMs: number, measureWork: Work["measure"]): 
 }
 
 /** Orders with an `Idempotency-Key` each, as the client library sends them. Every replica looks it up and stores it. */
-export const keyedOrders: Work["measure"] = (server, seconds) => {
+export const keyedOrders: Workload["measure"] = (server, seconds) => {
   const script = `
 local n = 0
 request = function()
@@ -75,11 +79,11 @@ request = function()
   local headers = {["Content-Type"] = "application/json", Host = wrk.headers["Host"], ["Idempotency-Key"] = "${randomUUID()}-" .. n}
   return wrk.format("POST", "/orders", headers, string.format('{"lines":[{"id":%d,"quantity":1}]}', n * 7919 % ${itemCount} + 1))
 end`;
-  return scripted(script, 64, 1)(server, seconds);
+  return scriptedLoop(script, 64, 1)(server, seconds);
 };
 
 /** Measures the time until every replica's database has all orders of the previous workload. */
-export const storedEverywhere = async ({ url }: Pick<Server, "url">): Promise<Measured> => {
+export const waitUntilStored = async ({ url }: Pick<Server, "url">): Promise<Measurement> => {
   const began = performance.now();
   await eventually("all databases to be complete", async () => {
     const page = await (await fetch(`${url}/metrics`)).text();
@@ -93,7 +97,7 @@ export const storedEverywhere = async ({ url }: Pick<Server, "url">): Promise<Me
  * Waits without requests until the preferred replica leads. If another one won the first election, it would hand over
  * during a later measurement, and two processes would each be leader for a part of it.
  */
-export const preferredLeader: Work["measure"] = async ({ market }) => {
+export const waitForPreferredLeader: Workload["measure"] = async ({ market }) => {
   if (market === undefined) throw new Error("this system has no leader");
   const began = performance.now();
   await market.awaitPreferredLeader();
@@ -101,19 +105,19 @@ export const preferredLeader: Work["measure"] = async ({ market }) => {
 };
 
 /** Waits for the end of `up --warm-up`, and then a few seconds more. */
-export const ownWarmUp: Work["measure"] = async (server, seconds) => {
+export const waitForWarmUp: Workload["measure"] = async (server, seconds) => {
   if (!(await poll(async () => server.market?.said.includes("warmed up"), 120_000)))
     throw new Error("the market did not warm up");
-  return await rest(server, seconds);
+  return await measureIdle(server, seconds);
 };
 
 /** Measures an idle server: it sends no requests. */
-export const rest: Work["measure"] = async (_, seconds) => {
+export const measureIdle: Workload["measure"] = async (_, seconds) => {
   await sleep(seconds * 1_000);
   return { operations: 1, seconds, errors: 0 };
 };
 
-export const startTime: Work["measure"] = async ({ startSeconds }) => {
+export const startTime: Workload["measure"] = async ({ startSeconds }) => {
   if (startSeconds === undefined) throw new Error("this system has no start time");
   return { operations: 1, seconds: startSeconds, errors: 0 };
 };

@@ -31,7 +31,7 @@ interface Differences {
 }
 
 /** The client omits these fields: the decimal amounts are inexact, and the other fields repeat an order's only line. */
-const repeated = ["price", "total", "name", "quantity"];
+const redundantFields = ["price", "total", "name", "quantity"];
 const secret = `f.optionalText(from, "secret")`;
 
 /** The schemas that get a parser, besides the changes of the feed and the schemas that any of them refers to. */
@@ -46,7 +46,7 @@ const replies: Readonly<Record<string, Differences>> = {
   },
   OrderLine: { omitted: ["price"] },
   Order: {
-    omitted: [...repeated, "order_number", "type"],
+    omitted: [...redundantFields, "order_number", "type"],
     alwaysPresent: ["reference", "customer", "cancelledAt"],
     defaults: { returns: [], refundedMinor: 0 },
     computed: {
@@ -58,7 +58,7 @@ const replies: Readonly<Record<string, Differences>> = {
     },
   },
   Hold: {
-    omitted: repeated,
+    omitted: redundantFields,
     optional: ["version"],
     alwaysPresent: ["reference", "customer", "endedAt", "order"],
   },
@@ -94,8 +94,9 @@ const replies: Readonly<Record<string, Differences>> = {
 };
 
 const nameOf = ({ $ref }: Schema): string => present($ref?.split("/").at(-1), "a reference to a schema");
-const wordsOf = (schema?: Schema): readonly string[] => schema?.enum ?? (schema?.const ? [schema.const] : []);
-const capitalised = (word: string): string => word.replace(/^./, (first) => first.toUpperCase());
+const enumValuesOf = (schema?: Schema): readonly string[] =>
+  schema?.enum ?? (schema?.const ? [schema.const] : []);
+const capitalise = (word: string): string => word.replace(/^./, (first) => first.toUpperCase());
 const block = (lines: readonly string[], indent = ""): string =>
   `{\n${lines.map((line) => `${indent}  ${line},\n`).join("")}${indent}}`;
 
@@ -106,7 +107,7 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
 
   /** An expression for a function like those of src/client/fields.ts. An object without a name gets `name`. */
   function fieldParser(schema: Schema, name: string, hasSums = false): string {
-    const words = wordsOf(schema);
+    const words = enumValuesOf(schema);
     if (words.length > 0) return `f.word<${words.map((word) => `"${word}"`).join(" | ")}>`;
     if (schema.$ref) return `f.nested(${objectParser(nameOf(schema))})`;
     if (schema.properties) return `f.nested(${objectParser(name, schema, { hasSums })})`;
@@ -129,7 +130,7 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
       const parser = fieldParser(inner, `${name}_${field}`, hasSums);
       const read = `${parser}(from, "${field}")`;
       if (alwaysPresent?.includes(field))
-        members.push(`${field}: f.optional${capitalised(read.slice("f.".length))}`);
+        members.push(`${field}: f.optional${capitalise(read.slice("f.".length))}`);
       else if (field in defaults)
         members.push(`${field}: from.${field} === undefined ? ${JSON.stringify(defaults[field])} : ${read}`);
       else if (schema.required?.includes(field) && !optional?.includes(field))
@@ -150,7 +151,9 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
   const common = { omitted: ["id", "position", "at", "stock", "by", "note"] };
   const changes = present(named("Change").oneOf, "the kinds of changes")
     .map(nameOf)
-    .map((name) => `"${wordsOf(named(name).properties?.kind)}": ${objectParser(name, named(name), common)}`);
+    .map(
+      (name) => `"${enumValuesOf(named(name).properties?.kind)}": ${objectParser(name, named(name), common)}`,
+    );
 
   const errors = present(named("Error").properties?.error?.oneOf, "the kinds of errors").map(nameOf);
   const refusals = errors.map((name) => {
@@ -159,7 +162,7 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
       ([field, inner]) => `${field}: ${fieldParser(inner, `${name}_${field}`, true)}`,
     );
     const required = Object.keys(facts).filter((field) => named(name).required?.includes(field));
-    return `"${wordsOf(reason)}": { parsers: {${parsers.join(", ")}}, required: ${JSON.stringify(required)} }`;
+    return `"${enumValuesOf(reason)}": { parsers: {${parsers.join(", ")}}, required: ${JSON.stringify(required)} }`;
   });
 
   return [

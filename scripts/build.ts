@@ -27,30 +27,34 @@ function filesIn(folder: string): ReadonlyMap<string, Buffer> {
 
 // The processes of a checkout may be running from the directory, so the new one replaces it when it is complete.
 const directory = resolve(root, process.argv[2] ?? "dist");
-const built = `${directory}.${process.pid}.tmp`;
-const replaced = `${directory}.${process.pid}.old.tmp`;
+const newDirectory = `${directory}.${process.pid}.tmp`;
+const oldDirectory = `${directory}.${process.pid}.old.tmp`;
 // The playground depends on no other step, so it is built meanwhile.
-const playground = spawn(process.execPath, ["scripts/playground/build.ts", join(built, "playground.html")], {
-  cwd: root,
-  stdio: "inherit",
-});
+const playground = spawn(
+  process.execPath,
+  ["scripts/playground/build.ts", join(newDirectory, "playground.html")],
+  {
+    cwd: root,
+    stdio: "inherit",
+  },
+);
 process.on("exit", () => {
   playground.kill();
-  for (const path of [built, replaced]) rmSync(path, { recursive: true, force: true });
+  for (const path of [newDirectory, oldDirectory]) rmSync(path, { recursive: true, force: true });
 });
 for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
 
-run(tsc, "-p", "tsconfig.dist.json", "--outDir", built);
-run(tsc, "-p", "tsconfig.client.json", "--noCheck", "--outDir", built);
-run("scripts/client-package.ts", built);
+run(tsc, "-p", "tsconfig.dist.json", "--outDir", newDirectory);
+run(tsc, "-p", "tsconfig.client.json", "--noCheck", "--outDir", newDirectory);
+run("scripts/client-package.ts", newDirectory);
 for (const path of ["src/ui/manual/reference.html", "src/ui/manual/manual.css"])
-  copyFileSync(join(root, path), join(built, path));
-run("scripts/pages.ts", built);
-run("scripts/bundle.ts", join(built, "bundles/market"));
+  copyFileSync(join(root, path), join(newDirectory, path));
+run("scripts/pages.ts", newDirectory);
+run("scripts/bundle.ts", join(newDirectory, "bundles/market"));
 const [status] = await once(playground, "exit");
 if (status !== 0) process.exit(1);
 
 // A process that starts between the two moves finds no files, so an unchanged directory is not replaced.
-if (existsSync(directory) && !isDeepStrictEqual(filesIn(built), filesIn(directory)))
-  renameSync(directory, replaced);
-if (!existsSync(directory)) renameSync(built, directory);
+if (existsSync(directory) && !isDeepStrictEqual(filesIn(newDirectory), filesIn(directory)))
+  renameSync(directory, oldDirectory);
+if (!existsSync(directory)) renameSync(newDirectory, directory);

@@ -42,7 +42,7 @@ export interface CheckTally {
   readonly seconds: number;
 }
 
-interface Finished {
+interface CheckResult {
   readonly check: Check;
   readonly succeeded: boolean;
   readonly output: string;
@@ -57,7 +57,7 @@ export const environment = {
   NODE_COMPILE_CACHE: join(root, "node_modules", ".cache", "compiled"),
 };
 
-function runCheck(check: Check): Promise<Finished> {
+function runCheck(check: Check): Promise<CheckResult> {
   const started = performance.now();
   return new Promise((resolve) => {
     const child = spawn(check.command, check.arguments, {
@@ -86,7 +86,7 @@ function runCheck(check: Check): Promise<Finished> {
 export async function runChecks(which: "quick" | "all"): Promise<CheckTally> {
   const started = performance.now();
   const waiting = checks.filter(({ isLong }) => which === "all" || !isLong);
-  const finished: Finished[] = [];
+  const finished: CheckResult[] = [];
   const lane = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       finished.push(await runCheck(next));

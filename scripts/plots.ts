@@ -12,8 +12,8 @@ import { root } from "./check.ts";
 import { findProgram } from "./debian-tools.ts";
 
 const manualPage = join(root, "docs/published-systems.md");
-const generated = /(?<=<!-- plots -->\n).*(?=<!-- \/plots -->)/s;
-const onlyPlots =
+const generatedSection = /(?<=<!-- plots -->\n).*(?=<!-- \/plots -->)/s;
+const plotsOnlyStyle =
   "section { border: 0; padding: 1px 1rem 1rem; } section > :not(figure), .scroll { display: none; }";
 
 /** Saves the plots of each section as one image. Returns the Markdown that shows them. */
@@ -36,7 +36,10 @@ async function savePlots(page: Page): Promise<string> {
 }
 
 const executablePath = present(findProgram("chromium"), "chromium (apt-get install chromium)");
-assert(generated.test(readFileSync(manualPage, "utf8")), `${manualPage} must mark the place of the plots`);
+assert(
+  generatedSection.test(readFileSync(manualPage, "utf8")),
+  `${manualPage} must mark the place of the plots`,
+);
 const out = mkdtempSync(join(tmpdir(), "bazaar-plots-"));
 try {
   const words = [join(root, "bin/bazaar.mjs"), "evaluate", "--out", out, ...process.argv.slice(2)];
@@ -44,11 +47,11 @@ try {
   await using browser = await chromium.launch({ executablePath });
   const page = await browser.newPage({ viewport: { width: 1_100, height: 800 } });
   await page.setContent(readFileSync(join(out, "index.html"), "utf8"));
-  await page.addStyleTag({ content: onlyPlots });
+  await page.addStyleTag({ content: plotsOnlyStyle });
   const markdown = await savePlots(page);
   writeFileSync(
     manualPage,
-    readFileSync(manualPage, "utf8").replace(generated, () => markdown),
+    readFileSync(manualPage, "utf8").replace(generatedSection, () => markdown),
   );
 } finally {
   rmSync(out, { recursive: true });

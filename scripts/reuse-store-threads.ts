@@ -34,14 +34,15 @@ const importOnRequest = `
   });`;
 
 /** Idle threads, by their entry module and memory limits. */
-const idle = new Map<string, Worker[]>();
+const idleThreads = new Map<string, Worker[]>();
 
 /** Returns the part of a `Worker` that the store uses. */
 function borrowThread(bootstrap: string, options: WorkerOptions): EventEmitter {
   const { entry, data }: ThreadData<unknown> = options.workerData;
   const key = JSON.stringify([entry, options.resourceLimits]);
   const worker =
-    idle.get(key)?.pop() ?? new RealWorker(bootstrap.replace("import(entry);", importOnRequest), options);
+    idleThreads.get(key)?.pop() ??
+    new RealWorker(bootstrap.replace("import(entry);", importOnRequest), options);
   const { port1: port, port2: parentPort } = new threads.MessageChannel();
   const thread = new EventEmitter();
   let isClosing = false;
@@ -58,7 +59,7 @@ function borrowThread(bootstrap: string, options: WorkerOptions): EventEmitter {
     uses.set(worker, used);
     if (hasFailed || !isClosing || used === usesMax)
       return void worker.terminate().then(() => thread.emit("exit"));
-    idle.set(key, [...(idle.get(key) ?? []), worker.off("error", onError)]);
+    idleThreads.set(key, [...(idleThreads.get(key) ?? []), worker.off("error", onError)]);
     thread.emit("exit");
   });
   return Object.assign(thread, {

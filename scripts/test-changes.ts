@@ -11,19 +11,19 @@ function changedFiles(root: string): readonly string[] {
   const fork = spawnSync("git", ["merge-base", "HEAD", "@{upstream}"], { cwd: root, encoding: "utf8" });
   const base = fork.status === 0 ? fork.stdout.trim() : "HEAD";
   return [
-    ...listed(root, "diff", "--name-only", "--no-renames", base),
-    ...listed(root, "ls-files", "--others", "--exclude-standard"),
+    ...listGitFiles(root, "diff", "--name-only", "--no-renames", base),
+    ...listGitFiles(root, "ls-files", "--others", "--exclude-standard"),
   ];
 }
 
-function listed(root: string, ...command: readonly string[]): readonly string[] {
+function listGitFiles(root: string, ...command: readonly string[]): readonly string[] {
   return execFileSync("git", [...command, "-z"], { cwd: root, encoding: "utf8" })
     .split("\0")
     .slice(0, -1);
 }
 
 /** The `files` that a module names, from its own folder or from the root. Stars and placeholders match any name. */
-function namedBy(module: string, source: string, files: readonly string[]): readonly string[] {
+function filesReferencedBy(module: string, source: string, files: readonly string[]): readonly string[] {
   const strings = source.replaceAll(/\$\{[^{}]*\}/g, "*").matchAll(/["`]([\w./*-]*[./][\w./*-]*)["`]/g);
   return Array.from(strings).flatMap(([, text = ""]) => {
     const paths = [join(dirname(module), text), text];
@@ -43,10 +43,10 @@ function namedBy(module: string, source: string, files: readonly string[]): read
 export function affectedByChanges(root: string): (file: string) => boolean {
   const changed = changedFiles(root);
   if (changed.includes("package-lock.json")) return () => true;
-  const files = [...new Set([...listed(root, "ls-files"), ...changed])];
+  const files = [...new Set([...listGitFiles(root, "ls-files"), ...changed])];
   const modules = files.filter((file) => /\.(tsx?|mjs)$/.test(file) && existsSync(join(root, file)));
   const uses = modules.flatMap((user) =>
-    namedBy(user, readFileSync(join(root, user), "utf8"), files).map((used) => ({ user, used })),
+    filesReferencedBy(user, readFileSync(join(root, user), "utf8"), files).map((used) => ({ user, used })),
   );
   const usesOf = Map.groupBy(uses, ({ used }) => used);
   const affected = new Set(changed);

@@ -37,7 +37,7 @@ function describe(error: unknown): string {
   return text.replace(/^.*\(?node:internal\/[^\n{]*$\n?/gm, "");
 }
 
-const indented = (text: string): string => text.replace(/^/gm, "    ");
+const indent = (text: string): string => text.replace(/^/gm, "    ");
 
 const seedProperties = new URL("seed-properties.ts", import.meta.url).href;
 
@@ -65,7 +65,7 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
   let output = "";
   const fail = (title: string, details: string, file = current.file): void => {
     tally.failed++;
-    tally.report.push(`✖ ${file}: ${title}\n${indented(details)}`);
+    tally.report.push(`✖ ${file}: ${title}\n${indent(details)}`);
   };
   const skip = (title: string, given: string | boolean | undefined): void => {
     const reason = typeof given === "string" && given !== "" ? ` (${given})` : "";
@@ -123,7 +123,7 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
   end();
   if (tally.failed > 0 && output !== "") {
     const lines = output.trimEnd().split("\n").slice(-outputLinesMax);
-    tally.report.push(`  output of the process:\n${indented(lines.join("\n"))}`);
+    tally.report.push(`  output of the process:\n${indent(lines.join("\n"))}`);
   }
   return tally;
 }
@@ -141,7 +141,7 @@ export async function runProgram(command: string, limitMs: number): Promise<File
   execFile(process.execPath, command.split(" "), limit, (error, stdout, stderr) => {
     const lines = `${stdout}${stderr}`.trimEnd().split("\n").slice(-outputLinesMax);
     // The output is always reported, because it has results that a person compares with earlier ones.
-    const report = [`${error === null ? "✔" : "✖"} ${command}\n${indented(lines.join("\n"))}`];
+    const report = [`${error === null ? "✔" : "✖"} ${command}\n${indent(lines.join("\n"))}`];
     const failed = error === null ? 0 : 1;
     const seconds = { [command]: (performance.now() - beganMs) / 1_000 };
     resolve({ passed: 1 - failed, failed, skipped: [], report, seconds });

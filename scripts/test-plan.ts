@@ -81,7 +81,9 @@ export function processesOf(group: string, files: readonly string[]): readonly (
   const keyOf = (file: string): string | number => {
     if (needsOwnProcess.test(readFileSync(resolve(root, file), "utf8"))) return file;
     if (isByFolder) return dirname(file).split("/", 2).join("/");
-    return group === "processes" && !longest.includes(file) ? Math.floor(shorter++ / filesPerProcess) : file;
+    return group === "processes" && !slowestFiles.includes(file)
+      ? Math.floor(shorter++ / filesPerProcess)
+      : file;
   };
   return [...Map.groupBy(files, keyOf).values()];
 }
@@ -131,7 +133,7 @@ export function programs(tortureMinutes: number): Readonly<Record<string, readon
  * The slowest files, which start first so that none of them runs alone at the end. Files that mostly wait alternate
  * with busy ones.
  */
-export const longest: readonly string[] = [
+export const slowestFiles: readonly string[] = [
   "test/cluster/cluster.test.ts",
   "src/storage/sqlite/sqlite.test.ts",
   "test/processes/readme.test.ts",

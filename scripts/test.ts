@@ -27,11 +27,11 @@ import { type FileTally, isCi, runProgram, runTestFiles } from "./test-file.ts";
 import {
   type Group,
   groups,
-  longest,
   processesOf,
   programs,
   proveStages,
   quickStages,
+  slowestFiles,
   slowStages,
 } from "./test-plan.ts";
 
@@ -84,7 +84,11 @@ const secondsSince = (then: number): number => (performance.now() - then) / 1_00
 async function runJobs(jobs: readonly Job[], concurrency: number): Promise<readonly Row[]> {
   const started = performance.now();
   const rank = ({ names }: Job): number =>
-    Math.min(...names.map((name) => (longest.includes(name) ? longest.indexOf(name) : longest.length)));
+    Math.min(
+      ...names.map((name) =>
+        slowestFiles.includes(name) ? slowestFiles.indexOf(name) : slowestFiles.length,
+      ),
+    );
   const waiting = jobs.toSorted((a, b) => rank(a) - rank(b) || b.names.length - a.names.length);
   const ended: { readonly group: string; readonly tally: FileTally; readonly seconds: number }[] = [];
   const slow: string[] = [];
@@ -164,46 +168,48 @@ const quickNames = ["check", ...quickStages.flatMap((stage) => stage.groups)];
 const slowNames = [...Object.keys(parts), ...slowStages.flatMap((stage) => stage.groups)];
 const proveNames = full ? proveStages.flatMap((stage) => stage.groups) : [];
 const names = [...quickNames, ...slowNames, ...proveNames];
-const unknown = only?.filter((name) => !names.includes(name)) ?? [];
-if (unknown.length > 0) {
-  console.error(`no group ${unknown.join(", ")}; there are ${names.join(", ")}`);
+const unknownGroups = only?.filter((name) => !names.includes(name)) ?? [];
+if (unknownGroups.length > 0) {
+  console.error(`no group ${unknownGroups.join(", ")}; there are ${names.join(", ")}`);
   process.exit(2);
 }
-const selected = new Set(only ?? (all || full ? names : quickNames));
+const selectedGroups = new Set(only ?? (all || full ? names : quickNames));
 // Test files and their child processes use the same Node and tools as under npm.
 Object.assign(process.env, environment, full && { BAZAAR_TEST_DEPTH: "full" });
 // The slow groups have no quick form.
-const hasSlow = all || slowNames.some((name) => selected.has(name));
+const hasSlow = all || slowNames.some((name) => selectedGroups.has(name));
 process.env.BAZAAR_TEST_DEPTH ??= hasSlow ? "standard" : "quick";
 for (const name of Object.keys(process.env).filter(isOperatorsVariable)) delete process.env[name];
 if (full) {
   process.env.BAZAAR_TEST_SEED ??= `${randomInt(2 ** 31)}`;
   console.log(`BAZAAR_TEST_SEED=${process.env.BAZAAR_TEST_SEED}`);
 }
-const began = performance.now();
+const startedAt = performance.now();
 const rows: Row[] = [];
 if (positionals.length > 0) {
   const jobs = positionals.map((file) => testFiles([relative(root, resolve(file))], "files", 600_000));
   rows.push(...(await runJobs(jobs, 1)));
 } else {
-  const missing = [...slowNames, ...proveNames].some((name) => selected.has(name)) ? provideTools() : [];
+  const missing = [...slowNames, ...proveNames].some((name) => selectedGroups.has(name))
+    ? provideTools()
+    : [];
   if (missing.length > 0) {
     const problem = isCi ? "FAILED: programs are missing, and CI=true" : "some tests will be skipped";
     console.log(`${problem}; to run all tests: apt-get install ${missing.join(" ")}`);
     if (isCi) process.exit(1);
   }
-  if (selected.has("check")) rows.push(await checkRow());
+  if (selectedGroups.has("check")) rows.push(await checkRow());
   for (const [group, commands] of Object.entries(parts)) {
     const jobs = commands.map(
       (name): Job => ({ names: [name], group, run: () => runProgram(name, fullLimitMs) }),
     );
-    if (selected.has(group)) rows.push(...(await runJobs(jobs, 1)));
+    if (selectedGroups.has(group)) rows.push(...(await runJobs(jobs, 1)));
   }
   const files = filesByGroup();
   const isWanted = values.changed ? affectedByChanges(root) : () => true;
   for (const stage of [...quickStages, ...slowStages, ...proveStages]) {
     const jobs = groups
-      .filter(({ name }) => stage.groups.includes(name) && selected.has(name))
+      .filter(({ name }) => stage.groups.includes(name) && selectedGroups.has(name))
       .flatMap(({ name, limitMs }) =>
         processesOf(name, present(files.get(name), `files of ${name}`).filter(isWanted)).map((own) =>
           testFiles(own, name, limitMs),
@@ -212,4 +218,4 @@ if (positionals.length > 0) {
     if (jobs.length > 0) rows.push(...(await runJobs(jobs, stage.concurrency)));
   }
 }
-process.exitCode = summarize(rows, secondsSince(began)) ? 0 : 1;
+process.exitCode = summarize(rows, secondsSince(startedAt)) ? 0 : 1;

@@ -1,11 +1,11 @@
 /** The flags with which a peer is started. */
 import { parseArgs } from "node:util";
-import { itemCount, unitsOfEach } from "../workload.ts";
+import { itemCount, unitsPerItem } from "../workload.ts";
 
 export const { values: options } = parseArgs({
   options: {
     items: { type: "string", default: `${itemCount}` },
-    units: { type: "string", default: `${unitsOfEach}` },
+    units: { type: "string", default: `${unitsPerItem}` },
     /** The secret of the shop's key, which confirms holds and signs the buyers' tokens. Without it there are no holds. */
     secret: { type: "string" },
     /** SQLite only: a larger cache and fewer checkpoints than by default. */

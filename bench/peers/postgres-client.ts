@@ -17,15 +17,15 @@ const int16 = (n: number): Buffer => Buffer.from([n >> 8, n & 255]);
 const int32 = (n: number): Buffer => Buffer.from([n >>> 24, (n >> 16) & 255, (n >> 8) & 255, n & 255]);
 const zero = "\0";
 
-function message(type: string, ...parts: readonly (string | Buffer)[]): Buffer {
+function encodeMessage(type: string, ...parts: readonly (string | Buffer)[]): Buffer {
   const body = Buffer.concat(parts.map((part) => (typeof part === "string" ? Buffer.from(part) : part)));
   return Buffer.concat([Buffer.from(type), int32(body.length + 4), body]);
 }
 
-const sync = message("S");
+const sync = encodeMessage("S");
 
 /** Encodes the Bind and Execute messages directly into one buffer, because every order needs them. */
-function execution({ statement, values }: Execution): Buffer {
+function encodeExecution({ statement, values }: Execution): Buffer {
   const texts = values.map((value) => (value === null ? null : String(value)));
   const valuesLength = texts.reduce((sum, text) => sum + 4 + Buffer.byteLength(text ?? ""), 0);
   const bindLength = 4 + 1 + statement.length + 1 + 2 + 2 + valuesLength + 2;
@@ -91,7 +91,7 @@ export class PostgresConnection {
     const startup = Buffer.concat([int32(196_608), Buffer.from("user\0postgres\0database\0postgres\0\0")]);
     await connection.#send(Buffer.concat([int32(startup.length + 4), startup]));
     const prepare = Object.entries(statements).map(([name, text]) =>
-      message("P", name, zero, text, zero, int16(0)),
+      encodeMessage("P", name, zero, text, zero, int16(0)),
     );
     await connection.#send(Buffer.concat([...prepare, sync]));
     return connection;
@@ -99,12 +99,12 @@ export class PostgresConnection {
 
   /** Runs the statements in one transaction. Resolves to the rows of each statement. */
   async run(executions: readonly Execution[]): Promise<readonly Row[][]> {
-    return await this.#send(Buffer.concat([...executions.map(execution), sync]));
+    return await this.#send(Buffer.concat([...executions.map(encodeExecution), sync]));
   }
 
   /** Run statements without parameters or results. */
   async script(text: string): Promise<void> {
-    await this.#send(message("Q", text, zero));
+    await this.#send(encodeMessage("Q", text, zero));
   }
 
   async #send(bytes: Buffer): Promise<readonly Row[][]> {
@@ -153,7 +153,7 @@ export class PostgresConnection {
   }
 
   close(): void {
-    this.#socket.end(message("X"));
+    this.#socket.end(encodeMessage("X"));
   }
 }
 

@@ -15,23 +15,23 @@ export const tables = `
     expires_at timestamptz, customer text, key text, is_active boolean, UNIQUE (customer, key));
   CREATE INDEX ON holds (expires_at) WHERE is_active`;
 
-const iso = (column: string): string =>
+const isoTimeSql = (column: string): string =>
   `to_char(${column} AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"')`;
 
 /** Orders and holds are returned with the same first seven columns. */
-const order = `number, item, quantity, name, price_minor, ${iso("at")}, customer, hold`;
-const hold = `id, item, quantity, name, price_minor, ${iso("expires_at")}, customer`;
+const orderColumns = `number, item, quantity, name, price_minor, ${isoTimeSql("at")}, customer, hold`;
+const holdColumns = `id, item, quantity, name, price_minor, ${isoTimeSql("expires_at")}, customer`;
 
 /** Takes $2 units of item $1, unless an answer is already stored under the idempotency key. */
-const take = `
+const takeStockSql = `
   UPDATE items SET quantity = quantity - $2::integer
   WHERE id = $1::integer AND quantity >= $2::integer AND NOT EXISTS (SELECT FROM earlier)
   RETURNING name, price_minor`;
 
-const unlessEarlier = "FROM (SELECT) one LEFT JOIN item ON true WHERE NOT EXISTS (SELECT FROM earlier)";
+const unlessReplayedSql = "FROM (SELECT) one LEFT JOIN item ON true WHERE NOT EXISTS (SELECT FROM earlier)";
 
 /** The last column says whether the row is a replay of a stored answer. */
-const either = "SELECT *, false FROM made UNION ALL SELECT *, true FROM earlier";
+const newOrReplayedSql = "SELECT *, false FROM made UNION ALL SELECT *, true FROM earlier";
 
 export const statements = {
   place: `
@@ -42,34 +42,34 @@ export const statements = {
     SELECT id, name, $2::integer, price_minor, $3::timestamptz FROM item
     RETURNING number, name, price_minor`,
   placeOnce: `
-    WITH earlier AS (SELECT ${order} FROM orders WHERE key = $4::text), item AS (${take}), made AS (
+    WITH earlier AS (SELECT ${orderColumns} FROM orders WHERE key = $4::text), item AS (${takeStockSql}), made AS (
       INSERT INTO orders (item, name, quantity, price_minor, at, customer, key)
-      SELECT $1::integer, name, $2::integer, price_minor, now(), $3::text, $4::text ${unlessEarlier}
-      RETURNING ${order})
-    ${either}`,
+      SELECT $1::integer, name, $2::integer, price_minor, now(), $3::text, $4::text ${unlessReplayedSql}
+      RETURNING ${orderColumns})
+    ${newOrReplayedSql}`,
   hold: `
-    WITH earlier AS (SELECT ${hold} FROM holds WHERE customer = $3::text AND key = $4::text), item AS (${take}), made AS (
+    WITH earlier AS (SELECT ${holdColumns} FROM holds WHERE customer = $3::text AND key = $4::text), item AS (${takeStockSql}), made AS (
       INSERT INTO holds
       SELECT $5::text, $1::integer, name, $2::integer, price_minor, now() + make_interval(secs => $6::float8),
-        $3::text, $4::text, name IS NOT NULL ${unlessEarlier}
-      RETURNING ${hold})
-    ${either}`,
+        $3::text, $4::text, name IS NOT NULL ${unlessReplayedSql}
+      RETURNING ${holdColumns})
+    ${newOrReplayedSql}`,
   // The hold has the units already, so a confirmation does not wait for the item's row. `IS TRUE` keeps the
   // planner from searching the index of active holds instead of the primary key.
   confirm: `
-    WITH earlier AS (SELECT ${order} FROM orders WHERE key = $2::text), ended AS (
+    WITH earlier AS (SELECT ${orderColumns} FROM orders WHERE key = $2::text), ended AS (
       UPDATE holds SET is_active = false
       WHERE id = $1::text AND (is_active AND expires_at > now()) IS TRUE AND NOT EXISTS (SELECT FROM earlier)
       RETURNING *), made AS (
       INSERT INTO orders (item, name, quantity, price_minor, at, customer, key, hold)
       SELECT item, name, quantity, price_minor, now(), customer, $2::text, id FROM ended
-      RETURNING ${order})
-    ${either}`,
+      RETURNING ${orderColumns})
+    ${newOrReplayedSql}`,
   expire: `
     WITH ended AS (UPDATE holds SET is_active = false WHERE is_active AND expires_at <= now() RETURNING item, quantity)
     UPDATE items SET quantity = quantity + units
     FROM (SELECT item, sum(quantity) AS units FROM ended GROUP BY item) freed WHERE id = item`,
   item: "SELECT name, price_minor, quantity FROM items WHERE id = $1::integer",
-  order: `SELECT ${order} FROM orders WHERE number = $1::bigint`,
-  ofCustomer: `SELECT ${order} FROM orders WHERE customer = $1::text AND name IS NOT NULL ORDER BY number DESC LIMIT 100`,
+  order: `SELECT ${orderColumns} FROM orders WHERE number = $1::bigint`,
+  ofCustomer: `SELECT ${orderColumns} FROM orders WHERE customer = $1::text AND name IS NOT NULL ORDER BY number DESC LIMIT 100`,
 };

@@ -7,15 +7,15 @@ import {
   findPostgresPrograms,
   userForPostgres,
 } from "../../src/replication/external/postgres/postgres-programs.test-support.ts";
-import type { Started } from "../servers.ts";
+import type { StartedMessage } from "../servers.ts";
 import { TemporaryDirectory } from "../temporary-directory.ts";
 import { PostgresConnection } from "./postgres-client.ts";
-import { connected, type DatabaseServer, startServer } from "./programs.ts";
+import { connectWithRetry, type DatabaseServer, startServer } from "./programs.ts";
 
 export interface PostgresServers {
   /** The port of the primary, which accepts connections. */
   readonly port: number;
-  readonly pids: Started["pids"];
+  readonly pids: StartedMessage["pids"];
   close(): Promise<void>;
 }
 
@@ -40,7 +40,7 @@ export async function startPostgresServers(hasStandby: boolean): Promise<Postgre
     const port = await choosePort();
     const place = ["-D", name, "-h", "127.0.0.1", "-p", `${port}`, "-k", directory.path];
     servers.set(name, startServer(directory, join(programs, "postgres"), [...place, ...words], user ?? {}));
-    (await connected(() => PostgresConnection.connect(port, {}))).close();
+    (await connectWithRetry(() => PostgresConnection.connect(port, {}))).close();
     return port;
   };
 

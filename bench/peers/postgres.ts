@@ -19,15 +19,15 @@ const expireEveryMs = 1_000;
 
 const servers = await startPostgresServers(options.standby);
 const { port } = servers;
-const first = await PostgresConnection.connect(port, {});
-await first.script(tables);
+const setupConnection = await PostgresConnection.connect(port, {});
+await setupConnection.script(tables);
 const rows = stocks().map(
   ({ id, name, priceMinor, quantity }) => `(${id}, '${name}', ${priceMinor}, ${quantity})`,
 );
-await first.script(`INSERT INTO items VALUES ${rows.join(", ")}`);
+await setupConnection.script(`INSERT INTO items VALUES ${rows.join(", ")}`);
 // Statistics of the empty tables would make the prepared statements scan them.
-await first.script("VACUUM ANALYZE items");
-first.close();
+await setupConnection.script("VACUUM ANALYZE items");
+setupConnection.close();
 const pool = new PostgresPool(
   await Promise.all(Array.from({ length: poolSize }, () => PostgresConnection.connect(port, statements))),
 );
@@ -36,7 +36,7 @@ const execution = ({ id, quantity }: Line, at: string): Execution => {
   return { statement: "place", values: [id, quantity, at] };
 };
 
-function placed(line: Line, [row]: readonly Row[] = [], at: string): string | undefined {
+function placedOrderJson(line: Line, [row]: readonly Row[] = [], at: string): string | undefined {
   return row && orderJson(Number(row[0]), line, row[1] ?? "", Number(row[2]), at);
 }
 
@@ -65,7 +65,7 @@ const uniqueViolation = "C23505";
  * Of two simultaneous requests with one key, neither sees the other. The second then breaks the unique index, or finds
  * its hold ended. That request has had no effect, and sees the first one's result when it is retried.
  */
-async function once(
+async function runIdempotent(
   keyed: Execution,
   isSame: (row: Row) => boolean,
   jsonOf: (row: Row) => string | undefined,
@@ -79,7 +79,7 @@ async function once(
   return isSame(row) ? { kind: "replayed", json: jsonOf(row) } : { kind: "reused" };
 }
 
-const expiring =
+const expiryTimer =
   options.secret === undefined
     ? undefined
     : setInterval(
@@ -92,7 +92,7 @@ serve(
     order: async (line) => {
       const at = new Date().toISOString();
       const [result] = await pool.run([execution(line, at)]);
-      return placed(line, result, at);
+      return placedOrderJson(line, result, at);
     },
     // One transaction, sent at once. All batches take their items in the same order, so that none deadlocks.
     orders: async (lines) => {
@@ -100,13 +100,14 @@ serve(
       const sorted = [...lines.entries()].sort(([, a], [, b]) => a.id - b.id);
       const results = await pool.run(sorted.map(([, line]) => execution(line, at)));
       const replies = new Array<string | undefined>(lines.length);
-      for (const [i, [index, line]] of sorted.entries()) replies[index] = placed(line, results[i], at);
+      for (const [i, [index, line]] of sorted.entries())
+        replies[index] = placedOrderJson(line, results[i], at);
       return replies;
     },
     keyed: {
       order: (request) => {
         const { id, quantity, customer, key } = request;
-        return once(
+        return runIdempotent(
           { statement: "placeOnce", values: [id, quantity, customer, key] },
           isRowOf(request),
           orderOf,
@@ -121,10 +122,10 @@ serve(
       hold: (request, seconds) => {
         const { id, quantity, customer, key } = request;
         const values = [id, quantity, customer, key, randomUUID().replaceAll("-", ""), seconds];
-        return once({ statement: "hold", values }, isRowOf(request), holdOf);
+        return runIdempotent({ statement: "hold", values }, isRowOf(request), holdOf);
       },
       confirm: (id, key) =>
-        once({ statement: "confirm", values: [id, key] }, (row) => row[7] === id, orderOf),
+        runIdempotent({ statement: "confirm", values: [id, key] }, (row) => row[7] === id, orderOf),
     },
     item: async (id) => {
       const [[row] = []] = await pool.run([{ statement: "item", values: [id] }]);
@@ -137,7 +138,7 @@ serve(
       return row && orderOf(row);
     },
     close: async () => {
-      clearInterval(expiring);
+      clearInterval(expiryTimer);
       pool.close();
       await servers.close();
     },

@@ -57,7 +57,7 @@ export function startServer(
 }
 
 /** Repeat until the server accepts connections. */
-export async function connected<T>(connect: () => Promise<T>, withinMs = 20_000): Promise<T> {
+export async function connectWithRetry<T>(connect: () => Promise<T>, withinMs = 20_000): Promise<T> {
   const started = performance.now();
   for (;;) {
     try {

@@ -9,7 +9,7 @@ import { signBuyerToken } from "../../src/client/sign-buyer-token.ts";
 import { findPostgresPrograms } from "../../src/replication/external/postgres/postgres-programs.test-support.ts";
 import { type Server, startForked } from "../servers.ts";
 import { hotItemHolds, shopOrders } from "../shop-load.ts";
-import { shopItemCount, unitsOfEach } from "../workload.ts";
+import { shopItemCount, unitsPerItem } from "../workload.ts";
 import { hasWrk } from "./programs.ts";
 
 const hasPostgres = findPostgresPrograms() !== undefined;
@@ -40,7 +40,7 @@ function peer(name: string, words: readonly string[]) {
   const get = async <Data>(path: string): Promise<Data> =>
     ((await (await fetch(server.url + path)).json()) as { data: Data }).data;
   const taken = async (id: number): Promise<number> =>
-    unitsOfEach - (await get<{ quantity: number }>(`/stocks/${id}`)).quantity;
+    unitsPerItem - (await get<{ quantity: number }>(`/stocks/${id}`)).quantity;
   return { server: (): Server => server, post, get, taken };
 }
 
@@ -65,7 +65,7 @@ const order = (id: number, customer = "ann", quantity = 1): object => ({
 function testKeyedOrders({ server, post, get, taken }: ReturnType<typeof peer>): void {
   test("a repeated idempotency key places no second order, and replays the first answer, even a refusal", async () => {
     assert.equal((await repeated(() => post("/orders", "a", order(2)))).status, 200);
-    assert.equal((await repeated(() => post("/orders", "b", order(2, "ann", unitsOfEach)))).status, 409);
+    assert.equal((await repeated(() => post("/orders", "b", order(2, "ann", unitsPerItem)))).status, 409);
     for (const other of [order(3), order(2, "bob"), order(2, "ann", 2)]) {
       assert.equal((await post("/orders", "a", other)).status, 422);
     }
@@ -75,7 +75,7 @@ function testKeyedOrders({ server, post, get, taken }: ReturnType<typeof peer>):
   test("a customer's orders are found, newest first", async () => {
     const older = await post("/orders", "c", order(4, "cy"));
     await post("/orders", "d", order(4, "di"));
-    await post("/orders", "e", order(4, "cy", unitsOfEach));
+    await post("/orders", "e", order(4, "cy", unitsPerItem));
     const newer = await post("/orders", "f", order(shopItemCount, "cy"));
     assert.deepEqual(await get("/orders?customer=cy"), [dataOf(newer), dataOf(older)]);
   });
@@ -111,7 +111,7 @@ describe("PostgreSQL with a standby", { skip: !hasPostgres }, () => {
     assert.equal(held.customer, "ann");
     assert.equal((await post("/holds", "g", hold(7), ann)).status, 422);
     assert.equal(dataOf(await post("/holds", "g", hold(6), bob)).customer, "bob");
-    assert.equal((await repeated(() => post("/holds", "h", hold(6, 600, unitsOfEach), ann))).status, 409);
+    assert.equal((await repeated(() => post("/holds", "h", hold(6, 600, unitsPerItem), ann))).status, 409);
     const confirm = `/holds/${String(held.id)}/confirm`;
     assert.equal((await post(confirm, "i", {}, ann)).status, 401);
     assert.equal(dataOf(await repeated(() => post(confirm, "i", {}, secret))).customer, "ann");

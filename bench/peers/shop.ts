@@ -5,7 +5,7 @@
 import { randomUUID } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { buyerOf, isSameSecret } from "../../lab/harness/buyer-token.ts";
-import type { Started } from "../servers.ts";
+import type { StartedMessage } from "../servers.ts";
 import { shopOrigin } from "../workload.ts";
 import { options } from "./options.ts";
 
@@ -219,7 +219,7 @@ async function handle(shop: Shop, request: IncomingMessage, response: ServerResp
 }
 
 /** Serves the shop over HTTP. `pids` lists the peer's other processes. */
-export function serve(shop: Shop, pids: Started["pids"] = {}): void {
+export function serve(shop: Shop, pids: StartedMessage["pids"] = {}): void {
   // The parent has ended during the start. TemporaryDirectory stops the database server.
   if (!process.connected) process.exit();
   const server = createServer((request, response) => {
@@ -231,7 +231,7 @@ export function serve(shop: Shop, pids: Started["pids"] = {}): void {
   server.listen(0, "127.0.0.1", () => {
     const address = server.address();
     if (typeof address !== "object" || address === null) throw new Error("the server has no port");
-    const started: Started = { url: `http://127.0.0.1:${address.port}`, pids };
+    const started: StartedMessage = { url: `http://127.0.0.1:${address.port}`, pids };
     process.send?.(started);
   });
   // Ctrl-C reaches the whole process group. This process ignores it, and shuts down gracefully when the parent exits.

@@ -47,7 +47,7 @@ database.transaction(() => {
   for (const stock of stocks()) insertItem.run(stock);
 })();
 
-const take = database.prepare<[number, number, number], Pick<Stock, "name" | "priceMinor">>(
+const takeStock = database.prepare<[number, number, number], Pick<Stock, "name" | "priceMinor">>(
   "UPDATE items SET quantity = quantity - ? WHERE id = ? AND quantity >= ? RETURNING name, priceMinor",
 );
 const insertOrder = database.prepare<[number, string, number, number, string]>(
@@ -68,7 +68,7 @@ const jsonOf = (row: OrderRow): string | undefined =>
   row.name === null ? undefined : orderJson(row.number, row, row.name, row.price, row.at, row.customer);
 
 function place(line: Line, at: string): string | undefined {
-  const item = take.get(line.quantity, line.id, line.quantity);
+  const item = takeStock.get(line.quantity, line.id, line.quantity);
   if (item === undefined) return undefined;
   const { lastInsertRowid } = insertOrder.run(line.id, item.name, line.quantity, item.priceMinor, at);
   return orderJson(Number(lastInsertRowid), line, item.name, item.priceMinor, at);
@@ -80,7 +80,7 @@ function placeOnce(request: KeyedRequest, at: string): Outcome {
   if (first !== undefined) {
     return isSameRequest(first, request) ? { kind: "replayed", json: jsonOf(first) } : { kind: "reused" };
   }
-  const { name = null, priceMinor: price = 0 } = take.get(quantity, id, quantity) ?? {};
+  const { name = null, priceMinor: price = 0 } = takeStock.get(quantity, id, quantity) ?? {};
   const number = Number(insertKeyed.run(id, name, quantity, price, at, customer, key).lastInsertRowid);
   return { kind: "new", json: jsonOf({ number, id, name, quantity, price, at, customer }) };
 }
@@ -88,7 +88,9 @@ function placeOnce(request: KeyedRequest, at: string): Outcome {
 type Decide<Request, Reply> = (request: Request, at: string) => Reply;
 
 /** Decides all requests in one transaction. */
-function together<Request, Reply>(decide: Decide<Request, Reply>): (requests: readonly Request[]) => Reply[] {
+function inOneTransaction<Request, Reply>(
+  decide: Decide<Request, Reply>,
+): (requests: readonly Request[]) => Reply[] {
   return database.transaction((requests: readonly Request[]) => {
     const at = new Date().toISOString();
     return requests.map((request) => decide(request, at));
@@ -96,8 +98,10 @@ function together<Request, Reply>(decide: Decide<Request, Reply>): (requests: re
 }
 
 /** Decides the requests of one turn of the event loop together. */
-function grouped<Request, Reply>(decide: Decide<Request, Reply>): (request: Request) => Promise<Reply> {
-  const decideAll = together(decide);
+function withGroupCommit<Request, Reply>(
+  decide: Decide<Request, Reply>,
+): (request: Request) => Promise<Reply> {
+  const decideAll = inOneTransaction(decide);
   const waiting: { request: Request; resolve: (reply: Reply) => void; reject: (error: unknown) => void }[] =
     [];
   const commit = (): void => {
@@ -115,12 +119,12 @@ function grouped<Request, Reply>(decide: Decide<Request, Reply>): (request: Requ
     });
 }
 
-const placeAll = together(place);
+const placeAll = inOneTransaction(place);
 
 serve({
-  order: grouped(place),
+  order: withGroupCommit(place),
   keyed: {
-    order: grouped(placeOnce),
+    order: withGroupCommit(placeOnce),
     ofCustomer: async (customer) => findCustomer.all(customer).flatMap((row) => jsonOf(row) ?? []),
   },
   orders: async (lines) => placeAll(lines),

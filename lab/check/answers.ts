@@ -39,7 +39,11 @@ export function isRefusedForItsSize(operation: Operation, { maxPerOrder }: Marke
 }
 
 /** Whether a price violates a line's limit. */
-function isBeyond(side: Operation["side"], priceMinor: number, { limitMinor }: OrderedLine): boolean {
+function violatesPriceLimit(
+  side: Operation["side"],
+  priceMinor: number,
+  { limitMinor }: OrderedLine,
+): boolean {
   if (limitMinor === undefined) return false;
   return side === "sell" ? priceMinor < limitMinor : priceMinor > limitMinor;
 }
@@ -51,7 +55,7 @@ function checkTrade(operation: Operation, { maxPerOrder }: MarketRules, findings
   for (const line of lines) {
     const { item, priceMinor } = line;
     if (priceMinor === undefined) continue;
-    if (isBeyond(side, priceMinor, line)) {
+    if (violatesPriceLimit(side, priceMinor, line)) {
       const message = `${which} trades ${item} at ${priceMinor}, beyond the limit of ${line.limitMinor}`;
       findings.add("price-limit", message, [operation]);
     }
@@ -82,7 +86,7 @@ function checkRefusal(operation: Operation, rules: MarketRules, findings: Findin
         : "a request that takes no stock was refused for insufficient stock";
     findings.add("refused-in-stock", message, [operation]);
   } else if (reason === priceChanged && lines !== undefined && priceMinor !== undefined) {
-    if (lines.some((line) => line.item === item && isBeyond(side, priceMinor, line))) return;
+    if (lines.some((line) => line.item === item && violatesPriceLimit(side, priceMinor, line))) return;
     const message = `${item} at ${priceMinor} was refused for its price, which is within the order's limits`;
     findings.add("price-limit", message, [operation]);
   } else if (reason === quantityExceeded && rules.maxQuantity !== undefined) {

@@ -32,7 +32,7 @@ export function isLinearizableByBruteForce(header: HistoryHeader, operations: re
       open.every((other) => other === one || !((other.end ?? Number.POSITIVE_INFINITY) < one.start));
     for (const one of open) {
       if (!next(one)) continue;
-      const after = exact ? stepExact(state, one) : stepOpen(state, one);
+      const after = exact ? stepExact(state, one) : stepInexact(state, one);
       if (
         after !== undefined &&
         from(
@@ -72,7 +72,7 @@ function stepExact(state: State, operation: Operation): State | undefined {
       }
       if (side === "buy" && left < quantity) return undefined;
       const after = side === "buy" ? left - quantity : left + quantity;
-      return numbered({ ...state, quantity: after, volume: volume + quantity }, number);
+      return withOrderNumber({ ...state, quantity: after, volume: volume + quantity }, number);
     }
     case "cancel": {
       const after = side === "buy" ? left + quantity : left - quantity;
@@ -81,16 +81,16 @@ function stepExact(state: State, operation: Operation): State | undefined {
     case "change": {
       const { delta = 0, priceMinor = state.price } = operation;
       const after = { ...state, quantity: left + delta, price: priceMinor };
-      return after.quantity < 0 || !isShown(after, operation) ? undefined : after;
+      return after.quantity < 0 || !matchesState(after, operation) ? undefined : after;
     }
     case "read":
-      return isShown(state, operation) ? state : undefined;
+      return matchesState(state, operation) ? state : undefined;
     default:
       return state.numbers.includes(number ?? -1) === (status === 200) ? state : undefined;
   }
 }
 
-function isShown(state: State, { value = {} }: Operation): boolean {
+function matchesState(state: State, { value = {} }: Operation): boolean {
   return (
     (value.quantity === undefined || value.quantity === state.quantity) &&
     (value.volume === undefined || value.volume === state.volume) &&
@@ -98,7 +98,7 @@ function isShown(state: State, { value = {} }: Operation): boolean {
   );
 }
 
-function stepOpen(state: State, operation: Operation): State | undefined {
+function stepInexact(state: State, operation: Operation): State | undefined {
   const { op, side, quantity = 0, status, number, value } = operation;
   switch (op) {
     case "order":
@@ -106,7 +106,7 @@ function stepOpen(state: State, operation: Operation): State | undefined {
         const available = value?.quantity ?? 0;
         return side === "buy" && available >= 0 && available < quantity ? state : undefined;
       }
-      return numbered({ ...state, volume: state.volume + quantity }, number);
+      return withOrderNumber({ ...state, volume: state.volume + quantity }, number);
     case "cancel":
       return state.numbers.includes(number ?? -1) ? state : undefined;
     case "change":
@@ -120,7 +120,7 @@ function stepOpen(state: State, operation: Operation): State | undefined {
 }
 
 /** Orders take effect in the order of their numbers; an order without a number has an unknown outcome. */
-function numbered(state: State, number: number | undefined): State | undefined {
+function withOrderNumber(state: State, number: number | undefined): State | undefined {
   if (number === undefined) return state;
   if (number <= state.lastNumber) return undefined;
   return { ...state, lastNumber: number, numbers: [...state.numbers, number] };

@@ -10,17 +10,17 @@ import type { DeadEnd } from "./search.ts";
 import { describeOperation, timeline } from "./timeline.ts";
 
 /** The maximum number of pending operations that are listed. */
-const openMax = 6;
+const pendingListedMax = 6;
 
 export function explain(history: Recording, { violation, deadEnd }: Contradiction): string {
   const picture = timeline(history, violation.operations);
-  return deadEnd === undefined ? picture : `${steps(deadEnd)}\n\n${picture}`;
+  return deadEnd === undefined ? picture : `${describeDeadEnd(deadEnd)}\n\n${picture}`;
 }
 
-function steps({ placed, last, state, stuck, open }: DeadEnd): string {
+function describeDeadEnd({ placed, last, state, stuck, open }: DeadEnd): string {
   const earlier = placed - last.length;
   const rows = last.map(
-    ({ operation, state: after }) => [describeOperation(operation), shown(after)] as const,
+    ({ operation, state: after }) => [describeOperation(operation), describeState(after)] as const,
   );
   const width = Math.max(0, ...rows.map(([text]) => text.length));
   return [
@@ -28,14 +28,14 @@ function steps({ placed, last, state, stuck, open }: DeadEnd): string {
       ? `  the longest valid sequence, after ${plural(earlier, "earlier operation")}:`
       : "  the longest valid sequence:",
     ...rows.map(([text, after]) => `    ${text.padEnd(width)}   ${after}`),
-    `  then, at ${shown(state)}, this operation must follow, but cannot:`,
+    `  then, at ${describeState(state)}, this operation must follow, but cannot:`,
     `    ${describeOperation(stuck)}`,
     ...(open.length === 0 ? [] : ["  and none of these can come first:"]),
-    ...open.slice(0, openMax).map((operation) => `    ${describeOperation(operation)}`),
+    ...open.slice(0, pendingListedMax).map((operation) => `    ${describeOperation(operation)}`),
   ].join("\n");
 }
 
-function shown({ quantity, volume, placed }: ItemState): string {
+function describeState({ quantity, volume, placed }: ItemState): string {
   const orders = plural(placed, "order");
   return Number.isNaN(quantity)
     ? `a volume of ${volume} or more, ${orders}`

@@ -59,7 +59,7 @@
  * A header with `"positions":false` says that the service has none (lab/course). Then no operation needs one, and only the
  * search for a linearization runs.
  */
-import type { LinkedCall, LinkedStart } from "./linked-history.ts";
+import type { LinkedCall, LinkedInitialState } from "./linked-history.ts";
 
 export type OperationKind =
   | "order"
@@ -153,7 +153,7 @@ export interface HistoryHeader {
   readonly initial?: readonly InitialItem[];
   readonly positions?: false;
   readonly rules?: MarketRules;
-  readonly linked?: LinkedStart;
+  readonly linked?: LinkedInitialState;
 }
 
 /** What a client recorded, with what the header claims. */
@@ -174,7 +174,7 @@ export const priceChanged = "price-changed";
 /** The `reason` of a refusal because the order is cancelled already. */
 export const alreadyCancelled = "already-cancelled";
 
-const writes: ReadonlySet<OperationKind> = new Set<OperationKind>([
+const writeKinds: ReadonlySet<OperationKind> = new Set<OperationKind>([
   "order",
   "cancel",
   "return",
@@ -187,7 +187,7 @@ const writes: ReadonlySet<OperationKind> = new Set<OperationKind>([
 ]);
 
 /** Whether the operation changes something; then its key identifies it. */
-export const isWrite = ({ op }: Operation): boolean => writes.has(op);
+export const isWrite = ({ op }: Operation): boolean => writeKinds.has(op);
 
 /** Whether the operation creates an order if it succeeds. */
 export const placesOrder = ({ op }: Pick<Operation, "op">): boolean =>
@@ -205,7 +205,7 @@ export function differ<T>(a: T | null | undefined, b: T | null | undefined): boo
 }
 
 /** What an operation says about one item: the units of all its lines together, and the price or limit that it reported. */
-export interface Share {
+export interface ItemShare {
   readonly item: string;
   readonly quantity: number | undefined;
   readonly priceMinor: number | undefined;
@@ -215,10 +215,10 @@ export interface Share {
  * The items of an operation, without the rows of a list. A refusal that names an item says nothing about the other
  * items of its lines.
  */
-export function sharesOf({ item, quantity, lines, value, reason }: Operation): readonly Share[] {
+export function sharesOf({ item, quantity, lines, value, reason }: Operation): readonly ItemShare[] {
   if (lines === undefined)
     return item === undefined ? [] : [{ item, quantity, priceMinor: value?.priceMinor }];
-  const shares = new Map<string, Share>();
+  const shares = new Map<string, ItemShare>();
   for (const line of lines) {
     if (item !== undefined && item !== line.item) continue;
     // The price of an order does not explain why its cancellation was refused.
@@ -230,7 +230,7 @@ export function sharesOf({ item, quantity, lines, value, reason }: Operation): r
 }
 
 /** The change in an item's available units that a write causes. It is negative if the write removes units. */
-export function unitsOf({ op, side, delta = 0 }: Operation, { quantity = 0 }: Share): number {
+export function unitsOf({ op, side, delta = 0 }: Operation, { quantity = 0 }: ItemShare): number {
   switch (op) {
     case "change":
       return delta;
@@ -250,7 +250,7 @@ export function unitsOf({ op, side, delta = 0 }: Operation, { quantity = 0 }: Sh
 }
 
 /** The change in an item's total units, available and held, that a write causes. */
-export function existingUnitsOf(operation: Operation, share: Share): number {
+export function existingUnitsOf(operation: Operation, share: ItemShare): number {
   const { op } = operation;
   if (op === "confirm-hold") return -(share.quantity ?? 0);
   return op === "hold" || op === "release-hold" || op === "expire-hold" ? 0 : unitsOf(operation, share);
@@ -260,6 +260,6 @@ export function existingUnitsOf(operation: Operation, share: Share): number {
  * Splits a list into one operation per row, to be checked like a read at the list's position. Other operations are not
  * split.
  */
-export function withRowsApart({ rows, ...list }: Operation): readonly Operation[] {
+export function splitListRows({ rows, ...list }: Operation): readonly Operation[] {
   return (rows ?? []).map(({ item, ...value }) => ({ ...list, item, value }));
 }

@@ -1,6 +1,7 @@
 /** Splits a history by item, for the value rules: everything that happened to each item, by position. */
 import {
   type InitialItem,
+  type ItemShare,
   insufficientStock,
   type Operation,
   placesOrder,
@@ -8,17 +9,16 @@ import {
   priceChanged,
   quantityExceeded,
   type Recording,
-  type Share,
   sharesOf,
-  withRowsApart,
+  splitListRows,
 } from "./history.ts";
-import type { UnknownFloors } from "./real-time.ts";
+import type { PositionLowerBounds } from "./real-time.ts";
 import { orderPosition, type Requests } from "./requests.ts";
 
 /** What an order, cancellation or change did to one item, or may have done. */
 export interface Effect {
   readonly operation: Operation;
-  readonly share: Share;
+  readonly share: ItemShare;
   /** The log position of the effect. If the outcome is unknown, this is an exclusive lower bound. */
   readonly position: number;
 }
@@ -35,7 +35,7 @@ export interface ItemHistory {
 }
 
 /** The refusal reasons that reveal something about an item's stock or price. */
-const reasonsOfItem: readonly unknown[] = [insufficientStock, quantityExceeded, priceChanged];
+const itemRefusalReasons: readonly unknown[] = [insufficientStock, quantityExceeded, priceChanged];
 
 /** Orders change the volume; cancellations and changes of items do not. An order may be known only from a query. */
 export const isTrade = ({ operation }: Effect): boolean => placesOrder(operation) || operation.op === "query";
@@ -43,7 +43,7 @@ export const isTrade = ({ operation }: Effect): boolean => placesOrder(operation
 export function itemHistories(
   { header, operations }: Recording,
   { writes, orders }: Requests,
-  floors: UnknownFloors,
+  floors: PositionLowerBounds,
 ): Iterable<ItemHistory> {
   const initial = new Map((header.initial ?? []).map((item) => [item.item, item]));
   const items = new Map<string, ItemHistory>();
@@ -71,7 +71,8 @@ export function itemHistories(
     const { op, reason } = operation;
     if (outcome === "unknown" && op !== "extend-hold")
       addEffects("unknown", operation, floors.get(write) ?? -1);
-    else if (outcome === "refused" && header.complete && reasonsOfItem.includes(reason)) addShown(operation);
+    else if (outcome === "refused" && header.complete && itemRefusalReasons.includes(reason))
+      addShown(operation);
     else if (outcome === "done" && !placesOrder(operation) && op !== "extend-hold")
       addEffects("effects", operation, positionOf(operation));
     if (outcome === "done" && op === "change") addShown(operation);
@@ -79,7 +80,7 @@ export function itemHistories(
   for (const operation of operations) {
     if (operation.status !== 200) continue;
     if (operation.op === "read") addShown(operation);
-    else if (operation.op === "list") for (const row of withRowsApart(operation)) addShown(row);
+    else if (operation.op === "list") for (const row of splitListRows(operation)) addShown(row);
   }
   for (const { effects, unknown, shown } of items.values()) {
     effects.sort((a, b) => a.position - b.position);

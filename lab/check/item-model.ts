@@ -26,7 +26,7 @@ export interface ItemState {
 }
 
 /** A change of the stock that must not bring it, with the units in holds, above `quantityMax`. */
-interface Stocking {
+interface StockChange {
   /** The units added to the stock, negative if units are removed. */
   readonly units: number;
   /** Units that enter holds; negative if they leave them. */
@@ -37,11 +37,11 @@ interface Stocking {
 }
 
 /** The effect or observation of an operation. */
-export type Act =
+export type ItemAction =
   /** An order. Orders take effect in the order of their numbers. */
-  | (Stocking & { readonly kind: "placed"; readonly number: number; readonly traded: number })
+  | (StockChange & { readonly kind: "placed"; readonly number: number; readonly traded: number })
   /** A cancellation or change, which does not count as a trade. A cancellation comes `after` the order of that number. */
-  | (Stocking & {
+  | (StockChange & {
       readonly kind: "amended";
       readonly after?: number | undefined;
       readonly newPrice?: number | undefined;
@@ -70,20 +70,20 @@ export type Act =
  * The state after an act, or `undefined` if the act is impossible in this state. Returns the same object if nothing
  * changes.
  */
-export function step(state: ItemState, act: Act): ItemState | undefined {
+export function step(state: ItemState, act: ItemAction): ItemState | undefined {
   switch (act.kind) {
     case "placed": {
       if (act.number <= state.lastNumber) return undefined;
       const volume = state.volume + act.traded;
-      return stocked({ ...state, volume, placed: state.placed + 1, lastNumber: act.number }, act);
+      return applyStockChange({ ...state, volume, placed: state.placed + 1, lastNumber: act.number }, act);
     }
     case "amended":
       if (act.after !== undefined && act.after > state.lastNumber) return undefined;
-      return stocked({ ...state, price: act.newPrice ?? state.price }, act);
+      return applyStockChange({ ...state, price: act.newPrice ?? state.price }, act);
     case "expired":
       return { ...state, quantity: state.quantity + act.units, held: state.held - act.units };
     case "shown":
-      return showing(state, act.value);
+      return applyObservation(state, act.value);
     case "reached":
       if (act.volume < state.volume) return undefined;
       return act.volume === state.volume ? state : { ...state, volume: act.volume };
@@ -104,25 +104,28 @@ export function step(state: ItemState, act: Act): ItemState | undefined {
   }
 }
 
-function stocked(
+function applyStockChange(
   state: ItemState,
-  { units, held: entering = 0, quantityMax = Infinity, value }: Stocking,
+  { units, held: entering = 0, quantityMax = Infinity, value }: StockChange,
 ): ItemState | undefined {
   const quantity = state.quantity + units;
   const held = state.held + entering;
   if (quantity < 0 || (units > 0 && quantity + held > quantityMax)) return undefined;
-  return showing({ ...state, quantity, held }, value);
+  return applyObservation({ ...state, quantity, held }, value);
 }
 
 /** The state, if it agrees with what was observed. The first observed price holds until the price is changed. */
-function showing(state: ItemState, { quantity, volume, priceMinor }: ItemValue): ItemState | undefined {
+function applyObservation(
+  state: ItemState,
+  { quantity, volume, priceMinor }: ItemValue,
+): ItemState | undefined {
   if (differ(quantity, state.quantity) || differ(volume, state.volume) || differ(priceMinor, state.price))
     return undefined;
   return state.price !== undefined || priceMinor === undefined ? state : { ...state, price: priceMinor };
 }
 
 /** Whether an act has become impossible in every later state. */
-export function isTooLate(state: ItemState, act: Act): boolean {
+export function isTooLate(state: ItemState, act: ItemAction): boolean {
   switch (act.kind) {
     case "placed":
       return act.number <= state.lastNumber;

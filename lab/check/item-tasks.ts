@@ -6,6 +6,7 @@ import { isRefusedForItsSize, refusedUnits } from "./answers.ts";
 import {
   endOf,
   type InitialItem,
+  type ItemShare,
   type ItemValue,
   insufficientStock,
   type MarketRules,
@@ -14,16 +15,15 @@ import {
   priceChanged,
   quantityExceeded,
   type Recording,
-  type Share,
   sharesOf,
+  splitListRows,
   unitsOf,
-  withRowsApart,
 } from "./history.ts";
-import type { Act } from "./item-model.ts";
+import type { ItemAction } from "./item-model.ts";
 import type { Requests, Write } from "./requests.ts";
 import type { ItemTasks, Task } from "./search.ts";
 
-const impossible: Act = { kind: "impossible" };
+const impossibleAction: ItemAction = { kind: "impossible" };
 
 /** Collects the tasks of one item. */
 class Item {
@@ -44,7 +44,12 @@ class Item {
     this.#tradesOnly = tradesOnly;
   }
 
-  add(operation: Operation, act: Act | undefined, start = operation.start, end = endOf(operation)): void {
+  add(
+    operation: Operation,
+    act: ItemAction | undefined,
+    start = operation.start,
+    end = endOf(operation),
+  ): void {
     if (act !== undefined) this.#tasks.push({ operation, start, end, act });
   }
 
@@ -58,9 +63,9 @@ class Item {
     this.#found.push({ units, query });
   }
 
-  shown(value: ItemValue = {}): Act | undefined {
+  shown(value: ItemValue = {}): ItemAction | undefined {
     if (this.initial !== undefined) return { kind: "shown", value, tradesOnly: this.#tradesOnly };
-    if ((value.quantity ?? 0) < 0) return impossible;
+    if ((value.quantity ?? 0) < 0) return impossibleAction;
     return value.volume === undefined ? undefined : { kind: "reached", volume: value.volume };
   }
 
@@ -126,8 +131,9 @@ export function tasksByItem(
     for (const share of sharesOf(operation)) {
       const item = itemOf(share.item);
       if (outcome === "done")
-        item.add(operation, doneAct(item, operation, share, rules, isKnown), start, end);
-      else if (outcome === "refused") item.add(operation, refusedAct(item, operation, rules), start, end);
+        item.add(operation, actionOfSuccess(item, operation, share, rules, isKnown), start, end);
+      else if (outcome === "refused")
+        item.add(operation, actionOfRefusal(item, operation, rules), start, end);
       else if (outcome === "unknown" && op === "order") item.addUnknown(operation, unitsOf(operation, share));
     }
   }
@@ -140,10 +146,10 @@ export function tasksByItem(
   }
   for (const operation of operations) {
     const { op, status, number = -1 } = operation;
-    for (const read of op === "read" ? [operation] : withRowsApart(operation)) {
+    for (const read of op === "read" ? [operation] : splitListRows(operation)) {
       const item = itemOf(read.item ?? "");
       if (status === 200) item.add(read, item.shown(read.value));
-      else if (status === 404 && item.initial !== undefined) item.add(read, impossible);
+      else if (status === 404 && item.initial !== undefined) item.add(read, impossibleAction);
     }
     const order = orders.get(number)?.operation;
     if (op !== "query" || (status !== 200 && status !== 404) || order === undefined) continue;
@@ -166,13 +172,13 @@ export function tasksByItem(
 const isPlaced = (order: Operation | undefined): boolean => order !== undefined && placesOrder(order);
 
 /** What an order, cancellation or change did to an item. `isKnown`: whether the history contains the order. */
-function doneAct(
+function actionOfSuccess(
   item: Item,
   operation: Operation,
-  share: Share,
+  share: ItemShare,
   { maxQuantity: quantityMax }: MarketRules,
   isKnown: boolean,
-): Act | undefined {
+): ItemAction | undefined {
   const { op, number = -1, priceMinor: newPrice, value = {} } = operation;
   const units = unitsOf(operation, share);
   const isExact = item.initial !== undefined;
@@ -195,20 +201,20 @@ function doneAct(
 }
 
 /** What a refusal says about the item that caused it. */
-function refusedAct(item: Item, operation: Operation, rules: MarketRules): Act | undefined {
+function actionOfRefusal(item: Item, operation: Operation, rules: MarketRules): ItemAction | undefined {
   const { op, reason, value } = operation;
   const available = value?.quantity;
   const units = refusedUnits(operation);
   const isExact = item.initial !== undefined;
   if (reason === insufficientStock) {
     const isPossible = units < 0 && (available === undefined || (available >= 0 && available < -units));
-    if (!isPossible) return impossible;
+    if (!isPossible) return impossibleAction;
     return isExact ? { kind: "refused", asked: -units, available } : undefined;
   }
   if (reason === priceChanged) return item.shown({ priceMinor: value?.priceMinor });
   const { maxQuantity: quantityMax, cancellationsNeedRoom } = rules;
   if (reason !== quantityExceeded || quantityMax === undefined || isRefusedForItsSize(operation, rules))
     return undefined;
-  if (op === "cancel" && cancellationsNeedRoom !== true) return impossible;
+  if (op === "cancel" && cancellationsNeedRoom !== true) return impossibleAction;
   return isExact ? { kind: "refused", asked: units, available, quantityMax } : undefined;
 }

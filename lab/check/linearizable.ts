@@ -73,8 +73,8 @@ export function checkLinearizable(
   const contradictions: Contradiction[] = [
     ...requests.contradictions.filter(({ ofPositions }) => !ofPositions),
     ...ofFeatures,
-    ...fallenNumbers(history, requests),
-    ...revivedOrders(history, requests),
+    ...orderNumberViolations(history, requests),
+    ...cancellationViolations(history, requests),
   ].map(({ message, operations }) => ({ violation: { rule: "linearizable", message, operations } }));
   const items: ItemVerdict[] = [];
   for (const item of tasksByItem(history, requests, unrequested)) {
@@ -122,7 +122,7 @@ interface Bound {
  * requires a lower one. The bounds in `atLeast` hold at the ends of their operations, and those in `atMost` at the
  * starts.
  */
-function fallen(atLeast: Bound[], atMost: Bound[]): { readonly seen: Bound; readonly later: Bound }[] {
+function findDecreases(atLeast: Bound[], atMost: Bound[]): { readonly seen: Bound; readonly later: Bound }[] {
   const found = [];
   const byTime = (a: Bound, b: Bound): number => a.time - b.time;
   const ended = new Cursor(atLeast.sort(byTime));
@@ -135,13 +135,13 @@ function fallen(atLeast: Bound[], atMost: Bound[]): { readonly seen: Bound; read
   return found;
 }
 
-type Found = Omit<Violation, "rule">;
+type Finding = Omit<Violation, "rule">;
 
 /**
  * Order numbers come from one counter for all items. An order takes its value and increments it. A query that finds
  * number n proves that the counter was above n; a query that does not find it proves that it was at most n.
  */
-function fallenNumbers({ operations }: Recording, { orders }: Requests): Found[] {
+function orderNumberViolations({ operations }: Recording, { orders }: Requests): Finding[] {
   const atLeast: Bound[] = [];
   const atMost: Bound[] = [];
   for (const [number, { operation, start, end }] of orders) {
@@ -152,7 +152,7 @@ function fallenNumbers({ operations }: Recording, { orders }: Requests): Found[]
     const { op, status, start, number: value = -1 } = operation;
     if (op === "query" && status === 404) atMost.push({ time: start, value, operation });
   }
-  return fallen(atLeast, atMost).map(({ seen, later: { value, operation } }) => {
+  return findDecreases(atLeast, atMost).map(({ seen, later: { value, operation } }) => {
     const after = `after order ${seen.value - 1} had been seen`;
     const message =
       operation.op === "query"
@@ -163,7 +163,7 @@ function fallenNumbers({ operations }: Recording, { orders }: Requests): Found[]
 }
 
 /** Checks that an order is active until a cancellation takes effect, and stays cancelled afterwards. */
-function revivedOrders({ operations }: Recording, { writes }: Requests): Found[] {
+function cancellationViolations({ operations }: Recording, { writes }: Requests): Finding[] {
   const atLeast: Bound[] = [];
   const atMost: Bound[] = [];
   for (const { operation, start, end, outcome } of writes) {
@@ -180,7 +180,7 @@ function revivedOrders({ operations }: Recording, { writes }: Requests): Found[]
   const numberOf = ({ operation }: Bound): number | undefined => operation.number;
   const later = Map.groupBy(atMost, numberOf);
   return [...Map.groupBy(atLeast, numberOf)].flatMap(([number, seen]) =>
-    fallen(seen, later.get(number) ?? []).map(({ seen, later: { operation } }) => {
+    findDecreases(seen, later.get(number) ?? []).map(({ seen, later: { operation } }) => {
       const what = operation.op === "query" ? "is not cancelled" : "is cancelled";
       const message = `order ${number} ${what} after an answer had shown it as cancelled`;
       return { message, operations: [seen.operation, operation] };

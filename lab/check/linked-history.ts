@@ -20,7 +20,7 @@ const counts = v.record(text, integer);
 const uses = v.record(text, units);
 const limits = { maxPerOrder: integer, maxPerCustomer: integer };
 const location = { location: text, sells: v.boolean() };
-const wanted = list(v.object({ item: text, quantity: units }));
+const requestedLines = list(v.object({ item: text, quantity: units }));
 
 /** `takes`: for each item whose stock the line takes, the location of every unit, in the order in which they were taken. */
 const line = v.object({
@@ -31,7 +31,12 @@ const line = v.object({
 });
 export type Line = v.InferOutput<typeof line>;
 
-const purchase = { customer: text, lines: wanted, from: optional(list(text)), split: optional(v.boolean()) };
+const purchase = {
+  customer: text,
+  lines: requestedLines,
+  from: optional(list(text)),
+  split: optional(v.boolean()),
+};
 const holdFilter = { customer: optional(text), item: optional(text), holds: optional(list(text)) };
 
 const kind = <const Kind extends string, const Entries extends v.ObjectEntries>(
@@ -42,7 +47,7 @@ const kind = <const Kind extends string, const Entries extends v.ObjectEntries>(
 const request = v.variant("kind", [
   kind("order", purchase),
   kind("hold", { ...purchase, expiresIn: integer }),
-  kind("change-hold", { hold: text, lines: wanted, version: optional(integer) }),
+  kind("change-hold", { hold: text, lines: requestedLines, version: optional(integer) }),
   kind("confirm", { hold: text, version: optional(integer), totalMinor: optional(integer) }),
   kind("release", { hold: text }),
   kind("release-many", holdFilter),
@@ -50,7 +55,7 @@ const request = v.variant("kind", [
   kind("cancel", { customer: text, lines: list(line) }),
   kind("return", { customer: text, line, quantity: units, restock: v.boolean(), location: optional(text) }),
   kind("restock", { item: text, location: text, delta: v.pipe(v.number(), v.safeInteger()) }),
-  kind("transfer", { from: text, to: text, lines: wanted }),
+  kind("transfer", { from: text, to: text, lines: requestedLines }),
   kind("edit", {
     item: text,
     priceMinor: optional(integer),
@@ -107,7 +112,7 @@ const start = v.object({
   items: list(v.object({ ...itemFacts, free: optional(counts) })),
   limits: v.record(text, v.object(limits)),
 });
-export type LinkedStart = v.InferOutput<typeof start>;
+export type LinkedInitialState = v.InferOutput<typeof start>;
 
 /** What is wrong with the field "linked", if there is one. */
 export function linkedFault(of: "header" | "operation", linked: unknown): string | undefined {

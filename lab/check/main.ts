@@ -60,7 +60,7 @@ export interface VerifyOptions {
 /** The maximum number of invalid lines that are listed. Further ones are only counted. */
 const badLinesMax = 20;
 /** Histories up to this size are always searched. */
-const searchedUnaskedMax = 20_000;
+const autoSearchOperationsMax = 20_000;
 /** The maximum number of contradictions of the search that are described in full. */
 const contradictionsMax = 10;
 
@@ -105,7 +105,7 @@ function judge(history: Recording, options: VerifyOptions): VerifyResult {
   let violationsTotal = verdict.kind === "ok" ? 0 : verdict.violationsTotal;
   const asked = options.linearizable === true || !hasPositions;
   const search =
-    asked || history.operations.length <= searchedUnaskedMax ? checkLinearizable(searched) : undefined;
+    asked || history.operations.length <= autoSearchOperationsMax ? checkLinearizable(searched) : undefined;
   for (const contradiction of search?.contradictions.slice(0, contradictionsMax) ?? []) {
     violations.push(contradiction.violation);
     pictures.push(explain(searched, contradiction));
@@ -171,8 +171,8 @@ export function formatVerdict(result: VerifyResult): string {
       const { violations, pictures, smallest } = result;
       const told =
         smallest === undefined
-          ? violations.map((violation, at) => drawn(violation, pictures[at]))
-          : smallestFirst(smallest, violations);
+          ? violations.map((violation, at) => formatViolation(violation, pictures[at]))
+          : formatWithProof(smallest, violations);
       return [
         `ILLEGAL: ${plural(result.violationsTotal, "violation")} in ${plural(result.operations, "operation")}`,
         ...told,
@@ -184,10 +184,10 @@ export function formatVerdict(result: VerifyResult): string {
 
 function summary(result: { readonly kind: string } & Counts): string {
   const { kind, operations, orders, refused, unknown, reads, queries, lists, items } = result;
-  return `${kind}: ${plural(operations, "operation")} (${plural(orders, "order")}, ${refused} refused, ${unknown} of unknown outcome, ${plural(reads, "read")}, ${plural(queries, "query", "queries")}, ${plural(lists, "list")}${amended(result)}) on ${plural(items, "item")}`;
+  return `${kind}: ${plural(operations, "operation")} (${plural(orders, "order")}, ${refused} refused, ${unknown} of unknown outcome, ${plural(reads, "read")}, ${plural(queries, "query", "queries")}, ${plural(lists, "list")}${otherCountsText(result)}) on ${plural(items, "item")}`;
 }
 
-function amended({ cancellations, changes, holds }: Counts): string {
+function otherCountsText({ cancellations, changes, holds }: Counts): string {
   const ofHolds = holds === 0 ? "" : `, ${plural(holds, "request")} about holds`;
   const ofOthers =
     cancellations + changes === 0
@@ -207,7 +207,7 @@ function searchText(report: SearchReport | undefined): string {
   return `${lines.join("\n")}\n`;
 }
 
-function drawn({ rule, message }: Violation, picture = ""): string {
+function formatViolation({ rule, message }: Violation, picture = ""): string {
   return `${rule}: ${message}\n  (broken rule: ${rules[rule]})\n${picture}`;
 }
 
@@ -215,7 +215,7 @@ function drawn({ rule, message }: Violation, picture = ""): string {
  * Formats the first violation with its minimized history. The others get no diagrams, because they often have the same
  * cause.
  */
-function smallestFirst(smallest: Recording, violations: readonly Violation[]): string[] {
+function formatWithProof(smallest: Recording, violations: readonly Violation[]): string[] {
   const [first, ...others] = violations;
   if (first === undefined) return [];
   const { premises, violation, picture } = proofText(smallest, first);
@@ -223,7 +223,7 @@ function smallestFirst(smallest: Recording, violations: readonly Violation[]): s
     [`The first violation, reduced to ${plural(smallest.operations.length, "operation")}:`, ...premises].join(
       "\n  ",
     ),
-    drawn(violation, picture),
+    formatViolation(violation, picture),
     ...(others.length === 0 ? [] : [["Others:", ...others.map(lineOf)].join("\n")]),
   ];
 }

@@ -16,23 +16,23 @@ import { checkByPosition } from "./by-position.ts";
 import {
   type HistoryHeader,
   type InitialItem,
+  type ItemShare,
   isWrite,
   type Operation,
   type Recording,
-  type Share,
   sharesOf,
+  splitListRows,
   unitsOf as stockUnitsOf,
-  withRowsApart,
 } from "./history.ts";
 import { checkLinearizable } from "./linearizable.ts";
 import { readRequests } from "./requests.ts";
 import type { Violation } from "./verdict.ts";
 
 /** Whether a recording has the violation in question. */
-export type Faulty = (recording: Recording) => boolean;
+export type ViolationPredicate = (recording: Recording) => boolean;
 
 /** Lines that are kept or removed together: those of one write, of a hold with its end, or one observation. */
-interface Unit {
+interface OperationGroup {
   readonly lines: readonly Operation[];
   readonly kind: "done" | "unknown" | "observation";
   readonly start: number;
@@ -47,7 +47,7 @@ const trialsMax = 4_000;
 const configurationsMax = 20_000;
 
 /** How many writes are put back in search of a read that confirms the initial state. */
-const restoredMax = 20;
+const restoredWritesMax = 20;
 
 /** The smallest history found that still violates the same rule. */
 export function minimizeViolation(recording: Recording, { rule }: Violation): Recording {
@@ -64,7 +64,11 @@ export function minimizeViolation(recording: Recording, { rule }: Violation): Re
 }
 
 /** `recording` must be faulty. The result is faulty too, and contains only operations of `recording`. */
-export function minimize(recording: Recording, faulty: Faulty, trials: number = trialsMax): Recording {
+export function minimize(
+  recording: Recording,
+  faulty: ViolationPredicate,
+  trials: number = trialsMax,
+): Recording {
   let left = trials;
   const judge = (candidate: Recording | undefined): boolean =>
     candidate !== undefined && left-- > 0 && faulty(candidate);
@@ -73,10 +77,10 @@ export function minimize(recording: Recording, faulty: Faulty, trials: number = 
   let best = recording;
   // Every history claims to contain all changes of its linked items.
   if ((!claims.complete && linked === undefined) || judge({ header, operations: recording.operations })) {
-    const units = unitsOf(recording.operations);
+    const units = groupOperations(recording.operations);
     best = {
       header,
-      operations: linesOf(reduced(units, (kept) => judge({ header, operations: linesOf(kept) }))),
+      operations: linesOf(deltaDebug(units, (kept) => judge({ header, operations: linesOf(kept) }))),
     };
   } else {
     const ofItems = withFewerItems(recording, judge);
@@ -91,7 +95,7 @@ export function minimize(recording: Recording, faulty: Faulty, trials: number = 
 }
 
 /** Remove parts of `all`, halves first and single elements last, as long as `holds` accepts the rest. */
-function reduced<T>(all: readonly T[], holds: (kept: readonly T[]) => boolean): readonly T[] {
+function deltaDebug<T>(all: readonly T[], holds: (kept: readonly T[]) => boolean): readonly T[] {
   let kept = all;
   for (let size = all.length; size >= 1; ) {
     let removed = false;
@@ -107,21 +111,21 @@ function reduced<T>(all: readonly T[], holds: (kept: readonly T[]) => boolean): 
   return kept;
 }
 
-function linesOf(units: readonly Unit[]): Operation[] {
+function linesOf(units: readonly OperationGroup[]): Operation[] {
   return units.flatMap(({ lines }) => lines).sort((a, b) => a.start - b.start);
 }
 
 /** Groups the operations into units, sorted by start time. */
-function unitsOf(operations: readonly Operation[]): Unit[] {
+function groupOperations(operations: readonly Operation[]): OperationGroup[] {
   const byName = Map.groupBy(operations, (operation) => (isWrite(operation) && operation.key) || operation);
-  return withHoldsWhole([...byName.values()].map(unitOf)).sort((a, b) => a.start - b.start);
+  return mergeHoldGroups([...byName.values()].map(groupOf)).sort((a, b) => a.start - b.start);
 }
 
-function withHoldsWhole(units: readonly Unit[]): Unit[] {
-  const holdOf = ({ lines, kind }: Unit): string | undefined =>
+function mergeHoldGroups(units: readonly OperationGroup[]): OperationGroup[] {
+  const holdOf = ({ lines, kind }: OperationGroup): string | undefined =>
     kind === "observation" ? undefined : lines.find(({ hold }) => hold !== undefined)?.hold;
-  return [...Map.groupBy(units, (unit) => holdOf(unit) ?? unit).values()].map((parts): Unit => {
-    const [only, ...more] = parts as [Unit, ...Unit[]];
+  return [...Map.groupBy(units, (unit) => holdOf(unit) ?? unit).values()].map((parts): OperationGroup => {
+    const [only, ...more] = parts as [OperationGroup, ...OperationGroup[]];
     if (more.length === 0) return only;
     return {
       lines: parts.flatMap(({ lines }) => lines),
@@ -132,7 +136,7 @@ function withHoldsWhole(units: readonly Unit[]): Unit[] {
   });
 }
 
-function unitOf(lines: readonly Operation[]): Unit {
+function groupOf(lines: readonly Operation[]): OperationGroup {
   const [write] = readRequests({ header: { complete: false }, operations: lines }).writes;
   const [{ start, end }] = lines as readonly [Operation];
   // A refusal changes nothing, and extending a hold changes no item.
@@ -159,25 +163,25 @@ function withFewerItems({ header, operations }: Recording, judge: Judge): Record
     });
     return { header: { ...header, initial: kept }, operations: some };
   };
-  const kept = reduced(initial.toReversed(), (some) => judge(only(some)));
+  const kept = deltaDebug(initial.toReversed(), (some) => judge(only(some)));
   return kept.length === initial.length ? { header, operations } : only(kept);
 }
 
 function withFewerOperations(recording: Recording, judge: Judge): Recording {
-  const units = unitsOf(recording.operations);
+  const units = groupOperations(recording.operations);
   const observations = units.filter(({ kind }) => kind === "observation");
   const writes = units.filter(({ kind }) => kind !== "observation");
   // The latest observations are removed first, so that the first wrong answer remains. Later ones may only be its
   // consequences.
-  const seen = reduced(observations.toReversed(), (kept) => {
+  const seen = deltaDebug(observations.toReversed(), (kept) => {
     return judge({ ...recording, operations: linesOf([...writes, ...kept]) });
   });
-  const without = (kept: readonly Unit[]): Recording | undefined => {
+  const without = (kept: readonly OperationGroup[]): Recording | undefined => {
     const dropped = new Set(writes);
     for (const unit of kept) dropped.delete(unit);
-    return leftOut(recording.header, [...dropped], [...kept, ...seen]);
+    return withoutWrites(recording.header, [...dropped], [...kept, ...seen]);
   };
-  const kept = reduced(writes, (some) => judge(without(some)));
+  const kept = deltaDebug(writes, (some) => judge(without(some)));
   return without(kept) ?? recording;
 }
 
@@ -185,8 +189,8 @@ function withFewerOperations(recording: Recording, judge: Judge): Recording {
  * Puts the writes of `whole` that precede the wrong answer back into `small`, the latest first, refused ones included. It
  * stops at a read that shows the initial state, but not before a write that was acknowledged ahead of the wrong answer.
  */
-function withCause(small: Recording, whole: Recording, faulty: Faulty): Recording {
-  const units = unitsOf(whole.operations);
+function withCause(small: Recording, whole: Recording, faulty: ViolationPredicate): Recording {
+  const units = groupOperations(whole.operations);
   const needed = new Set(small.operations);
   const kept = new Set(units.filter(({ lines }) => lines.some((line) => needed.has(line))));
   const wrong = [...kept].findLast(({ kind }) => kind === "observation") ?? [...kept].at(-1);
@@ -194,9 +198,9 @@ function withCause(small: Recording, whole: Recording, faulty: Faulty): Recordin
   const writes = earlier.filter(({ lines }) => lines.some(isWrite));
   const reads = earlier.filter(({ lines }) => lines.some(({ op }) => op === "read" || op === "list"));
   const lastDone = writes.findLast(({ kind }) => kind === "done");
-  const keptWith = (read?: Unit): Recording | undefined => {
+  const keptWith = (read?: OperationGroup): Recording | undefined => {
     const dropped = units.filter((unit) => unit.kind !== "observation" && !kept.has(unit));
-    const candidate = leftOut(
+    const candidate = withoutWrites(
       whole.header,
       dropped,
       units.filter((unit) => kept.has(unit) || unit === read),
@@ -206,7 +210,7 @@ function withCause(small: Recording, whole: Recording, faulty: Faulty): Recordin
   if (lastDone !== undefined) kept.add(lastDone);
   const missing = writes.filter((unit) => !kept.has(unit));
   let unconfirmed: Recording | undefined;
-  for (let restored = 0; restored <= restoredMax; restored++) {
+  for (let restored = 0; restored <= restoredWritesMax; restored++) {
     const from = [...kept].reduce((first, { start }) => Math.min(first, start), Number.POSITIVE_INFINITY);
     const next = missing.pop();
     const candidate = keptWith();
@@ -224,18 +228,18 @@ function withCause(small: Recording, whole: Recording, faulty: Faulty): Recordin
   return keptWith() ?? small;
 }
 
-function showsInitial({ lines }: Unit, { initial = [] }: HistoryHeader): boolean {
-  const shown = lines.flatMap((line) => [line, ...withRowsApart(line)]);
+function showsInitial({ lines }: OperationGroup, { initial = [] }: HistoryHeader): boolean {
+  const shown = lines.flatMap((line) => [line, ...splitListRows(line)]);
   return initial.every(({ item, quantity }) =>
     shown.some((one) => one.item === item && one.value?.quantity === quantity),
   );
 }
 
 /** The recording without some writes, or `undefined` if removing them could create a violation. */
-function leftOut(
+function withoutWrites(
   header: HistoryHeader,
-  dropped: readonly Unit[],
-  kept: readonly Unit[],
+  dropped: readonly OperationGroup[],
+  kept: readonly OperationGroup[],
 ): Recording | undefined {
   const spans = spansOf(kept);
   const numbers = new Set(
@@ -262,7 +266,7 @@ function leftOut(
   return { header: { ...header, initial: [...initial.values()] }, operations: linesOf(kept) };
 }
 
-function itemAfter(before: InitialItem, write: Operation, share: Share): InitialItem {
+function itemAfter(before: InitialItem, write: Operation, share: ItemShare): InitialItem {
   const quantity = before.quantity + stockUnitsOf(write, share);
   if (write.op === "order") return { ...before, quantity, volume: before.volume + (share.quantity ?? 0) };
   // The last price of concurrent changes is unknown: leave it out, so that the first reported price holds.
@@ -277,7 +281,7 @@ interface Span {
 }
 
 /** For each item, the first start and last end of the remaining operations. */
-function spansOf(units: readonly Unit[]): Map<string, Span> {
+function spansOf(units: readonly OperationGroup[]): Map<string, Span> {
   const spans = new Map<string, Span>();
   for (const { lines, start, end } of units) {
     for (const { item } of lines.flatMap((line) => [...sharesOf(line), ...(line.rows ?? [])])) {
@@ -297,7 +301,7 @@ function withFewerRows(recording: Recording, judge: Judge): Recording {
     const withRows = (rows: Operation["rows"] = []): Recording => {
       return { ...best, operations: best.operations.with(at, { ...list, rows }) };
     };
-    const rows = reduced(list.rows, (some) => judge(withRows(some)));
+    const rows = deltaDebug(list.rows, (some) => judge(withRows(some)));
     best = withRows(rows);
   });
   return best;

@@ -30,7 +30,7 @@ export function replayObject(
   let states: readonly unknown[] = [object.initial];
   let lastWrite: Operation | undefined;
   for (const { call, position, seen } of checkpointsOf(object, operations, requests)) {
-    const possible = withUnrequested(object, states, call.end);
+    const possible = withSpontaneousEvents(object, states, call.end);
     if (possible.length > statesMax) return;
     const steps = possible.map((state) => object.step(state, call));
     states = steps.flatMap((step) => ("state" in step ? [step.state] : []));
@@ -71,7 +71,7 @@ function checkpointsOf(
     .sort((a, b) => a.position - b.position || rank(a) - rank(b));
 }
 
-function withUnrequested(
+function withSpontaneousEvents(
   object: SequentialObject,
   states: readonly unknown[],
   time: number,

@@ -25,7 +25,7 @@ export type ObjectSearch = { readonly operations: number; readonly configuration
 const configurationWeight = 20;
 
 const deadlineOf = (open: readonly Call[]): number => Math.min(...open.map(({ end }) => end));
-const placedIn = ({ next, open }: Configuration): number => next - open.length;
+const linearizedCount = ({ next, open }: Configuration): number => next - open.length;
 
 export function searchObject(
   object: SequentialObject,
@@ -40,14 +40,14 @@ export function searchObject(
   let furthest: Configuration = { state: object.initial, open: [], next: 0 };
   const stack = [furthest];
   for (let top = stack.pop(); top !== undefined; top = stack.pop()) {
-    const one = settled(object, calls, top);
+    const one = linearizeObservations(object, calls, top);
     const { state, open, next } = one;
     if (deadlineOf(open) >= unknownFrom) return { kind: "ok", ...counts() };
     if (tried.size * configurationWeight >= configurationsMax) return { kind: "undecided", ...counts() };
     const key = `${next} ${open.map((call) => indexes.get(call))} ${object.keyOf(state)}`;
     if (tried.has(key)) continue;
     tried.add(key);
-    if (placedIn(one) > placedIn(furthest) || furthest.open.length === 0) furthest = one;
+    if (linearizedCount(one) > linearizedCount(furthest) || furthest.open.length === 0) furthest = one;
     for (const after of object.unrequested(state, deadlineOf(open))) stack.push({ ...one, state: after });
     // The write that was answered first is tried first.
     for (const call of open.filter((each) => !isObservation(each)).sort((a, b) => b.end - a.end)) {
@@ -58,13 +58,17 @@ export function searchObject(
   }
   const stuck = furthest.open.reduce((a, b) => (b.end < a.end ? b : a));
   const step = object.step(furthest.state, stuck);
-  const message = `${object.name}: no sequence of their operations explains all answers; the longest valid sequence has ${plural(placedIn(furthest), "operation")}${"fault" in step ? `, and then ${step.fault}` : ""}`;
+  const message = `${object.name}: no sequence of their operations explains all answers; the longest valid sequence has ${plural(linearizedCount(furthest), "operation")}${"fault" in step ? `, and then ${step.fault}` : ""}`;
   const culprits = [furthest.lastWrite ?? [], stuck.operation].flat();
   return { kind: "illegal", message, culprits, ...counts() };
 }
 
 /** Adds the calls that may now come next, and linearizes the observations that match the state. */
-function settled(object: SequentialObject, calls: readonly Call[], one: Configuration): Configuration {
+function linearizeObservations(
+  object: SequentialObject,
+  calls: readonly Call[],
+  one: Configuration,
+): Configuration {
   const isLeft = (call: Call): boolean => !isObservation(call) || "fault" in object.step(one.state, call);
   const open = one.open.filter(isLeft);
   let { next } = one;

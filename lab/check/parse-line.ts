@@ -21,27 +21,27 @@ function isObject(value: unknown): value is Fields {
 }
 
 /** Times above 2^53 are accepted: rounding does not change their order. */
-function isWhole(value: unknown): value is number {
+function isNonNegativeInteger(value: unknown): value is number {
   return typeof value === "number" && Number.isInteger(value) && value >= 0;
 }
 
-type Kind = readonly [accepts: (value: unknown) => boolean, description: string];
-type Kinds = readonly (readonly [name: string, kind: Kind])[];
+type FieldType = readonly [accepts: (value: unknown) => boolean, description: string];
+type FieldTypes = readonly (readonly [name: string, kind: FieldType])[];
 
-const integer: Kind = [isWhole, "a non-negative integer"];
-const signed: Kind = [Number.isSafeInteger, "an integer"];
-const text: Kind = [(value) => typeof value === "string", "a string"];
-const flag: Kind = [(value) => typeof value === "boolean", "true or false"];
-const value: Kinds = [
-  ["quantity", signed],
-  ["volume", signed],
-  ["priceMinor", signed],
+const integer: FieldType = [isNonNegativeInteger, "a non-negative integer"];
+const signedInteger: FieldType = [Number.isSafeInteger, "an integer"];
+const text: FieldType = [(value) => typeof value === "string", "a string"];
+const flag: FieldType = [(value) => typeof value === "boolean", "true or false"];
+const value: FieldTypes = [
+  ["quantity", signedInteger],
+  ["volume", signedInteger],
+  ["priceMinor", signedInteger],
 ];
 
 const holdStates: readonly unknown[] = ["active", "confirmed", "released", "expired"] satisfies HoldState[];
 
 /** Fields of an operation that may be absent. */
-const optional: Kinds = [
+const optionalFields: FieldTypes = [
   ["position", integer],
   ["number", integer],
   ["quantity", integer],
@@ -50,7 +50,7 @@ const optional: Kinds = [
   ["key", text],
   ["reason", text],
   ["side", [(side) => side === "buy" || side === "sell", "buy or sell"]],
-  ["delta", signed],
+  ["delta", signedInteger],
   ["cancelled", flag],
   ["hold", text],
   ["expiresIn", integer],
@@ -65,7 +65,7 @@ const lists = {
     needs: ["item", "quantity"],
     kinds: [
       ["item", text],
-      ["quantity", [(quantity) => isWhole(quantity) && quantity > 0, "a positive integer"]],
+      ["quantity", [(quantity) => isNonNegativeInteger(quantity) && quantity > 0, "a positive integer"]],
       ["priceMinor", integer],
       ["limitMinor", integer],
     ],
@@ -80,10 +80,10 @@ const lists = {
       ["priceMinor", integer],
     ],
   },
-} as const satisfies Record<string, { each: string; needs: readonly string[]; kinds: Kinds }>;
+} as const satisfies Record<string, { each: string; needs: readonly string[]; kinds: FieldTypes }>;
 
 /** The first field with a wrong type, or `undefined`. */
-function wrongKind(fields: Fields, kinds: Kinds, where = ""): string | undefined {
+function fieldTypeFault(fields: Fields, kinds: FieldTypes, where = ""): string | undefined {
   for (const [name, [accepts, description]] of kinds) {
     if (fields[name] !== undefined && !accepts(fields[name]))
       return `${where}"${name}" must be ${description}`;
@@ -91,10 +91,10 @@ function wrongKind(fields: Fields, kinds: Kinds, where = ""): string | undefined
   return undefined;
 }
 
-function objectFault(fields: Fields, name: string, kinds: Kinds): string | undefined {
+function objectFault(fields: Fields, name: string, kinds: FieldTypes): string | undefined {
   const inner = fields[name];
   if (inner === undefined) return undefined;
-  return isObject(inner) ? wrongKind(inner, kinds, `"${name}": `) : `"${name}" must be an object`;
+  return isObject(inner) ? fieldTypeFault(inner, kinds, `"${name}": `) : `"${name}" must be an object`;
 }
 
 function listFault(fields: Fields, name: keyof typeof lists): string | undefined {
@@ -105,7 +105,7 @@ function listFault(fields: Fields, name: keyof typeof lists): string | undefined
   for (const entry of entries as readonly unknown[]) {
     const missing = isObject(entry) ? needs.find((need) => entry[need] === undefined) : needs[0];
     if (missing !== undefined) return `"${name}" needs each ${each}'s "${missing}"`;
-    const fault = wrongKind(entry as Fields, kinds, `"${name}": `);
+    const fault = fieldTypeFault(entry as Fields, kinds, `"${name}": `);
     if (fault !== undefined) return fault;
   }
   return undefined;
@@ -113,15 +113,17 @@ function listFault(fields: Fields, name: keyof typeof lists): string | undefined
 
 /** The first error in the fields that all operations have, or `undefined`. */
 function commonFault({ client, start, end, status }: Fields): string | undefined {
-  if (!isWhole(client)) return `"client" must be a non-negative integer`;
-  if (!isWhole(start)) return `"start" must be a non-negative integer (nanoseconds)`;
-  if (end !== null && !isWhole(end)) return `"end" must be a non-negative integer (nanoseconds), or null`;
+  if (!isNonNegativeInteger(client)) return `"client" must be a non-negative integer`;
+  if (!isNonNegativeInteger(start)) return `"start" must be a non-negative integer (nanoseconds)`;
+  if (end !== null && !isNonNegativeInteger(end))
+    return `"end" must be a non-negative integer (nanoseconds), or null`;
   if (end !== null && end < start) return `"end" is before "start"`;
-  if (status !== null && !isWhole(status)) return `"status" must be a non-negative integer or null`;
+  if (status !== null && !isNonNegativeInteger(status))
+    return `"status" must be a non-negative integer or null`;
   return status !== null && end === null ? `a "status" without an "end"` : undefined;
 }
 
-const subjects = new Map<unknown, string>([
+const operationNames = new Map<unknown, string>([
   ["order", "an order"],
   ["cancel", "a cancellation"],
   ["return", "a return"],
@@ -139,13 +141,13 @@ const subjects = new Map<unknown, string>([
 ] satisfies [Operation["op"], string][]);
 
 /** Reasons that concern one item of the order. */
-const ofOneItem: readonly unknown[] = [insufficientStock, quantityExceeded, priceChanged];
+const singleItemReasons: readonly unknown[] = [insufficientStock, quantityExceeded, priceChanged];
 
 /** The first error in the fields that this kind of operation needs, or `undefined`. */
 function kindFault(line: Fields, positions: boolean): string | undefined {
   const { op, status, item, lines, rows, quantity, reason } = line;
-  const subject = subjects.get(op);
-  if (subject === undefined) return `"op" must be one of ${[...subjects.keys()].join(", ")}`;
+  const subject = operationNames.get(op);
+  if (subject === undefined) return `"op" must be one of ${[...operationNames.keys()].join(", ")}`;
   const isOfOrder = op === "order" || op === "cancel";
   const isOfHold = String(op).endsWith("hold");
   if (rows !== undefined && op !== "list") return `only a list has "rows"`;
@@ -153,7 +155,7 @@ function kindFault(line: Fields, positions: boolean): string | undefined {
     if (!isOfOrder && !isOfHold && op !== "query") return `only an order or a hold has "lines"`;
     const items = (lines as readonly Fields[]).map((one) => one.item);
     if (items.length === 0) return `"lines" must be a list of one line or more`;
-    if (item === undefined && ofOneItem.includes(reason))
+    if (item === undefined && singleItemReasons.includes(reason))
       return `an order refused for ${reason} needs its "item"`;
     if (item !== undefined && !items.includes(item)) return `"item" must be one of the items of "lines"`;
   } else if (String(op).endsWith("linked")) {
@@ -185,7 +187,7 @@ function kindFault(line: Fields, positions: boolean): string | undefined {
 
 function headerOf(line: Fields): Line {
   const fault =
-    wrongKind(line, [
+    fieldTypeFault(line, [
       ["complete", flag],
       ["positions", flag],
     ]) ??
@@ -232,7 +234,7 @@ export function parseLine(written: string, positions = true): Line {
   if ("complete" in fields) return headerOf(fields);
   const fault =
     commonFault(fields) ??
-    wrongKind(fields, optional) ??
+    fieldTypeFault(fields, optionalFields) ??
     objectFault(fields, "value", value) ??
     listFault(fields, "rows") ??
     listFault(fields, "lines") ??

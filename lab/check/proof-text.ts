@@ -7,7 +7,7 @@ import { describeFields } from "./timeline.ts";
 import type { Violation } from "./verdict.ts";
 
 /** If a history is larger than this, only the contradicting operations and their neighbours are drawn. */
-const drawnMax = 40;
+const drawnOperationsMax = 40;
 
 interface ProofText {
   /** What the reader must know besides the operations, one fact in each line. */
@@ -18,18 +18,18 @@ interface ProofText {
 
 /** `original` is the violation in the whole recording. */
 export function proofText(proof: Recording, original: Violation): ProofText {
-  const found = findAgain(proof, original) ?? { violation: original };
+  const found = findViolationInProof(proof, original) ?? { violation: original };
   const { violation } = found;
   const { header, operations } = proof;
   const picture =
-    operations.length > drawnMax
+    operations.length > drawnOperationsMax
       ? `${explain(proof, found)}\nOnly these operations are drawn. With --json, "smallest" has all ${operations.length}.`
       : explain(proof, { ...found, violation: { ...violation, operations } });
   return { premises: premisesOf(header), violation, picture };
 }
 
 /** The original message may name operations that are not part of the reduced history. */
-function findAgain(proof: Recording, { rule }: Violation): Contradiction | undefined {
+function findViolationInProof(proof: Recording, { rule }: Violation): Contradiction | undefined {
   if (rule === "linearizable") return checkLinearizable(proof).contradictions[0];
   const verdict = checkByPosition(proof);
   const violation = verdict.kind === "ok" ? undefined : verdict.violations.find((one) => one.rule === rule);

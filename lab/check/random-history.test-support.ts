@@ -27,7 +27,7 @@ export interface Plan {
   readonly holds?: boolean;
 }
 
-export interface Generated {
+export interface GeneratedHistory {
   readonly header: HistoryHeader;
   readonly operations: Operation[];
 }
@@ -37,12 +37,12 @@ const firstPrice = 1_000;
 const rules = { maxQuantity: 60, maxPerOrder: 12 } as const satisfies MarketRules;
 
 /** An acknowledged order, and the position of its cancellation. */
-interface Placed {
+interface PlacedOrder {
   readonly order: Operation;
   cancelledAt?: number;
 }
 
-export function generate(random: Random, plan: Plan): Generated {
+export function generate(random: Random, plan: Plan): GeneratedHistory {
   const { items = defaultItems, holds = false } = plan;
   const unit = holds ? secondNs / 100 : 1;
   const spread = (plan.spread ?? 400) * unit;
@@ -68,7 +68,7 @@ export function generate(random: Random, plan: Plan): Generated {
     const isWrite = operation.key !== undefined;
     if (isWrite && random() < 0.05) {
       // This request is never applied.
-      operations.push({ ...asked(operation), key: `never-${i}`, end: null, status: null });
+      operations.push({ ...requestFields(operation), key: `never-${i}`, end: null, status: null });
     }
     const isHidden = isWrite && random() < plan.unknown;
     if (placesOrder(operation) && operation.status === 200 && !isHidden)
@@ -80,7 +80,7 @@ export function generate(random: Random, plan: Plan): Generated {
       continue;
     }
     operations.push({
-      ...asked(operation),
+      ...requestFields(operation),
       ...(random() < 0.5 ? { end: null, status: null } : { status: 504 }),
     });
     if (random() >= 0.3) continue;
@@ -93,7 +93,14 @@ export function generate(random: Random, plan: Plan): Generated {
 }
 
 /** The fields that a client knows before the answer. */
-function asked({ status, position, value, reason, number, ...told }: Operation): Omit<Operation, "status"> {
+function requestFields({
+  status,
+  position,
+  value,
+  reason,
+  number,
+  ...told
+}: Operation): Omit<Operation, "status"> {
   const { op, lines } = told;
   const { hold: _hold, ...withoutHold } = told;
   const rest = op === "hold" ? withoutHold : told;
@@ -113,7 +120,7 @@ class RandomMarket implements RandomTrading {
   readonly items: readonly Item[];
   readonly cancellationsNeedRoom: boolean;
   readonly #random: Random;
-  readonly #placed: Placed[] = [];
+  readonly #placed: PlacedOrder[] = [];
   #position = 1;
   #number = 0;
 

@@ -19,27 +19,27 @@ import {
   positionOf,
   type Recording,
   sharesOf,
-  withRowsApart,
+  splitListRows,
 } from "./history.ts";
 import { orderPosition, type Requests, type Write } from "./requests.ts";
 import type { Findings } from "./verdict.ts";
 
 /** For each write with unknown outcome: its position must be higher than this. */
-export type UnknownFloors = ReadonlyMap<Write, number>;
+export type PositionLowerBounds = ReadonlyMap<Write, number>;
 
 /** Whether the operation reports a position at which its items changed. */
-const tellsOfChange = ({ op, status, position }: Operation): boolean =>
+const reportsChange = ({ op, status, position }: Operation): boolean =>
   !["list", "extend-hold", "query-hold"].includes(op) && status === 200 && typeof position === "number";
 
 export function checkRealTime(
   { operations }: Recording,
   requests: Requests,
   findings: Findings,
-): UnknownFloors {
+): PositionLowerBounds {
   const floors = new Map<Write, number>();
   const sweep = new Sweep(operations, requests, findings);
   const observations = operations.flatMap((one) => {
-    if (one.op === "list") return withRowsApart(one);
+    if (one.op === "list") return splitListRows(one);
     return isWrite(one) ? [] : [one];
   });
   const begun = [...requests.writes, ...observations].sort((a, b) => a.start - b.start);
@@ -82,7 +82,7 @@ class Sweep {
   constructor(operations: readonly Operation[], requests: Requests, findings: Findings) {
     this.#requests = requests;
     this.#findings = findings;
-    const changes = operations.filter(tellsOfChange).sort((a, b) => positionOf(a) - positionOf(b));
+    const changes = operations.filter(reportsChange).sort((a, b) => positionOf(a) - positionOf(b));
     this.#changes = new Cursor(changes);
     for (const { operation, outcome } of requests.writes) {
       const { op, hold } = operation;
@@ -103,7 +103,7 @@ class Sweep {
       status === 200 ? cancelled === true || op === "cancel" : reason === alreadyCancelled;
     if (tellsOfCancellation && !this.#cancelled.has(number)) this.#cancelled.set(number, operation);
     if (status === 200 && number > (this.#highest?.number ?? -1)) this.#highest = operation;
-    if (tellsOfChange(operation)) {
+    if (reportsChange(operation)) {
       for (const { item } of sharesOf(operation)) {
         if (positionOf(operation) > positionOf(this.#seen.get(item))) this.#seen.set(item, operation);
       }

@@ -34,7 +34,9 @@ export function replay(item: ItemHistory, rules: MarketRules, findings: Findings
   const admitBelow = (here: number): void => {
     for (const effect of unknown.takeWhile(({ position }) => position < here)) state.admit(effect);
   };
-  const expired = new Cursor(item.unknown.filter(isExpiry).sort((a, b) => knownFrom(a) - knownFrom(b)));
+  const expired = new Cursor(
+    item.unknown.filter(isExpiry).sort((a, b) => reportedExpiryPosition(a) - reportedExpiryPosition(b)),
+  );
   const applyUpTo = (here: number): boolean => {
     for (const effect of effects.takeWhile(({ position }) => position <= here)) {
       const { operation, share, position } = effect;
@@ -53,7 +55,8 @@ export function replay(item: ItemHistory, rules: MarketRules, findings: Findings
     const position = positionOf(operation);
     if (!applyUpTo(position)) return;
     admitBelow(position);
-    for (const effect of expired.takeWhile((one) => knownFrom(one) <= position)) state.expired(effect);
+    for (const effect of expired.takeWhile((one) => reportedExpiryPosition(one) <= position))
+      state.expired(effect);
     const fault = state.refusalFault(operation) ?? state.valueFault(operation);
     if (fault === undefined) continue;
     findings.add(fault.rule, `${name} at position ${position}: ${fault.message}`, [state.last, operation]);
@@ -65,7 +68,8 @@ export function replay(item: ItemHistory, rules: MarketRules, findings: Findings
 const isExpiry = ({ operation: { op } }: Effect): boolean => op === "expire-hold";
 
 /** The position at which an answer says that the hold has expired. */
-const knownFrom = ({ operation }: Effect): number => operation.position ?? Number.POSITIVE_INFINITY;
+const reportedExpiryPosition = ({ operation }: Effect): number =>
+  operation.position ?? Number.POSITIVE_INFINITY;
 
 /** Above this many returned units, only their bounds are checked. */
 const returnsTriedMax = 1_000;

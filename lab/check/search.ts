@@ -15,7 +15,7 @@
  *   without it, or that begins after the expiry was reported.
  */
 import type { Operation } from "./history.ts";
-import { type Act, type ItemState, isTooLate, step } from "./item-model.ts";
+import { type ItemAction, type ItemState, isTooLate, step } from "./item-model.ts";
 
 /** An operation that took effect at one moment in [start, end]. */
 export interface Task {
@@ -24,7 +24,7 @@ export interface Task {
   readonly operation: Operation;
   readonly start: number;
   readonly end: number;
-  readonly act: Act;
+  readonly act: ItemAction;
 }
 
 /**
@@ -55,7 +55,7 @@ interface Step {
   readonly previous: Step | undefined;
 }
 
-interface Unaided {
+interface StateBeforeOptionalStep {
   readonly state: ItemState;
   /** The latest time of the last step. An operation that begins later may follow even if it did not need that step. */
   readonly until: number;
@@ -69,7 +69,7 @@ interface Configuration {
   readonly next: number;
   readonly last: Step | undefined;
   /** The state before the last step, if that step was an order with unknown outcome or an expiry. */
-  readonly unaided: Unaided | undefined;
+  readonly unaided: StateBeforeOptionalStep | undefined;
   /** Whether the open tasks have been tried: only orders with unknown outcome and expiries are left. */
   readonly isTried: boolean;
 }
@@ -93,7 +93,7 @@ export type SearchResult =
   | { readonly kind: "undecided"; readonly configurations: number };
 
 /** The maximum number of linearized operations that an explanation lists. */
-const lastMax = 6;
+const stepsListedMax = 6;
 /** A configuration has a count for each shape. This many counts take as much memory as the rest of the configuration. */
 const shapesPerConfiguration = 16;
 
@@ -103,23 +103,23 @@ export function search(item: ItemTasks, configurationsMax: number): SearchResult
   const seen = new Set<string>();
   let configurations = 0;
   const beginning = { state, open: [], next: 0, last: undefined, unaided: undefined, isTried: false };
-  let furthest = settled(tasks, beginning);
+  let furthest = linearizeObservations(tasks, beginning);
   queue.add(furthest);
   for (let one = queue.take(); one !== undefined; one = queue.take()) {
     if (one.next === tasks.length && one.open.every(isExpiry)) return { kind: "ok", configurations };
     if (configurations >= configurationsMax) return { kind: "undecided", configurations };
     if (one.isTried) {
-      const aided = [...withExpiry(item, one), ...withUnknown(item, one)];
+      const aided = [...successorsByExpiry(item, one), ...successorsByUnknownOrder(item, one)];
       for (const next of aided) queue.add(next);
       configurations += aided.length * Math.ceil(shapes.length / shapesPerConfiguration);
       continue;
     }
-    if (placedIn(one) > placedIn(furthest)) furthest = one;
+    if (linearizedCount(one) > linearizedCount(furthest)) furthest = one;
     const key = keyOf(one);
     if (seen.has(key) || one.open.some(({ act }) => isTooLate(one.state, act))) continue;
     seen.add(key);
     configurations++;
-    for (const next of withTask(item, one)) queue.add(next);
+    for (const next of successorsByTask(item, one)) queue.add(next);
     if (shapes.length > 0 || one.open.some(isExpiry)) queue.add({ ...one, isTried: true });
   }
   return { kind: "illegal", configurations, deadEnd: deadEndOf(furthest) };
@@ -133,7 +133,7 @@ function keyOf({ state, open, next }: Configuration): string {
 const isExpiry = ({ act }: Task): boolean => act.kind === "expired";
 
 /** The configurations after each of the open tasks that is possible now, without expiries. */
-function withTask({ tasks }: ItemTasks, one: Configuration): Configuration[] {
+function successorsByTask({ tasks }: ItemTasks, one: Configuration): Configuration[] {
   const { state, open, unaided, last: previous } = one;
   return open.flatMap((task) => {
     const { operation, act } = task;
@@ -143,12 +143,12 @@ function withTask({ tasks }: ItemTasks, one: Configuration): Configuration[] {
       return [];
     const last = { operation, state: after, previous };
     const left = open.filter((other) => other !== task);
-    return [settled(tasks, { ...one, state: after, open: left, last, unaided: undefined })];
+    return [linearizeObservations(tasks, { ...one, state: after, open: left, last, unaided: undefined })];
   });
 }
 
 /** The configurations after the expiry of a hold that has been made. */
-function withExpiry({ tasks }: ItemTasks, one: Configuration): Configuration[] {
+function successorsByExpiry({ tasks }: ItemTasks, one: Configuration): Configuration[] {
   const { state, open, last: previous } = one;
   return open.filter(isExpiry).flatMap((task) => {
     const { operation, act, end: until } = task;
@@ -160,13 +160,20 @@ function withExpiry({ tasks }: ItemTasks, one: Configuration): Configuration[] {
     const left = open.filter((other) => other !== task);
     const last = { operation, state: after, previous };
     return [
-      settled(tasks, { ...one, state: after, open: left, last, unaided: { state, until }, isTried: false }),
+      linearizeObservations(tasks, {
+        ...one,
+        state: after,
+        open: left,
+        last,
+        unaided: { state, until },
+        isTried: false,
+      }),
     ];
   });
 }
 
 /** The configurations after an order with unknown outcome, one of each shape. */
-function withUnknown({ tasks, shapes }: ItemTasks, one: Configuration): Configuration[] {
+function successorsByUnknownOrder({ tasks, shapes }: ItemTasks, one: Configuration): Configuration[] {
   const { state, open, last: previous } = one;
   const deadline = Math.min(...open.map(({ end }) => end));
   return shapes.flatMap(({ units, orders }, shape) => {
@@ -178,15 +185,21 @@ function withUnknown({ tasks, shapes }: ItemTasks, one: Configuration): Configur
     const after = { ...state, quantity, volume: state.volume + Math.abs(units), used };
     const last = { operation, state: after, previous };
     return [
-      settled(tasks, { ...one, state: after, last, unaided: { state, until: Infinity }, isTried: false }),
+      linearizeObservations(tasks, {
+        ...one,
+        state: after,
+        last,
+        unaided: { state, until: Infinity },
+        isTried: false,
+      }),
     ];
   });
 }
 
-const placedIn = ({ next, open }: Configuration): number => next - open.length;
+const linearizedCount = ({ next, open }: Configuration): number => next - open.length;
 
 /** Adds the tasks that may now come next, and linearizes the observations that match the state. */
-function settled(tasks: readonly Task[], configuration: Configuration): Configuration {
+function linearizeObservations(tasks: readonly Task[], configuration: Configuration): Configuration {
   const { state } = configuration;
   let { open, next, last, unaided } = configuration;
   for (let isDone = false; !isDone; ) {
@@ -219,7 +232,7 @@ class Queue {
   #highest = 0;
 
   add(one: Configuration): void {
-    const level = placedIn(one);
+    const level = linearizedCount(one);
     const known = this.#levels.get(level);
     if (known === undefined) this.#levels.set(level, { added: [one], taken: 0 });
     else known.added.push(one);
@@ -240,12 +253,12 @@ class Queue {
 function deadEndOf(one: Configuration): DeadEnd {
   const { state, open } = one;
   const last: Step[] = [];
-  for (let step = one.last; step !== undefined && last.length < lastMax; step = step.previous)
+  for (let step = one.last; step !== undefined && last.length < stepsListedMax; step = step.previous)
     last.unshift(step);
   const tooLate = open.find(({ act }) => isTooLate(state, act));
   const stuck = tooLate ?? open.reduce((a, b) => (b.end < a.end ? b : a));
   return {
-    placed: placedIn(one),
+    placed: linearizedCount(one),
     last,
     state,
     stuck: stuck.operation,

@@ -7,7 +7,7 @@
  *
  *     A * order FishCo buy 2 → position 12, number 4 …
  */
-import { endOf, type Operation, type OrderedLine, type Recording, withRowsApart } from "./history.ts";
+import { endOf, type Operation, type OrderedLine, type Recording, splitListRows } from "./history.ts";
 
 /** Width of the diagram. */
 const timelineColumns = 72;
@@ -18,7 +18,7 @@ const neighboursMax = 10;
 /** The maximum number of rows of a list that are shown. */
 const rowsMax = 3;
 
-interface Drawn {
+interface DiagramEntry {
   readonly operation: Operation;
   readonly culprit: boolean;
 }
@@ -34,7 +34,7 @@ export function timeline(history: Recording, culprits: readonly Operation[], wor
   const finite = culprits.map(({ end }) => end).filter((end) => end !== null);
   const from = Math.min(...culprits.map(({ start }) => start));
   const to = Math.max(from, ...finite, ...culprits.map(({ start }) => start));
-  const drawn: Drawn[] = culprits.map((operation) => ({ operation, culprit: true }));
+  const drawn: DiagramEntry[] = culprits.map((operation) => ({ operation, culprit: true }));
   for (const operation of neighbours(history, culprits, from, to)) drawn.push({ operation, culprit: false });
   drawn.sort((a, b) => a.operation.start - b.operation.start);
   // An operation with unknown outcome may have begun long before; it is cut off at the left.
@@ -66,7 +66,7 @@ function neighbours(
   const marks = new Set(culprits.map(({ client, start }) => `${client} ${start}`));
   return operations
     .filter((one) => one.start <= to && endOf(one) >= from && !marks.has(`${one.client} ${one.start}`))
-    .flatMap((one) => [one, ...withRowsApart(one)])
+    .flatMap((one) => [one, ...splitListRows(one)])
     .filter((one) => itemsOf(one).some((item) => items.has(item)))
     .sort((a, b) => (b.end ?? -1) - (a.end ?? -1))
     .slice(0, neighboursMax);
@@ -76,7 +76,7 @@ function neighbours(
 const letter = (index: number): string => String.fromCharCode((index < 26 ? 65 : 97) + (index % 26));
 
 /** One row for each client, or several if its operations overlap. */
-function rows(drawn: readonly Drawn[], left: number, right: number, rowName = "client"): string[] {
+function rows(drawn: readonly DiagramEntry[], left: number, right: number, rowName = "client"): string[] {
   const column = (time: number): number =>
     right === left ? 0 : Math.round(((time - left) / (right - left)) * (timelineColumns - 1));
   const byRow = new Map<string, string[]>();
@@ -104,7 +104,7 @@ function rows(drawn: readonly Drawn[], left: number, right: number, rowName = "c
     .map(([name, cells]) => `${name.padEnd(width)}  ${Array.from(cells, (cell) => cell ?? " ").join("")}`);
 }
 
-function legendText(operation: Operation, index: number, all: readonly Drawn[]): string {
+function legendText(operation: Operation, index: number, all: readonly DiagramEntry[]): string {
   const { start, end, key } = operation;
   const first = key === undefined ? index : all.findIndex((one) => one.operation.key === key);
   const repeated = first === index ? "" : `, with the same key as ${letter(first)}`;

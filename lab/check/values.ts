@@ -9,7 +9,7 @@
 import { Cursor } from "./cursor.ts";
 import { differ, type Operation, positionOf, type Recording, sharesOf } from "./history.ts";
 import { type ItemHistory, isTrade, itemHistories } from "./item-history.ts";
-import type { UnknownFloors } from "./real-time.ts";
+import type { PositionLowerBounds } from "./real-time.ts";
 import { replay } from "./replay.ts";
 import { orderPosition, type Requests } from "./requests.ts";
 import type { Findings } from "./verdict.ts";
@@ -17,7 +17,7 @@ import type { Findings } from "./verdict.ts";
 export function checkValues(
   history: Recording,
   requests: Requests,
-  floors: UnknownFloors,
+  floors: PositionLowerBounds,
   findings: Findings,
 ): void {
   const { complete, rules = {} } = history.header;
@@ -71,7 +71,7 @@ function checkSamePosition(
       const message = `position ${here} belongs to an order of an item other than ${name}`;
       findings.add("foreign-position", message, [order, operation]);
     } else if (
-      tellsPrice(effect.operation, isConfirmed) &&
+      reportsCurrentPrice(effect.operation, isConfirmed) &&
       differ(effect.share.priceMinor, value.priceMinor)
     ) {
       const message = `${name}: the order at position ${here} had another price`;
@@ -81,7 +81,7 @@ function checkSamePosition(
 }
 
 /** A cancellation reports the price of its order, and a confirmation or release that of its hold, not the current one. */
-const tellsPrice = ({ op }: Operation, isConfirmed: boolean): boolean =>
+const reportsCurrentPrice = ({ op }: Operation, isConfirmed: boolean): boolean =>
   !["cancel", "confirm-hold", "release-hold", ...(isConfirmed ? ["query"] : [])].includes(op);
 
 /** In an incomplete history: between two reads the volume rises at least by the known orders. */

@@ -39,14 +39,14 @@ const roundSeconds = 6;
 const judgedRounds = 8;
 const clients = 6;
 /** The number of orders of each round that are sent twice. */
-const repeats = 3;
+const repeatedOrdersPerRound = 3;
 const slowestShown = 8;
 /** Requests need a timeout, because a paused front-end accepts them but does not answer. */
-const answerMs = 15_000;
+const requestTimeoutMs = 15_000;
 const stateEveryMs = 1_000;
 const sightingsMax = 400;
 
-const nothingSeen: Omit<Findings, "at" | "states" | "violations"> = {
+const emptyFindings: Omit<Findings, "at" | "states" | "violations"> = {
   operations: 0,
   orders: 0,
   reads: 0,
@@ -85,7 +85,7 @@ export class Shoppers {
   #going: AbortController | undefined;
   /** The current round, and earlier ones that are being verified. */
   readonly #shops = new Set<RunningShop>();
-  #seen = nothingSeen;
+  #seen = emptyFindings;
   /** The histories of the last rounds, as lines. */
   #histories: (readonly string[])[] = [];
   #violations: Findings["violations"] = [];
@@ -111,7 +111,7 @@ export class Shoppers {
       this.#going = undefined;
       for (const shop of this.#shops) shop.stop();
     } else if (this.#going === undefined) {
-      this.#seen = nothingSeen;
+      this.#seen = emptyFindings;
       this.#histories = [];
       this.#violations = [];
       this.#placedBefore = 0;
@@ -218,9 +218,9 @@ export class Shoppers {
   ): Promise<{ readonly sent: number; readonly wrong: readonly string[] }> {
     const wrong: string[] = [];
     let sent = 0;
-    const name = items.find(({ quantity }) => quantity > repeats)?.name;
+    const name = items.find(({ quantity }) => quantity > repeatedOrdersPerRound)?.name;
     if (name === undefined) return { sent, wrong };
-    for (let i = 0; i < repeats; i++) {
+    for (let i = 0; i < repeatedOrdersPerRound; i++) {
       const key = randomUUID();
       const [first, second] = [await this.#orderOne(name, key), await this.#orderOne(name, key)];
       if (first === undefined || second === undefined) continue;
@@ -236,7 +236,7 @@ export class Shoppers {
     const headers: Record<string, string> = { "content-type": "application/json", "idempotency-key": key };
     if (token !== undefined) headers.authorization = `Bearer ${token}`;
     const body = JSON.stringify({ name, quantity: 1 });
-    const signal = AbortSignal.timeout(answerMs);
+    const signal = AbortSignal.timeout(requestTimeoutMs);
     try {
       const reply = await fetch(`${url}/api/orders`, { method: "POST", headers, signal, body });
       return reply.ok ? ((await reply.json()) as { data: { number: number } }).data.number : undefined;

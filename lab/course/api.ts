@@ -6,11 +6,11 @@ import type { FrontEnd } from "./frontend.ts";
 import { NoAnswer } from "./messages.ts";
 import {
   type Answer,
-  failed,
   malformed,
   type Route,
   readItemUpdate,
   readOrderRequest,
+  unknownOutcomeAnswer,
   wrong,
 } from "./rendering.ts";
 
@@ -44,7 +44,7 @@ export class CourseApi {
       return await this.#read(path, new URLSearchParams(/\?.*/.exec(url)?.[0]));
     } catch (error) {
       if (!(error instanceof NoAnswer)) throw error;
-      return failed(error.message);
+      return unknownOutcomeAnswer(error.message);
     }
   };
 
@@ -78,7 +78,7 @@ export class CourseApi {
     if (first === "livez" || first === "readyz") return { status: 200, body: { data: { ok: true } } };
     if (first !== "leader") return notFound;
     const leader = orders.find(({ id }) => id === frontEnd.leader);
-    if (leader === undefined) return failed("there is no leader");
+    if (leader === undefined) return unknownOutcomeAnswer("there is no leader");
     return { status: 200, body: { data: { leader: leader.name, id: leader.id, port: leader.port } } };
   }
 

@@ -24,7 +24,7 @@ const stockFile = "stock.json";
  * Each trade waits up to this long for a front-end that does not answer an invalidation; shorter than the leader's
  * own timeout.
  */
-const pushWithinMs = 500;
+const invalidationTimeoutMs = 500;
 
 /** The market rules that the published protocol supports. */
 export type CourseRules = Pick<MarketDefinition, "sides" | "items" | "maxQuantity" | "restock">;
@@ -83,11 +83,11 @@ export class Catalog {
     const { name, side, quantity } = wish;
     const { sides, maxQuantity = Number.POSITIVE_INFINITY } = this.#rules;
     const item = this.#items.get(name);
-    if (item === undefined) return refused("item-not-found");
-    if (!sides.includes(side)) return refused("side-not-allowed");
+    if (item === undefined) return refusalReply("item-not-found");
+    if (!sides.includes(side)) return refusalReply("side-not-allowed");
     const available = side === "buy" ? item.quantity : maxQuantity - item.quantity;
     if (quantity > available) {
-      return refused(side === "buy" ? "insufficient-stock" : "max-quantity-exceeded", available);
+      return refusalReply(side === "buy" ? "insufficient-stock" : "max-quantity-exceeded", available);
     }
     const taken = side === "buy" ? quantity : -quantity;
     const changed = { ...item, quantity: item.quantity - taken, volume: item.volume + quantity };
@@ -99,10 +99,10 @@ export class Catalog {
   async #update(name: string, { delta, priceMinor }: ItemUpdate): Promise<Reply> {
     const { maxQuantity = requestLimits.stockMax } = this.#rules;
     const item = this.#items.get(name);
-    if (item === undefined) return refused("item-not-found");
+    if (item === undefined) return refusalReply("item-not-found");
     const quantity = item.quantity + delta;
-    if (quantity < 0) return refused("insufficient-stock", item.quantity);
-    if (quantity > maxQuantity) return refused("max-quantity-exceeded", maxQuantity - item.quantity);
+    if (quantity < 0) return refusalReply("insufficient-stock", item.quantity);
+    if (quantity > maxQuantity) return refusalReply("max-quantity-exceeded", maxQuantity - item.quantity);
     const changed = { ...item, quantity, priceMinor: priceMinor ?? item.priceMinor };
     await this.#change(changed);
     return { kind: "item", item: changed };
@@ -114,10 +114,12 @@ export class Catalog {
     this.#items.set(item.name, item);
     await this.#files.replace(stockFile, JSON.stringify([...this.#items.values()]));
     const push = { kind: "invalidate", name: item.name } as const;
-    await Promise.all([...this.cachingFrontends].map((frontend) => tryToAsk(frontend, push, pushWithinMs)));
+    await Promise.all(
+      [...this.cachingFrontends].map((frontend) => tryToAsk(frontend, push, invalidationTimeoutMs)),
+    );
   }
 }
 
-function refused(reason: RefusalReason, available?: number): Reply {
+function refusalReply(reason: RefusalReason, available?: number): Reply {
   return { kind: "refused", reason, ...(available !== undefined && { available }) };
 }

@@ -20,9 +20,9 @@ const answerWithinMs = 2_000;
 /** Time limit for establishing a connection. */
 const connectWithinMs = 250;
 /** Maximum number of pending requests on one link; further ones fail immediately. */
-const openMax = 10_000;
+const pendingRequestsMax = 10_000;
 
-interface Asked {
+interface PendingRequest {
   readonly resolve: (reply: Reply) => void;
   readonly reject: (error: NoAnswer) => void;
   readonly timer: NodeJS.Timeout;
@@ -32,7 +32,7 @@ interface Asked {
 class LinkEnd implements Link {
   readonly #send: (frame: Outgoing<Message>, message: Message) => boolean;
   readonly #handle: Handler;
-  readonly #asked = new Map<number, Asked>();
+  readonly #asked = new Map<number, PendingRequest>();
   #nextCorrelationId = 1;
 
   constructor(send: (frame: Outgoing<Message>, message: Message) => boolean, handle: Handler) {
@@ -43,7 +43,7 @@ class LinkEnd implements Link {
   ask(request: Request, withinMs = answerWithinMs): Promise<Reply> {
     const correlationId = this.#nextCorrelationId++;
     const { promise, resolve, reject } = Promise.withResolvers<Reply>();
-    if (this.#asked.size >= openMax || !this.#post(frames.request, correlationId, request)) {
+    if (this.#asked.size >= pendingRequestsMax || !this.#post(frames.request, correlationId, request)) {
       reject(new NoAnswer(`${request.kind}: not connected`));
       return promise;
     }
@@ -178,14 +178,14 @@ function refuseAll(request: Request): Promise<Reply> {
   return Promise.reject(new NoAnswer(`nobody asks ${request.kind} here`));
 }
 
-const askAgainMs = 50;
+const pingRetryMs = 50;
 
 /** Resolves when the process answers a ping, or after `withinMs`. */
 export async function waitUntilReachable(link: Link, withinMs = Number.POSITIVE_INFINITY): Promise<void> {
   const untilMs = performance.now() + withinMs;
   while (performance.now() < untilMs) {
     if ((await tryToAsk(link, { kind: "ping" })) !== undefined) return;
-    await new Promise((resolve) => setTimeout(resolve, askAgainMs));
+    await new Promise((resolve) => setTimeout(resolve, pingRetryMs));
   }
 }
 

@@ -23,7 +23,7 @@ import {
 
 const orderFile = "orders.log";
 /** The maximum number of orders in one catch-up reply. The replica then asks for more. */
-const missedMax = 10_000;
+const catchUpOrdersMax = 10_000;
 /** The timeout for the catalog's answer. It is shorter than the front-end's timeout for the whole order. */
 const tradeWithinMs = 1_500;
 /** The followers share this time, so that silent ones do not make the front-end give up on a healthy leader. */
@@ -99,7 +99,7 @@ export class OrderReplica {
   };
 
   #after(number: number): readonly CourseOrder[] {
-    return [...this.#orders.values()].filter((order) => order.number > number).slice(0, missedMax);
+    return [...this.#orders.values()].filter((order) => order.number > number).slice(0, catchUpOrdersMax);
   }
 
   get state() {
@@ -144,7 +144,7 @@ export class OrderReplica {
         const reply = await tryToAsk(peer, { kind: "missed", after: this.#lastNumber });
         orders = reply?.kind === "orders" ? reply.orders : [];
         for (const order of orders) await this.#append(order);
-      } while (orders.length === missedMax);
+      } while (orders.length === catchUpOrdersMax);
     }
   }
 

@@ -64,7 +64,7 @@ export function wrong(code: number, reason: string, message: string, facts: obje
 }
 
 /** The outcome is unknown, and there is no key for a safe retry. */
-export function failed(why: string): Answer {
+export function unknownOutcomeAnswer(why: string): Answer {
   return wrong(
     500,
     "internal",

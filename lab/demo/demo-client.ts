@@ -24,7 +24,7 @@ export interface OwnOrder {
 }
 
 /** How the front-end has answered a read of items. */
-function readIn({ steps }: TracedAnswer) {
+function readSourceOf({ steps }: TracedAnswer) {
   const evicted = ofKind(steps, "cache-evicted").flatMap(({ event }) => event.replies.first);
   return { ...ofKind(steps, "items-read")[0]?.event, evicted };
 }
@@ -72,7 +72,7 @@ export class DemoClient {
   async lookUp(item: string) {
     const answer = await this.ask(this.dialect.item, item);
     this.#checkStock(item, answer.value);
-    return readIn(answer);
+    return readSourceOf(answer);
   }
 
   /** Searches for the topic of this item. */
@@ -83,7 +83,7 @@ export class DemoClient {
       item,
       answer.value?.find((book) => book.name === item),
     );
-    return readIn(answer);
+    return readSourceOf(answer);
   }
 
   #checkStock(item: string, shown: Pick<ShownItem, "quantity"> | undefined): void {

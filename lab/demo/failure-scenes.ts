@@ -6,7 +6,7 @@ import { databaseThrough } from "../../src/processes/inspection/replica-files.ts
 import { count } from "../../src/protocol/process-events.ts";
 import type { Market } from "../harness/market.ts";
 import type { OwnOrder } from "./demo-client.ts";
-import { joined, type Scene, type SceneContext } from "./scene.ts";
+import { formatList, type Scene, type SceneContext } from "./scene.ts";
 
 /**
  * The maximum number of look-ups to reach a given catalog. The front-end uses catalogs in turn, but skips one that was
@@ -35,7 +35,7 @@ export const deadFollower: Scene = {
     const { number, storedBy } = await client.order(items[1], 2);
     traced.expect(
       storedBy.length === 2 && !storedBy.includes(follower),
-      `Order ${number} succeeded without ${follower}: ${joined(storedBy)} are a majority.`,
+      `Order ${number} succeeded without ${follower}: ${formatList(storedBy)} are a majority.`,
     );
     await catchUp(context, follower);
   },

@@ -3,7 +3,7 @@ import type { DialectName } from "../../src/protocol/dialects.ts";
 import { Market } from "../harness/market.ts";
 import { DemoClient } from "./demo-client.ts";
 import { deadCatalog, deadFollower, deadLeader, equalOrderLogs, finalComparison } from "./failure-scenes.ts";
-import { cacheEntries, joined } from "./scene.ts";
+import { cacheEntries, formatList } from "./scene.ts";
 import { systems } from "./systems.ts";
 import { TracedMarket } from "./traced-market.ts";
 import {
@@ -46,7 +46,7 @@ export async function playSystem(
   try {
     const traced = await TracedMarket.watch(market, system, transcript, signal);
     const { processes, leader } = await market.untilHealthy();
-    transcript.add(`Started ${joined(processes.map((row) => row.name))}. The leader is ${leader}.`, "");
+    transcript.add(`Started ${formatList(processes.map((row) => row.name))}. The leader is ${leader}.`, "");
     const context = { ...system, market, traced, transcript, client: new DemoClient(name, traced) };
     for (const [i, scene] of scenes.filter(({ only }) => only?.includes(name) ?? true).entries()) {
       transcript.beginScene(i + 1, scene.title, scene.introduction);

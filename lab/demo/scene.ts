@@ -26,4 +26,4 @@ export interface Scene {
 /** The cache is so small that a third item evicts another. */
 export const cacheEntries = 2;
 
-export const joined = (names: readonly string[]): string => new Intl.ListFormat("en-GB").format(names);
+export const formatList = (names: readonly string[]): string => new Intl.ListFormat("en-GB").format(names);

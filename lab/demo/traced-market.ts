@@ -18,7 +18,7 @@ export interface DemoRequest {
 
 export type TracedAnswer = Answer & Pick<RequestTrace, "steps">;
 
-const waiting = { withinMs: 30_000, everyMs: 5 };
+const waitTimes = { withinMs: 30_000, everyMs: 5 };
 const shownBodyLength = 104;
 /** A longer reply is reduced to these fields and the order's number. */
 const mainFields = [
@@ -34,7 +34,7 @@ const mainFields = [
   "message",
 ];
 /** Blank padding for the time column of lines without a timestamp. */
-const noTime = " ".repeat(12);
+const blankTimeColumn = " ".repeat(12);
 
 const shownKinds: ReadonlySet<TimelineEvent["event"]["kind"]> = new Set([
   "process-killed",
@@ -53,7 +53,7 @@ const isShown = ({ event }: TimelineEvent): boolean =>
     ? event.state === "candidate" || event.leader !== null
     : shownKinds.has(event.kind);
 
-function shortened(body: string, numberField = "number"): string {
+function shortenReply(body: string, numberField = "number"): string {
   if (body.length <= shownBodyLength) return body;
   const main = body.startsWith("{")
     ? JSON.stringify(JSON.parse(body), [numberField, ...mainFields]).replaceAll(/(?<![}\]])}/g, ",…}")
@@ -102,11 +102,11 @@ export class TracedMarket {
 
   /** Resolves to the first value of `find`. Rejects if there is none in time. */
   async until<T>(what: string, find: () => T | undefined): Promise<T> {
-    const found = await poll(waiting, async () => {
+    const found = await poll(waitTimes, async () => {
       this.#signal.throwIfAborted();
       return find();
     });
-    if (found === undefined) throw new Error(`Expected ${what} within ${waiting.withinMs / 1_000} s.`);
+    if (found === undefined) throw new Error(`Expected ${what} within ${waitTimes.withinMs / 1_000} s.`);
     return found;
   }
 
@@ -130,7 +130,7 @@ export class TracedMarket {
       "",
       transcript.styled("bold", `  → ${method} ${path}${body ? ` ${JSON.stringify(body)}` : ""}`),
       ...stepLines({ ...trace, steps, events: [] }, transcript.coloured),
-      `  ← ${answer.status} ${shortened(answer.body.trim(), numberField)}`,
+      `  ← ${answer.status} ${shortenReply(answer.body.trim(), numberField)}`,
       "",
     );
     return { ...answer, steps: trace.steps };
@@ -144,6 +144,8 @@ export class TracedMarket {
   }
 
   #print(events: readonly TimelineEvent[]): void {
-    this.#transcript.add(...events.map((event) => eventLine(event, this.#transcript.coloured, noTime)));
+    this.#transcript.add(
+      ...events.map((event) => eventLine(event, this.#transcript.coloured, blankTimeColumn)),
+    );
   }
 }

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ofKind } from "../../src/cli/output/request-traces.ts";
 import { present } from "../../src/lib/assert.ts";
-import { cacheEntries, joined, type Scene, type SceneContext } from "./scene.ts";
+import { cacheEntries, formatList, type Scene, type SceneContext } from "./scene.ts";
 
 /** The number of trades is limited because a book has five copies, and a later scene buys one. */
 const tradesMax = 4;
@@ -62,7 +62,7 @@ export const freshAfterTrade: Scene = {
       const { number, storedBy } = await client.order(items[0], 5);
       traced.expect(
         storedBy.length >= 2,
-        `Before its answer, order ${number} was on the disks of a majority: ${joined(storedBy)}.`,
+        `Before its answer, order ${number} was on the disks of a majority: ${formatList(storedBy)}.`,
       );
       await client.lookUp(items[0]);
     };

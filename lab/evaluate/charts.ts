@@ -72,24 +72,26 @@ function ticksTo(max: number): readonly number[] {
 }
 
 const tickText = (tick: number): string => tick.toLocaleString("en-US", { maximumFractionDigits: 4 });
-const at = (pixels: number): string => String(Math.round(pixels * 10) / 10);
+const formatCoordinate = (pixels: number): string => String(Math.round(pixels * 10) / 10);
 
 function text(x: number, y: number, content: string, anchor = "middle", kind = "axis"): string {
-  return `<text x="${at(x)}" y="${at(y)}" text-anchor="${anchor}" class="${kind}">${escapeHtml(content)}</text>`;
+  return `<text x="${formatCoordinate(x)}" y="${formatCoordinate(y)}" text-anchor="${anchor}" class="${kind}">${escapeHtml(content)}</text>`;
 }
 
 function svg(title: string, height: number, parts: readonly string[]): string {
   const name = escapeHtml(title);
-  return `<svg viewBox="0 0 ${width} ${at(height)}" role="img" aria-label="${name}">${parts.join("")}</svg>`;
+  return `<svg viewBox="0 0 ${width} ${formatCoordinate(height)}" role="img" aria-label="${name}">${parts.join("")}</svg>`;
 }
 
 const isKnown = (value: Value): value is number => value !== undefined && Number.isFinite(value);
 
 /** Each tone has a shape of its own, for readers who cannot tell the colours apart, and for print. */
 function marker(tone: Tone, x: number, y: number): string {
-  if (tone === "first") return `<circle cx="${at(x)}" cy="${at(y)}" r="4" class="fill ${tone}"/>`;
-  const turned = tone === "third" ? ` transform="rotate(45 ${at(x)} ${at(y)})"` : "";
-  return `<rect x="${at(x - 3.5)}" y="${at(y - 3.5)}" width="7" height="7" class="fill ${tone}"${turned}/>`;
+  if (tone === "first")
+    return `<circle cx="${formatCoordinate(x)}" cy="${formatCoordinate(y)}" r="4" class="fill ${tone}"/>`;
+  const turned =
+    tone === "third" ? ` transform="rotate(45 ${formatCoordinate(x)} ${formatCoordinate(y)})"` : "";
+  return `<rect x="${formatCoordinate(x - 3.5)}" y="${formatCoordinate(y - 3.5)}" width="7" height="7" class="fill ${tone}"${turned}/>`;
 }
 
 interface Point {
@@ -98,7 +100,7 @@ interface Point {
 }
 
 /** The points of each part of a line that has no gap. */
-function unbroken(values: readonly Value[], place: (index: number, value: number) => Point): Point[][] {
+function splitAtGaps(values: readonly Value[], place: (index: number, value: number) => Point): Point[][] {
   const runs: Point[][] = [[]];
   values.forEach((value, i) => {
     if (isKnown(value)) runs.at(-1)?.push(place(i, value));
@@ -131,7 +133,7 @@ function drawLines({
   const up = (value: number): number => box.bottom - (value / yMax) * (box.bottom - box.top);
   const parts = [text(4, 13, yLabel, "start")];
   for (const tick of yTicks) {
-    const y = at(up(tick));
+    const y = formatCoordinate(up(tick));
     parts.push(`<line x1="${box.left}" x2="${box.right}" y1="${y}" y2="${y}" class="grid"/>`);
     parts.push(text(box.left - 6, up(tick) + 4, tickText(tick), "end"));
   }
@@ -139,15 +141,15 @@ function drawLines({
   for (const tick of named) parts.push(text(across(tick), box.bottom + 17, tickText(tick)));
   parts.push(text((box.left + box.right) / 2, box.bottom + 35, xLabel));
   for (const mark of marks) {
-    const place = at(across(mark.at));
+    const place = formatCoordinate(across(mark.at));
     parts.push(`<line x1="${place}" x2="${place}" y1="${box.top}" y2="${box.bottom}" class="mark"/>`);
     parts.push(text(across(mark.at) + 4, box.top + 10, mark.label, "start", "note"));
   }
   if (known.length === 0) parts.push(text((box.left + box.right) / 2, 105, "no data", "middle", "note"));
   for (const { tone, values } of series) {
     const place = (i: number, value: number): Point => ({ x: across(x[i] ?? low), y: up(value) });
-    for (const run of unbroken(values, place)) {
-      const path = run.map((point) => `${at(point.x)},${at(point.y)}`).join(" ");
+    for (const run of splitAtGaps(values, place)) {
+      const path = run.map((point) => `${formatCoordinate(point.x)},${formatCoordinate(point.y)}`).join(" ");
       if (run.length > 1) parts.push(`<polyline points="${path}" class="line ${tone}"/>`);
       if (run.length === 1 || (tone !== "reference" && values.length <= markersMax)) {
         parts.push(...run.map((point) => marker(tone, point.x, point.y)));
@@ -173,8 +175,10 @@ function drawBars({ title, unit, groups }: BarChart): string {
     for (const { tone, value } of bars) {
       const length = isKnown(value) ? Math.max(1, (value / max) * (right - left)) : 0;
       if (length > 0) {
-        const size = `width="${at(length)}" height="${thickness}"`;
-        parts.push(`<rect x="${at(left)}" y="${at(y)}" ${size} class="fill ${tone}"/>`);
+        const size = `width="${formatCoordinate(length)}" height="${thickness}"`;
+        parts.push(
+          `<rect x="${formatCoordinate(left)}" y="${formatCoordinate(y)}" ${size} class="fill ${tone}"/>`,
+        );
       }
       const shown = isKnown(value) ? formatNumber(value) : "–";
       parts.push(text(left + length + 5, y + 12, shown, "start", "value"));
@@ -184,7 +188,9 @@ function drawBars({ title, unit, groups }: BarChart): string {
   }
   if (groups.length === 0) parts.push(text(width / 2, y + 14, "no data", "middle", "note"));
   const end = groups.length === 0 ? y + 24 : y - 5;
-  parts.push(`<line x1="${at(left)}" x2="${at(left)}" y1="18" y2="${at(end)}" class="base"/>`);
+  parts.push(
+    `<line x1="${formatCoordinate(left)}" x2="${formatCoordinate(left)}" y1="18" y2="${formatCoordinate(end)}" class="base"/>`,
+  );
   return svg(title, end + 4, parts);
 }
 

@@ -16,15 +16,15 @@ import {
   tierNames,
   tiers,
 } from "./timed-client.ts";
-import { caches, itemPath, type Pair, type Trial, topicPath, trialItems } from "./trial-market.ts";
+import { caches, itemPath, type MarketPair, type Trial, topicPath, trialItems } from "./trial-market.ts";
 
 const buyCounts = { full: 1_000, quick: 20 } as const;
-const turn = 20;
+const requestsPerTurn = 20;
 const reads = ["search", "lookup"] as const;
 
 export interface CoherenceResult {
   readonly buys: number;
-  readonly buy: Readonly<Record<keyof Pair, TierTimes>>;
+  readonly buy: Readonly<Record<keyof MarketPair, TierTimes>>;
   /** The client's latency for a read that came from the cache, and for the first read after a buy. */
   readonly hit: Readonly<Record<(typeof reads)[number], number | undefined>>;
   readonly firstRead: Readonly<Record<(typeof reads)[number], number | undefined>>;
@@ -45,7 +45,7 @@ const stalePaths = {
 } as const;
 
 /** Precondition: the market without a cache has not served any read yet. */
-export async function measureCoherence(pair: Pair, trial: Trial): Promise<CoherenceResult> {
+export async function measureCoherence(pair: MarketPair, trial: Trial): Promise<CoherenceResult> {
   // Warm up, because the first requests of a process are slow.
   if (!trial.quick) await buyAndRead(pair, trial);
   const result = await buyAndRead(pair, trial);
@@ -54,7 +54,7 @@ export async function measureCoherence(pair: Pair, trial: Trial): Promise<Cohere
   return result;
 }
 
-async function buyAndRead(pair: Pair, { quick, signal }: Trial): Promise<CoherenceResult> {
+async function buyAndRead(pair: MarketPair, { quick, signal }: Trial): Promise<CoherenceResult> {
   const count = quick ? buyCounts.quick : buyCounts.full;
   const clients = { cached: new TimedClient(pair.cached.url), uncached: new TimedClient(pair.uncached.url) };
   const buys = { cached: [] as TierTimes[], uncached: [] as TierTimes[] };
@@ -65,7 +65,7 @@ async function buyAndRead(pair: Pair, { quick, signal }: Trial): Promise<Coheren
     while (buys.uncached.length < count) {
       for (const cache of caches) {
         const client = clients[cache];
-        for (let i = 0; i < turn; i++) {
+        for (let i = 0; i < requestsPerTurn; i++) {
           signal.throwIfAborted();
           const kind = reads[i % reads.length] ?? "lookup";
           const path = (cache === "cached" ? paths : stalePaths)[kind];
@@ -98,17 +98,17 @@ async function buyAndRead(pair: Pair, { quick, signal }: Trial): Promise<Coheren
   };
 }
 
-const withCaches = { name: "with coherent caches", tone: "first" } as const;
-const without = { name: "without", tone: "second" } as const;
-const fromCache = { name: "from the cache", tone: "first" } as const;
-const afterBuy = { name: "first read after a buy", tone: "third" } as const;
+const cachedLegend = { name: "with coherent caches", tone: "first" } as const;
+const uncachedLegend = { name: "without", tone: "second" } as const;
+const hitLegend = { name: "from the cache", tone: "first" } as const;
+const afterBuyLegend = { name: "first read after a buy", tone: "third" } as const;
 
 function buyChart(title: string, cached: TierTimes, uncached: TierTimes): BarChart {
   const groups = tiers.map((tier) => ({
     label: tierNames[tier],
     bars: [
-      { ...withCaches, value: cached[tier] },
-      { ...without, value: uncached[tier] },
+      { ...cachedLegend, value: cached[tier] },
+      { ...uncachedLegend, value: uncached[tier] },
     ],
   }));
   return { kind: "bars", title, unit: "ms", groups };
@@ -120,8 +120,8 @@ function readChart(title: string, hit: ReadTimes, firstRead: ReadTimes): BarChar
   const groups = reads.map((kind) => ({
     label: kind === "lookup" ? "look-up" : kind,
     bars: [
-      { ...fromCache, value: hit[kind] },
-      { ...afterBuy, value: firstRead[kind] },
+      { ...hitLegend, value: hit[kind] },
+      { ...afterBuyLegend, value: firstRead[kind] },
     ],
   }));
   return { kind: "bars", title, unit: "ms", groups };
@@ -160,13 +160,13 @@ export function describeCoherence({ buys, buy, hit, firstRead, firstReadHits }: 
     finding: `For the client, a buy ${result}. Published: ${percent(buyWithInvalidation, buyWithoutInvalidation)} longer. The first search after a buy took ${ms(firstRead.search)}, and a cached one ${ms(hit.search)}. Published: ${ms(pygmy.firstRead.search)} and ${ms(publishedHit.search)}.`,
     reading:
       "In the first plots, compare the two bars of each tier: the difference is what it costs to keep the caches correct. The other plots show what a reader pays who comes right after a buy. Each plot has a scale of its own.",
-    method: `${formatNumber(buys)} buys of one item in each of two markets, one with a cache and one without, in turns of ${turn}. Before each buy the item is read, so that it is in the cache and has to be removed. Bazaar confirms a buy only after every cache has dropped the item, so that no later read is stale. Right after that, the leader sends the new stock of the item to the caches, so the next look-up is often answered by the cache again; a search has to ask a catalog. The tiers are measured as in the section above.`,
+    method: `${formatNumber(buys)} buys of one item in each of two markets, one with a cache and one without, in turns of ${requestsPerTurn}. Before each buy the item is read, so that it is in the cache and has to be removed. Bazaar confirms a buy only after every cache has dropped the item, so that no later read is stale. Right after that, the leader sends the new stock of the item to the caches, so the next look-up is often answered by the cache again; a search has to ask a catalog. The tiers are measured as in the section above.`,
     published:
       "The Pygmy system (table 4 and section 4.3 of its report): 1,000 sequential buys with and without the calls that invalidate the cache, and the first read after one, which was always a miss. Bazaar cannot switch invalidations off while it has a cache, so here the cache itself is off, and that market is read without a lease. The times from the cache are those of table 3. Section 4.3 also gives 48.2 ms for a look-up, which seems to mean a buy.",
     figures: [
       {
         title: "A buy",
-        legend: [withCaches, without],
+        legend: [cachedLegend, uncachedLegend],
         charts: [
           buyChart("Bazaar", buy.cached, buy.uncached),
           buyChart("Published", buyWithInvalidation, buyWithoutInvalidation),
@@ -182,7 +182,7 @@ export function describeCoherence({ buys, buy, hit, firstRead, firstReadHits }: 
       },
       {
         title: "The first read after a buy",
-        legend: [fromCache, afterBuy],
+        legend: [hitLegend, afterBuyLegend],
         charts: [readChart("Bazaar", hit, firstRead), readChart("Published", publishedHit, pygmy.firstRead)],
         table: {
           caption: "Average time that the client waited, in milliseconds",

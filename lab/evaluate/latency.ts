@@ -4,7 +4,7 @@ import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-fa
 import { formatNumber, type LineChart } from "./charts.ts";
 import { asterixRequests } from "./published.ts";
 import { type Figure, type Section, sumOf } from "./report.ts";
-import { cacheLegend, caches, type Pair, type Trial, trialItems } from "./trial-market.ts";
+import { cacheLegend, caches, type MarketPair, type Trial, trialItems } from "./trial-market.ts";
 import { clients, drawWorkload, type Kind, kinds, runWorkload, type WorkloadResult } from "./workload.ts";
 
 const probabilities = [0, 0.2, 0.4, 0.6, 0.8] as const;
@@ -24,13 +24,13 @@ type Network = keyof typeof networkTitles;
 
 export interface LatencyCell extends WorkloadResult {
   readonly network: Network;
-  readonly cache: keyof Pair;
+  readonly cache: keyof MarketPair;
   readonly probability: number;
 }
 
 /** A market to measure. */
 export interface Target {
-  readonly cache: keyof Pair;
+  readonly cache: keyof MarketPair;
   readonly client: BazaarClient;
   readonly items: readonly string[];
 }
@@ -68,7 +68,10 @@ export async function measureTargets(
   return cells;
 }
 
-export async function measureLatency(pair: Pair, { quick, signal }: Trial): Promise<readonly LatencyCell[]> {
+export async function measureLatency(
+  pair: MarketPair,
+  { quick, signal }: Trial,
+): Promise<readonly LatencyCell[]> {
   const rounds = quick ? roundCounts.quick : roundCounts.full;
   const items = trialItems(10).map(({ name }) => name);
   const targets = caches.map((cache) => {

@@ -16,7 +16,7 @@ import {
   cacheLegend,
   caches,
   itemPath,
-  type Pair,
+  type MarketPair,
   type Trial,
   topicPath,
   trialItems,
@@ -24,7 +24,7 @@ import {
 
 const requestCounts = { full: 1_000, quick: 50 } as const;
 /** The two markets take turns after this many requests, so that slow periods of the machine affect both. */
-const turn = 50;
+const requestsPerTurn = 50;
 
 const operations = ["search", "lookup", "buy"] as const;
 const operationNames = { search: "search", lookup: "look-up", buy: "buy" } as const;
@@ -33,7 +33,7 @@ type Operation = (typeof operations)[number];
 
 export interface TierResult {
   readonly count: number;
-  readonly times: Readonly<Record<keyof Pair, Readonly<Record<Operation, TierTimes>>>>;
+  readonly times: Readonly<Record<keyof MarketPair, Readonly<Record<Operation, TierTimes>>>>;
 }
 
 const [item = { name: "", topic: "" }] = trialItems(1);
@@ -44,14 +44,14 @@ const requests: Readonly<Record<Operation, (client: TimedClient) => ReturnType<T
   buy: (client) => client.send("/orders", { name: item.name, quantity: 1 }),
 };
 
-export async function measureTiers(pair: Pair, { quick, signal }: Trial): Promise<TierResult> {
+export async function measureTiers(pair: MarketPair, { quick, signal }: Trial): Promise<TierResult> {
   const count = quick ? requestCounts.quick : requestCounts.full;
   const clients = { cached: new TimedClient(pair.cached.url), uncached: new TimedClient(pair.uncached.url) };
-  const measure = async (operation: Operation): Promise<Record<keyof Pair, TierTimes>> => {
+  const measure = async (operation: Operation): Promise<Record<keyof MarketPair, TierTimes>> => {
     const samples = { cached: [] as TierTimes[], uncached: [] as TierTimes[] };
     while (samples.uncached.length < count) {
       for (const cache of caches) {
-        for (let i = 0; i < turn; i++) {
+        for (let i = 0; i < requestsPerTurn; i++) {
           signal.throwIfAborted();
           samples[cache].push((await requests[operation](clients[cache])).times);
         }
@@ -61,12 +61,17 @@ export async function measureTiers(pair: Pair, { quick, signal }: Trial): Promis
   };
   try {
     for (const operation of operations) {
-      for (const cache of caches) for (let i = 0; i < turn; i++) await requests[operation](clients[cache]);
+      for (const cache of caches)
+        for (let i = 0; i < requestsPerTurn; i++) await requests[operation](clients[cache]);
     }
     const search = await measure("search");
     const lookup = await measure("lookup");
     const buy = await measure("buy");
-    const of = (cache: keyof Pair) => ({ search: search[cache], lookup: lookup[cache], buy: buy[cache] });
+    const of = (cache: keyof MarketPair) => ({
+      search: search[cache],
+      lookup: lookup[cache],
+      buy: buy[cache],
+    });
     return { count, times: { cached: of("cached"), uncached: of("uncached") } };
   } finally {
     for (const cache of caches) clients[cache].close();
@@ -75,7 +80,7 @@ export async function measureTiers(pair: Pair, { quick, signal }: Trial): Promis
 
 const legend = caches.map((cache) => cacheLegend[cache]);
 
-type AllTimes = Readonly<Record<keyof Pair, Readonly<Record<Operation, TierTimes>>>>;
+type AllTimes = Readonly<Record<keyof MarketPair, Readonly<Record<Operation, TierTimes>>>>;
 
 function chartsOf(system: string, times: AllTimes): readonly BarChart[] {
   return operations.map((operation) => ({
@@ -97,7 +102,7 @@ export function describeTiers({ count, times }: TierResult): Section {
         ...cells(all[cache][operation]),
       ]),
     );
-  const client = (cache: keyof Pair, operation: Operation): string =>
+  const client = (cache: keyof MarketPair, operation: Operation): string =>
     formatNumber(times[cache][operation].client);
   return {
     id: "tiers",

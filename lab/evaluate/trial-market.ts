@@ -10,7 +10,7 @@ export interface Trial {
 }
 
 const resource = "items";
-const plenty = 50_000_000;
+const ampleStock = 50_000_000;
 
 /** Half of the items belong to each of two topics, for searches. */
 export function trialItems(count: number): readonly { readonly name: string; readonly topic: string }[] {
@@ -21,7 +21,7 @@ export function trialItems(count: number): readonly { readonly name: string; rea
 }
 
 export function trialMarket(itemCount: number, options: MarketOptions = {}): MarketOptions {
-  const items = trialItems(itemCount).map((item) => ({ ...item, priceMinor: 100, quantity: plenty }));
+  const items = trialItems(itemCount).map((item) => ({ ...item, priceMinor: 100, quantity: ampleStock }));
   return { definition: { name: "evaluation", resource, items }, ...options };
 }
 
@@ -52,7 +52,7 @@ export async function withMarkets<Result, Name extends string>(
 }
 
 /** The two markets that most experiments compare. Both run all the time, so that both have the same conditions. */
-export type Pair = Readonly<Record<"cached" | "uncached", Market>>;
+export type MarketPair = Readonly<Record<"cached" | "uncached", Market>>;
 export const caches = ["cached", "uncached"] as const;
 export const cacheLegend = {
   cached: { name: "cache on", tone: "first" },

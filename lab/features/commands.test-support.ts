@@ -4,7 +4,7 @@ import { acknowledgement, tick } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
 import { loadParts } from "../feature-parts.ts";
 
-type ByKind = Readonly<Record<string, fc.WeightedArbitrary<Command>>>;
+type ArbitrariesByKind = Readonly<Record<string, fc.WeightedArbitrary<Command>>>;
 
 const acknowledgeCommand: fc.Arbitrary<Command> = fc
   .tuple(
@@ -20,16 +20,16 @@ const acknowledgeCommand: fc.Arbitrary<Command> = fc
     ),
   );
 
-const ofKernel: ByKind = {
+const kernelGenerator: ArbitrariesByKind = {
   "open-session": { weight: 3, arbitrary: fc.constant({ kind: "open-session" }) },
   acknowledge: { weight: 6, arbitrary: acknowledgeCommand },
   tick: { weight: 6, arbitrary: fc.constant(tick) },
 };
 
-export const generators: ByKind = Object.assign(
+export const generators: ArbitrariesByKind = Object.assign(
   {},
-  ofKernel,
-  ...(await loadParts<ByKind>("generator.test-support.ts")),
+  kernelGenerator,
+  ...(await loadParts<ArbitrariesByKind>("generator.test-support.ts")),
 );
 
 const operator = { id: 0, name: "local" };

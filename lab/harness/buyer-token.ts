@@ -4,9 +4,9 @@
  */
 import { createHmac, timingSafeEqual } from "node:crypto";
 
-const encoded = (part: object): string => Buffer.from(JSON.stringify(part)).toString("base64url");
+const encodePart = (part: object): string => Buffer.from(JSON.stringify(part)).toString("base64url");
 
-const decoded = (part: string): Readonly<Record<string, unknown>> =>
+const decodePart = (part: string): Readonly<Record<string, unknown>> =>
   JSON.parse(Buffer.from(part, "base64url").toString()) as Record<string, unknown>;
 
 const signature = (signed: string, secret: string): string =>
@@ -20,8 +20,8 @@ export function isSameSecret(given: string, expected: string): boolean {
 
 /** Signs a buyer's token. `secret` is an API key's secret, of the form `bzk_<id>_…`. */
 export function buyerToken(secret: string, customer: string, expiresAtMs: number): string {
-  const header = encoded({ alg: "HS256", kid: secret.split("_")[1] });
-  const signed = `${header}.${encoded({ sub: customer, exp: Math.floor(expiresAtMs / 1_000) })}`;
+  const header = encodePart({ alg: "HS256", kid: secret.split("_")[1] });
+  const signed = `${header}.${encodePart({ sub: customer, exp: Math.floor(expiresAtMs / 1_000) })}`;
   return `${signed}.${signature(signed, secret)}`;
 }
 
@@ -29,7 +29,7 @@ export function buyerToken(secret: string, customer: string, expiresAtMs: number
 export function buyerOf(token: string, secret: string, nowMs: number): string | undefined {
   const [header = "", claims = "", given = ""] = token.split(".");
   if (!isSameSecret(given, signature(`${header}.${claims}`, secret))) return undefined;
-  const { sub, exp } = decoded(claims);
-  const isValid = decoded(header).alg === "HS256" && typeof exp === "number" && exp * 1_000 > nowMs;
+  const { sub, exp } = decodePart(claims);
+  const isValid = decodePart(header).alg === "HS256" && typeof exp === "number" && exp * 1_000 > nowMs;
   return isValid && typeof sub === "string" ? sub : undefined;
 }

@@ -24,13 +24,13 @@ import { askSupervisor } from "../../src/processes/supervisor/control/control-cl
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import {
   bazaar,
+  type CommandResult,
+  commandLineIncludes,
   entry,
   hasExited,
-  isMarked,
   type Output,
   outputOf,
   ownEnvironment,
-  type Ran,
 } from "./processes.ts";
 import { Timeline, unexpectedExits } from "./timeline.ts";
 import { eventually, poll } from "./wait.ts";
@@ -331,7 +331,7 @@ export class Market {
     const floor = Math.max(0, ...cluster.processes.map(({ position = 0 }) => position));
     const isReached = await poll(async () => {
       cluster = await this.status();
-      return isWhole(cluster, floor);
+      return isHealthy(cluster, floor);
     }, withinMs);
     if (isReached) return cluster;
     const { leader, term, processes } = cluster;
@@ -368,7 +368,7 @@ export class Market {
   /** Send a signal to these processes at the same time. */
   signal(signal: NodeJS.Signals, rows: readonly Pick<ProcessRow, "pid">[]): void {
     for (const { pid } of rows) {
-      if (pid === null || !isMarked(pid, this.data)) continue;
+      if (pid === null || !commandLineIncludes(pid, this.data)) continue;
       if (signal === "SIGKILL" || signal === "SIGTERM") this.expectExit(pid);
       if (signal === "SIGSTOP") this.#paused.add(pid);
       if (signal === "SIGCONT") this.#paused.delete(pid);
@@ -427,7 +427,7 @@ export class Market {
   }
 
   /** Run a subcommand of the command line on this market. */
-  async run(subcommand: string, ...words: readonly string[]): Promise<Ran> {
+  async run(subcommand: string, ...words: readonly string[]): Promise<CommandResult> {
     return await bazaar(subcommand, ...words, "--data", this.data);
   }
 
@@ -469,7 +469,7 @@ export class Market {
   /** Stop the market, and remove its directory unless that was given. */
   async close(): Promise<void> {
     await this.stop();
-    for (const pid of this.#seen) if (isMarked(pid, this.data)) process.kill(pid, "SIGKILL");
+    for (const pid of this.#seen) if (commandLineIncludes(pid, this.data)) process.kill(pid, "SIGKILL");
     if (this.#options.directory !== undefined) return;
     rmSync(this.directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
   }
@@ -480,7 +480,7 @@ export class Market {
   }
 }
 
-function isWhole({ leader, term, processes }: ClusterStatus, floor: number): boolean {
+function isHealthy({ leader, term, processes }: ClusterStatus, floor: number): boolean {
   const id = processes.find(({ name }) => name === leader)?.id;
   return (
     leader !== null &&

@@ -22,7 +22,7 @@ export interface Output {
   stderr: string;
 }
 
-export interface Ran extends Readonly<Output> {
+export interface CommandResult extends Readonly<Output> {
   /** The exit code, or `null` if a signal ended the process. */
   readonly code: number | null;
 }
@@ -39,14 +39,14 @@ export function outputOf(child: ChildProcess): Output {
 }
 
 /** Resolves when the process has exited and its output has ended. */
-export async function exitOf(child: ChildProcess): Promise<Ran> {
+export async function exitOf(child: ChildProcess): Promise<CommandResult> {
   const output = outputOf(child);
   const [code] = (await once(child, "close")) as [number | null];
   return { code, ...output };
 }
 
 /** Run a subcommand of the command line. If it does not end, it is killed, and its code is `null`. */
-export async function bazaar(...words: readonly string[]): Promise<Ran> {
+export async function bazaar(...words: readonly string[]): Promise<CommandResult> {
   const limit = { timeout: commandWithinMs, killSignal: "SIGKILL", env: ownEnvironment() } as const;
   return await exitOf(spawn(process.execPath, [entry, ...words], limit));
 }
@@ -65,7 +65,7 @@ export function isAlive(pid: number): boolean {
 }
 
 /** Whether the process has `mark` on its command line. Otherwise the system has reused the id for another process. */
-export function isMarked(pid: number, mark: string): boolean {
+export function commandLineIncludes(pid: number, mark: string): boolean {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, "utf8").includes(mark);
   } catch {

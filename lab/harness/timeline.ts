@@ -8,7 +8,7 @@ type EventOf<Kind extends Event["kind"]> = Extract<Event, { readonly kind: Kind 
 const nextWithinMs = 60_000;
 const linesShown = 60;
 /** These kinds of events are not recorded, because they occur many times a second under load. */
-const frequent: readonly Event["kind"][] = ["entries-committed", "items-invalidated"];
+const unrecordedKinds: readonly Event["kind"][] = ["entries-committed", "items-invalidated"];
 
 export class Timeline {
   readonly events: TimelineEvent[] = [];
@@ -31,7 +31,7 @@ export class Timeline {
   }
 
   add(event: TimelineEvent): void {
-    if (frequent.includes(event.event.kind)) return;
+    if (unrecordedKinds.includes(event.event.kind)) return;
     this.events.push(event);
     for (const listen of [...this.#listeners]) listen(event);
   }

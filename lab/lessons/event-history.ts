@@ -10,7 +10,7 @@ export interface EventOf<Kind extends Event["kind"]> {
   readonly event: Extract<Event, { readonly kind: Kind }>;
 }
 
-type Fits<Kind extends Event["kind"]> = (happened: EventOf<Kind>) => boolean;
+type EventPredicate<Kind extends Event["kind"]> = (happened: EventOf<Kind>) => boolean;
 
 export class EventHistory {
   readonly #ofKind: ReadonlyMap<Event["kind"], readonly TimelineEvent[]>;
@@ -31,7 +31,7 @@ export class EventHistory {
   next<Kind extends Event["kind"]>(
     atMs: number | undefined,
     kind: Kind,
-    fits: Fits<Kind> = () => true,
+    fits: EventPredicate<Kind> = () => true,
   ): EventOf<Kind> | undefined {
     return this.after(atMs, kind).find(fits);
   }
@@ -40,7 +40,7 @@ export class EventHistory {
   last<Kind extends Event["kind"]>(
     beforeMs: number,
     kind: Kind,
-    fits: Fits<Kind> = () => true,
+    fits: EventPredicate<Kind> = () => true,
   ): EventOf<Kind> | undefined {
     return this.after(Number.NEGATIVE_INFINITY, kind).findLast((each) => each.at < beforeMs && fits(each));
   }

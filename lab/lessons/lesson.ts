@@ -24,7 +24,7 @@ export interface Request {
     | { readonly kind: "refused" };
 }
 
-export interface Placed extends Request {
+export interface PlacedOrder extends Request {
   readonly outcome: Extract<Request["outcome"], { readonly kind: "placed" }>;
 }
 
@@ -49,7 +49,7 @@ export interface Lesson {
   /** The lesson's page in docs/course. */
   readonly page: string;
   /** The steps that must follow this order, in sequence. */
-  steps(order: Placed, evidence: Evidence): readonly Step[];
+  steps(order: PlacedOrder, evidence: Evidence): readonly Step[];
 }
 
 const stepBy =

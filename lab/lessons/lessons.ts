@@ -8,10 +8,10 @@ import { type Lesson, marketStep, readerStep, replicasOf, requestsAfter } from "
  * `kill all` kills the replicas within this time. With separate commands, the first one would be back before the last
  * one is gone.
  */
-const atOnceMs = 1_000;
+const simultaneousKillMs = 1_000;
 
 /** A lost order is carried out only when it is sent again, which is after its 504. */
-const askedAgainWithinMs = 10 * 60_000;
+const retriedWithinMs = 10 * 60_000;
 
 export const lessons: readonly Lesson[] = [
   {
@@ -21,7 +21,7 @@ export const lessons: readonly Lesson[] = [
       const replicas = replicasOf(cluster);
       const kills = events.after(at, "process-killed");
       const killed = kills.find((first) => {
-        const atOnce = kills.filter((each) => each.at >= first.at && each.at < first.at + atOnceMs);
+        const atOnce = kills.filter((each) => each.at >= first.at && each.at < first.at + simultaneousKillMs);
         return replicas.every((name) => atOnce.some(({ process }) => process === name));
       });
       return [
@@ -180,7 +180,7 @@ export const lessons: readonly Lesson[] = [
     title: "No, and I do not know",
     page: "7-honest.md",
     steps: ({ at, id }, { events, requests }) => {
-      const unknown = events.next(at - askedAgainWithinMs, "orders-failed", ({ event }) => event.unknown > 0);
+      const unknown = events.next(at - retriedWithinMs, "orders-failed", ({ event }) => event.unknown > 0);
       const again = requestsAfter(unknown, requests).find((each) => each.id === id);
       return [
         readerStep(

@@ -4,7 +4,7 @@ import {
   type Evidence,
   type Lesson,
   marketStep,
-  type Placed,
+  type PlacedOrder,
   type Request,
   readerStep,
   type Step,
@@ -17,7 +17,7 @@ function seenCount(steps: readonly Step[]): number {
   return missing === -1 ? steps.length : missing;
 }
 
-const isPlaced = (request: Request): request is Placed => request.outcome.kind === "placed";
+const isPlaced = (request: Request): request is PlacedOrder => request.outcome.kind === "placed";
 
 /**
  * The steps of the most advanced attempt, up to the first missing one. Among equally advanced attempts, the last one

@@ -41,11 +41,11 @@ const shopConnections = 16;
 export const deadlineMs = 120_000;
 
 /** The error that ends a rehearsal when the market's copy gives no usable answer to a request. */
-export const gaveUp = (why: string): CommandFailure =>
+export const rehearsalFailure = (why: string): CommandFailure =>
   new CommandFailure(exitCodes.failure, `The rehearsal could not go on: ${why}`);
 
 export const refusalFailure = (what: string, { reason, message }: Refusal): CommandFailure =>
-  gaveUp(`${what} was refused with ${reason}: ${message}`);
+  rehearsalFailure(`${what} was refused with ${reason}: ${message}`);
 
 function requestText({ path, token, body, isPoll }: Call): string {
   const json = JSON.stringify(body);
@@ -99,7 +99,7 @@ export class BuyerApi {
       firstFailureMs ??= performance.now();
       if (performance.now() - firstFailureMs > deadlineMs) {
         const last = outcome.kind === "lost" ? outcome.cause.message : outcome.body;
-        throw gaveUp(`POST /${call.path} had no answer in ${deadlineMs / 1_000} s: ${last}`);
+        throw rehearsalFailure(`POST /${call.path} had no answer in ${deadlineMs / 1_000} s: ${last}`);
       }
       this.counts.repeated++;
       await this.sleep(waitBeforeRetryMs(outcome, attempts, Math.random));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Buyer, type Stage } from "./buyer.ts";
+import { Buyer, type BuyerContext } from "./buyer.ts";
 import type { Role } from "./roles.ts";
 import { Tally } from "./tally.ts";
 
@@ -23,7 +23,7 @@ test("buyers request from one unit up to the configured maximum, and take fewer 
     opensMs: 0,
     leadMs: 0,
     wantsMax: 3,
-  } as unknown as Stage;
+  } as unknown as BuyerContext;
   for (const number of [0, 1, 2]) await new Buyer(stage, { number, arrives: 0, taste: 0 } as Role).visit();
   assert.deepEqual([requested, available], [[1, 2, 3, 2], 0]);
 });

@@ -6,10 +6,10 @@ import { buyerToken } from "../harness/buyer-token.ts";
 import { type BuyerApi, type Reply, refusalFailure } from "./buyer-api.ts";
 import type { Role } from "./roles.ts";
 import type { Shop } from "./shop.ts";
-import type { Outcome, Story, Tally } from "./tally.ts";
+import type { BuyerRecord, Outcome, Tally } from "./tally.ts";
 
 /** What all buyers share. */
-export interface Stage {
+export interface BuyerContext {
   readonly api: BuyerApi;
   readonly shop: Shop;
   /** The secret of the shop's key. */
@@ -42,17 +42,17 @@ const dayMs = 86_400_000;
 
 export class Buyer {
   readonly role: Role;
-  readonly story: Story;
+  readonly story: BuyerRecord;
   /** Each ticket, and whether it is from before the opening. */
   readonly tickets = new Map<string, boolean>();
-  readonly #stage: Stage;
+  readonly #stage: BuyerContext;
   #token = "";
   #ticket: string | undefined;
   #sinceMs = 0;
   #wasAdmitted = false;
   #hasTried = false;
 
-  constructor(stage: Stage, role: Role) {
+  constructor(stage: BuyerContext, role: Role) {
     this.#stage = stage;
     this.role = role;
     this.story = {

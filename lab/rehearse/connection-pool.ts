@@ -6,7 +6,7 @@ import { connect, type Socket } from "node:net";
 import { type AttemptOutcome, answered } from "../../src/client/transport.ts";
 import { replySplitter } from "../harness/reply-splitter.ts";
 
-interface Pending {
+interface PendingRequest {
   readonly client: string;
   /** The whole HTTP request. */
   readonly text: string;
@@ -15,15 +15,20 @@ interface Pending {
 
 interface Connection {
   readonly socket: Socket;
-  pending: Pending | undefined;
+  pending: PendingRequest | undefined;
 }
 
 /** The timeout for a silent connection. A working front-end answers every request sooner. */
-const silenceMs = 30_000;
+const replyTimeoutMs = 30_000;
 /** Polls are queued while this many requests are in flight. Otherwise this process would read replies late. */
 const inFlightMax = 256;
 
-const lost = (cause: Error): AttemptOutcome => ({ kind: "lost", definite: false, silent: false, cause });
+const lostOutcome = (cause: Error): AttemptOutcome => ({
+  kind: "lost",
+  definite: false,
+  silent: false,
+  cause,
+});
 
 export class ConnectionPool {
   /** How many connections were opened, and the most that were open at once. */
@@ -37,7 +42,7 @@ export class ConnectionPool {
    */
   readonly #idle = new Map<string, Connection>();
   /** The queued requests, oldest first. Each buyer has at most a few requests here. */
-  readonly #backlog = { polls: new Set<Pending>(), others: new Set<Pending>() };
+  readonly #backlog = { polls: new Set<PendingRequest>(), others: new Set<PendingRequest>() };
 
   constructor(url: string, connectionsMax: number) {
     this.#url = new URL(url);
@@ -54,7 +59,7 @@ export class ConnectionPool {
 
   /** Closes all connections. Every unanswered request gets the outcome `lost`. */
   close(): void {
-    const outcome = lost(new Error("closed"));
+    const outcome = lostOutcome(new Error("closed"));
     for (const backlog of Object.values(this.#backlog)) {
       for (const { done } of backlog) done(outcome);
       backlog.clear();
@@ -73,7 +78,7 @@ export class ConnectionPool {
     const connection = this.#idle.get(pending.client) ?? this.#connect(pending.client);
     this.#idle.delete(pending.client);
     connection.pending = pending;
-    connection.socket.setTimeout(silenceMs).write(pending.text);
+    connection.socket.setTimeout(replyTimeoutMs).write(pending.text);
   }
 
   #drop(client: string, connection: Connection): void {
@@ -98,12 +103,14 @@ export class ConnectionPool {
       this.#sendNext();
     });
     const ended = (): void => {
-      connection.pending?.done(lost(socket.errored ?? new Error("the front-end closed the connection")));
+      connection.pending?.done(
+        lostOutcome(socket.errored ?? new Error("the front-end closed the connection")),
+      );
       this.#drop(client, connection);
       this.#sendNext();
     };
     socket.on("data", (chunk: Buffer) => split(chunk.toString("latin1")));
-    socket.on("timeout", () => socket.destroy(new Error(`no answer in ${silenceMs / 1_000} s`)));
+    socket.on("timeout", () => socket.destroy(new Error(`no answer in ${replyTimeoutMs / 1_000} s`)));
     socket.on("end", ended).on("error", ended).on("close", ended);
     return connection;
   }

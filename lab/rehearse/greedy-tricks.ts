@@ -1,13 +1,13 @@
 /** What a greedy buyer tries: asking early, often and everywhere, collecting tickets, and buying without an admission. */
-import type { Buyer, Stage, Tricks } from "./buyer.ts";
+import type { Buyer, BuyerContext, Tricks } from "./buyer.ts";
 import type { Cheat } from "./tally.ts";
 
 /** How many tickets a greedy buyer takes at each front-end. */
 const ticketsOnArrival = 2;
 /** How many extra polls a greedy buyer sends for each poll of a patient one. */
-const extraQuestions = 2;
+const extraPolls = 2;
 
-export function greedyTricks(buyer: Buyer, { api, tally, frontends, opensMs }: Stage): Tricks {
+export function greedyTricks(buyer: Buyer, { api, tally, frontends, opensMs }: BuyerContext): Tricks {
   let questions = 0;
   let hasStolen = false;
   const firstTicket = (): string | undefined => buyer.tickets.keys().next().value;
@@ -38,8 +38,8 @@ export function greedyTricks(buyer: Buyer, { api, tally, frontends, opensMs }: S
     },
     async wait(ms) {
       const dueMs = Date.now() + ms;
-      for (let asked = 0; asked < extraQuestions; asked++) {
-        await api.sleep((dueMs - Date.now()) / (extraQuestions + 1 - asked));
+      for (let asked = 0; asked < extraPolls; asked++) {
+        await api.sleep((dueMs - Date.now()) / (extraPolls + 1 - asked));
         // Alternate between requesting another ticket and polling with a collected one.
         const collected = [...buyer.tickets.keys()];
         const ticket = asked % 2 === 0 ? undefined : collected[questions % collected.length];

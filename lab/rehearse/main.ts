@@ -8,12 +8,12 @@ import { seededRandom } from "../../src/lib/random.ts";
 import { greatestLimit } from "../../src/market/items/greatest-limit.ts";
 import { openFilesMax } from "../../src/processes/supervisor/children/open-files.ts";
 import type { Market } from "../harness/market.ts";
-import { counted } from "../shopper/report-text.ts";
+import { formatCount } from "../shopper/report-text.ts";
 import { audit } from "./audit.ts";
-import { BuyerApi, deadlineMs, gaveUp } from "./buyer-api.ts";
+import { BuyerApi, deadlineMs, rehearsalFailure } from "./buyer-api.ts";
 import { startCopy } from "./market-copy.ts";
 import { addShopKey, stockOf } from "./operator.ts";
-import { type RehearsalOptions, wantsLimit } from "./options.ts";
+import { type RehearsalOptions, wantedUnitsMax } from "./options.ts";
 import { type FileBudget, fileBudget, watchSaturation } from "./own-limits.ts";
 import { Play } from "./play.ts";
 import { type RehearsalReport, reportOf } from "./report.ts";
@@ -34,7 +34,7 @@ async function ordersAfter(client: BazaarClient, number: number): Promise<Order[
 
 async function saleNamed(client: BazaarClient, name: string): Promise<SaleState> {
   const result = await client.sale(name);
-  if (result.kind === "missing") throw gaveUp("its sale is gone");
+  if (result.kind === "missing") throw rehearsalFailure("its sale is gone");
   return result.sale;
 }
 
@@ -68,12 +68,12 @@ async function rehearseOn(
   const created = await createSale(client, goods, options);
   const units = (await saleNamed(client, created.name)).available;
   say(
-    `${counted(options.buyers, "buyer")} for ${counted(units, "unit")}; the sale opens at ${created.opensAt}`,
+    `${formatCount(options.buyers, "buyer")} for ${formatCount(units, "unit")}; the sale opens at ${created.opensAt}`,
   );
   const readOrders = (): Promise<Order[]> => ordersAfter(client, lastOrder);
   const limit = created.unitsPerBuyer ?? greatestLimit(before) ?? 1;
   const play = new Play({
-    wantsMax: options.wantsMax ?? Math.min(limit, wantsLimit),
+    wantsMax: options.wantsMax ?? Math.min(limit, wantedUnitsMax),
     market,
     client,
     api,
@@ -131,7 +131,7 @@ export async function rehearse(
   try {
     return await rehearseOn(market, token, budget, options, say, AbortSignal.any([signal, ended.signal]));
   } catch (error) {
-    throw error instanceof ClientFailure ? gaveUp(error.message) : error;
+    throw error instanceof ClientFailure ? rehearsalFailure(error.message) : error;
   } finally {
     ended.abort();
     await market.close();

@@ -50,7 +50,7 @@ export const admissionSecondsFor = (buyers: number): number =>
   Math.min(120, Math.max(10, Math.ceil((4 * buyers) / 3_300)));
 
 /** A buyer wants no more units than this, even if the limits allow it. */
-export const wantsLimit = 10;
+export const wantedUnitsMax = 10;
 
 /** The time from the sale's creation to its opening, in which most buyers arrive. */
 export const leadSecondsFor = (buyers: number): number => 3 + buyers / 1_000;

@@ -7,7 +7,7 @@ const reservedFiles = 256;
 /** The minimum limit on open files with which a market can run. */
 const copyFilesMin = 320;
 /** Buyers must be able to open more connections than a front-end serves, or they would never meet its limit. */
-const surplus = httpLimits.connectionsRefusedAtOnce;
+const extraConnections = httpLimits.connectionsRefusedAtOnce;
 /** A second counts as saturated if the event loop was busy for more than this share of it. */
 const saturatedShare = 0.9;
 
@@ -23,7 +23,7 @@ export function fileBudget(
   { buyers, frontends }: Pick<RehearsalOptions, "buyers" | "frontends">,
   filesMax = Number.POSITIVE_INFINITY,
 ): FileBudget {
-  const most = httpLimits.connections + surplus;
+  const most = httpLimits.connections + extraConnections;
   const connections = Math.min(most, Math.max(8, Math.floor((filesMax - reservedFiles) / frontends)));
   const isShort = connections < Math.min(most, buyers / frontends);
   const lowered = Math.min(filesMax, Math.max(copyFilesMin, connections + httpLimits.reservedFiles));

@@ -5,7 +5,7 @@
 import type { BazaarClient } from "../../src/client/client.ts";
 import type { Order, Sale } from "../../src/client/types.ts";
 import type { Market } from "../harness/market.ts";
-import { Buyer, type Stage } from "./buyer.ts";
+import { Buyer, type BuyerContext } from "./buyer.ts";
 import { type BuyerApi, refusalFailure } from "./buyer-api.ts";
 import { greedyTricks } from "./greedy-tricks.ts";
 import { stockOf } from "./operator.ts";
@@ -14,7 +14,7 @@ import type { Role } from "./roles.ts";
 import type { Shop } from "./shop.ts";
 import { Tally } from "./tally.ts";
 
-export interface Setting {
+export interface PlayContext {
   readonly market: Market;
   /** A client with the operator's credentials. */
   readonly client: BazaarClient;
@@ -32,7 +32,7 @@ export interface Setting {
   readonly say: (line: string) => void;
 }
 
-export interface Played {
+export interface PlayResult {
   readonly tally: Tally;
   /** The time from the opening until every buyer had left the queue and paid. */
   readonly queueSeconds: number;
@@ -51,7 +51,7 @@ const killPollMs = 20;
 const progressMs = 10_000;
 
 export class Play {
-  readonly #setting: Setting;
+  readonly #setting: PlayContext;
   readonly #tally = new Tally();
   readonly #opensMs: number;
   #tasks = 0;
@@ -59,18 +59,18 @@ export class Play {
   #killed: string | undefined;
   #isQueueOver = false;
 
-  constructor(setting: Setting) {
+  constructor(setting: PlayContext) {
     this.#setting = setting;
     this.#opensMs = Date.parse(setting.sale.opensAt);
   }
 
   /** Rejects if a request gets no usable answer. */
-  async run(): Promise<Played> {
+  async run(): Promise<PlayResult> {
     const { options, api, key, shop, sale, items, roles, wantsMax, readOrders } = this.#setting;
     const { holdSeconds, frontends, hasBuyerTokens } = options;
     const tally = this.#tally;
     const leadMs = 1_000 * leadSecondsFor(roles.length);
-    const stage: Stage = {
+    const stage: BuyerContext = {
       ...{ api, key, shop, tally, sale: sale.name, items, opensMs: this.#opensMs, leadMs },
       ...{ holdSeconds, frontends, hasBuyerTokens, wantsMax, start: (task) => this.#start(task) },
     };

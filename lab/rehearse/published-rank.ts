@@ -5,7 +5,7 @@ const lotDigits = 7;
 const ranksPerArrival = 16 ** lotDigits;
 
 /** A rank that the queue has told a buyer. */
-export interface ToldRank {
+export interface ReportedRank {
   readonly customer: string;
   readonly rank: number;
   /** Whether the ticket is from before the opening. */
@@ -18,7 +18,7 @@ export const isSeedOf = (seed: string, seedHash: string): boolean => hash("sha25
  * The rank of a ticket from before the opening is the buyer's lottery number. Later tickets rank by arrival second,
  * then by that number.
  */
-export function isPublishedRank(seed: string, { customer, rank, isEarly }: ToldRank): boolean {
+export function isPublishedRank(seed: string, { customer, rank, isEarly }: ReportedRank): boolean {
   const digits = createHmac("sha256", seed).update(customer).digest("hex").slice(0, lotDigits);
   const lot = Number.parseInt(digits, 16);
   return isEarly ? rank === lot : rank >= ranksPerArrival && rank % ranksPerArrival === lot;

@@ -1,5 +1,5 @@
 /** The report of `rehearse` as text. */
-import { counted, grouped } from "../shopper/report-text.ts";
+import { formatCount, formatInteger } from "../shopper/report-text.ts";
 import type { RehearsalReport } from "./report.ts";
 import { buyerKinds } from "./roles.ts";
 import { type Outcome, outcomes } from "./tally.ts";
@@ -28,7 +28,7 @@ const duration = (ms: number): string =>
 function outcomeTable(report: RehearsalReport): string[] {
   const rows = outcomes.flatMap((outcome) => {
     const counts = buyerKinds.map((kind) => report.outcomes[kind][outcome]);
-    return counts.some((count) => count > 0) ? [row(outcomeTexts[outcome], counts.map(grouped))] : [];
+    return counts.some((count) => count > 0) ? [row(outcomeTexts[outcome], counts.map(formatInteger))] : [];
   });
   return [row("buyers who", buyerKinds), ...rows];
 }
@@ -41,7 +41,7 @@ function timeTable({ times }: RehearsalReport): string[] {
     "request to the queue": times.polls,
   };
   const rows = Object.entries(named).flatMap(([name, { count, p50Ms, p99Ms, maxMs }]) =>
-    count === 0 ? [] : [row(name, [grouped(count), ...[p50Ms, p99Ms, maxMs].map(duration)])],
+    count === 0 ? [] : [row(name, [formatInteger(count), ...[p50Ms, p99Ms, maxMs].map(duration)])],
   );
   return [row("time", ["count", "p50", "p99", "max"]), ...rows];
 }
@@ -53,27 +53,29 @@ function facts(report: RehearsalReport): Readonly<Record<string, string>> {
   const sum = (field: "tried" | "succeeded"): number =>
     cheats.reduce((total, each) => total + each[field], 0);
   const right = ({ buyers, wrong }: typeof ranks.greedy): string =>
-    `${grouped(buyers - wrong)} of ${grouped(buyers)}`;
-  const refusals = Object.entries(requests.refusals).map(([reason, count]) => `${grouped(count)} ${reason}`);
+    `${formatInteger(buyers - wrong)} of ${formatInteger(buyers)}`;
+  const refusals = Object.entries(requests.refusals).map(
+    ([reason, count]) => `${formatInteger(count)} ${reason}`,
+  );
   const units = accounts.units.map(({ item, before, restocked, sold, left }) => {
-    const added = restocked === 0 ? "" : ` + ${grouped(restocked)} restocked`;
-    return `${item}: ${grouped(before)}${added} = ${grouped(sold)} sold + ${grouped(left)} left`;
+    const added = restocked === 0 ? "" : ` + ${formatInteger(restocked)} restocked`;
+    return `${item}: ${formatInteger(before)}${added} = ${formatInteger(sold)} sold + ${formatInteger(left)} left`;
   });
   const lastOrder =
     seconds.lastOrder === null ? "no order" : `last order after ${seconds.lastOrder.toFixed(1)} s`;
-  const limit = report.unitsPerBuyer === null ? "" : ` and ${counted(report.unitsPerBuyer, "unit")}`;
+  const limit = report.unitsPerBuyer === null ? "" : ` and ${formatCount(report.unitsPerBuyer, "unit")}`;
   return {
     duration: `from the opening, ${lastOrder}, last answer after ${seconds.lastAnswer.toFixed(1)} s; ${seconds.all.toFixed(1)} s in all`,
-    admissions: `${grouped(room.admitted)} admitted for ${report.admissionSeconds} s${limit}; ${grouped(room.foundNothing)} found nothing, ${grouped(room.missed)} missed their turn`,
+    admissions: `${formatInteger(room.admitted)} admitted for ${report.admissionSeconds} s${limit}; ${formatInteger(room.foundNothing)} found nothing, ${formatInteger(room.missed)} missed their turn`,
     ranks: `as the published seed gives them for ${right(ranks.greedy)} greedy buyers, and ${right(ranks.others)} others`,
-    draw: `${grouped(ranks.greedy.early)} of these greedy buyers and ${grouped(ranks.others.early)} of the others had a ticket before the opening`,
-    cheating: `${counted(sum("tried"), "attempt")} without an admission; ${grouped(sum("succeeded"))} succeeded`,
-    "waiting list": `${grouped(waitingList.joined)} joined; ${counted(waitingList.cancelledOrders, "order")} cancelled, ${counted(waitingList.offers, "offer")}`,
-    log: `the room added ${counted(log.commands, "command")} (${log.commandsPerSecond.toFixed(2)} a second) in ${grouped(log.entries)} entries (${log.entriesPerSecond.toFixed(2)} a second), ${grouped(log.ownEntries)} of them its own`,
-    requests: `${grouped(requests.sent)}, ${grouped(requests.repeated)} repeated; refused: ${refusals.join(", ") || "none"}`,
-    connections: `${grouped(connections.opened)} opened, ${grouped(connections.refused)} refused; at most ${grouped(connections.peak)} at once to a front-end`,
+    draw: `${formatInteger(ranks.greedy.early)} of these greedy buyers and ${formatInteger(ranks.others.early)} of the others had a ticket before the opening`,
+    cheating: `${formatCount(sum("tried"), "attempt")} without an admission; ${formatInteger(sum("succeeded"))} succeeded`,
+    "waiting list": `${formatInteger(waitingList.joined)} joined; ${formatCount(waitingList.cancelledOrders, "order")} cancelled, ${formatCount(waitingList.offers, "offer")}`,
+    log: `the room added ${formatCount(log.commands, "command")} (${log.commandsPerSecond.toFixed(2)} a second) in ${formatInteger(log.entries)} entries (${log.entriesPerSecond.toFixed(2)} a second), ${formatInteger(log.ownEntries)} of them its own`,
+    requests: `${formatInteger(requests.sent)}, ${formatInteger(requests.repeated)} repeated; refused: ${refusals.join(", ") || "none"}`,
+    connections: `${formatInteger(connections.opened)} opened, ${formatInteger(connections.refused)} refused; at most ${formatInteger(connections.peak)} at once to a front-end`,
     units: units.join(`\n${" ".repeat(14)}`),
-    payments: `${grouped(received)} = ${counted(ordered, "order")} (${grouped(retaken)} after the hold's end) + ${grouped(refundedTooLate)} refunded as too late + ${grouped(refundedPaidTwice)} as paid twice`,
+    payments: `${formatInteger(received)} = ${formatCount(ordered, "order")} (${formatInteger(retaken)} after the hold's end) + ${formatInteger(refundedTooLate)} refunded as too late + ${formatInteger(refundedPaidTwice)} as paid twice`,
   };
 }
 
@@ -82,7 +84,7 @@ function ownLimitLines({ ownLimits: { saturatedSeconds, copyFilesMax } }: Rehear
     saturatedSeconds > 1 &&
       `The simulated buyers were the bottleneck for ${saturatedSeconds} s: their process was fully busy.\nThe times above include their delays, and the market got less load than so many browsers send. Try fewer --buyers.`,
     copyFilesMax !== null &&
-      `The simulated buyers had too few open files for a connection each. Raise \`ulimit -n\` for more.\nThe copy was limited to ${grouped(copyFilesMax)} open files, to bring its limit on connections within their reach.`,
+      `The simulated buyers had too few open files for a connection each. Raise \`ulimit -n\` for more.\nThe copy was limited to ${formatInteger(copyFilesMax)} open files, to bring its limit on connections within their reach.`,
   ];
   return notes.flatMap((note) => (note ? [note, ""] : []));
 }
@@ -93,16 +95,19 @@ function verdictLines({ problems, orders }: RehearsalReport): string[] {
     return orders.length > 0 ? [verified] : [verified, "But nobody bought anything, so this proves little."];
   }
   const more = problems.length - problemsShown;
-  const shown = [...problems.slice(0, problemsShown), ...(more > 0 ? [`and ${grouped(more)} more`] : [])];
-  return [`WRONG: ${counted(problems.length, "problem")}`, ...shown.map((problem) => `  ${problem}`)];
+  const shown = [
+    ...problems.slice(0, problemsShown),
+    ...(more > 0 ? [`and ${formatInteger(more)} more`] : []),
+  ];
+  return [`WRONG: ${formatCount(problems.length, "problem")}`, ...shown.map((problem) => `  ${problem}`)];
 }
 
 export function formatRehearsal(report: RehearsalReport): string {
   const { buyers, units, sold, items, frontends, killedLeader, seed } = report;
-  const goods = items.length === 1 ? items[0] : counted(items.length, "item");
+  const goods = items.length === 1 ? items[0] : formatCount(items.length, "item");
   const killed = killedLeader === null ? "" : ", the leader killed";
   const lines = [
-    `${counted(buyers, "buyer")} for ${counted(units, "unit")} of ${goods}, ${counted(frontends, "front-end")}${killed}, seed ${seed}: ${grouped(sold)} sold`,
+    `${formatCount(buyers, "buyer")} for ${formatCount(units, "unit")} of ${goods}, ${formatCount(frontends, "front-end")}${killed}, seed ${seed}: ${formatInteger(sold)} sold`,
     "",
     ...outcomeTable(report),
     "",

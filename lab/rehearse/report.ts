@@ -6,11 +6,11 @@ import type { LatencySummary } from "../shopper/histogram.ts";
 import type { Audit } from "./audit.ts";
 import type { ConnectionCounts } from "./buyer-api.ts";
 import type { RehearsalOptions } from "./options.ts";
-import type { Played } from "./play.ts";
+import type { PlayResult } from "./play.ts";
 import { isPublishedRank, isSeedOf } from "./published-rank.ts";
 import { type BuyerKind, buyerKinds } from "./roles.ts";
 import type { RoomCost } from "./room-cost.ts";
-import { type Outcome, outcomes, type Story, type Tally } from "./tally.ts";
+import { type BuyerRecord, type Outcome, outcomes, type Tally } from "./tally.ts";
 
 export interface RankCheck {
   /** Buyers who were told a rank. */
@@ -76,7 +76,7 @@ export interface Observations extends Pick<RehearsalReport, "connections" | "own
   readonly sale: Sale;
   /** The seed's hash as it was published before the opening. */
   readonly seedHash: string;
-  readonly played: Played;
+  readonly played: PlayResult;
   readonly orders: readonly Order[];
   readonly audit: Audit;
   readonly requests: { readonly requests: number; readonly repeated: number };
@@ -87,7 +87,7 @@ export interface Observations extends Pick<RehearsalReport, "connections" | "own
 const count = <Row>(rows: readonly Row[], matches: (row: Row) => boolean): number =>
   rows.filter(matches).length;
 
-function checkRanks(seed: string, stories: readonly Story[]): RankCheck {
+function checkRanks(seed: string, stories: readonly BuyerRecord[]): RankCheck {
   return {
     buyers: count(stories, ({ ranks }) => ranks.length > 0),
     early: count(stories, ({ ranks }) => ranks.some(({ isEarly }) => isEarly)),
@@ -96,7 +96,7 @@ function checkRanks(seed: string, stories: readonly Story[]): RankCheck {
 }
 
 /** Counts the buyers who found nothing left, including those whose turn came, but who asked only when everything was gone. */
-function foundNothing({ stories, admittedRank }: Tally): number {
+function countEmptyHanded({ stories, admittedRank }: Tally): number {
   return count(
     stories,
     ({ foundNothing: wasRefused, outcome, rank = Number.POSITIVE_INFINITY }) =>
@@ -168,7 +168,7 @@ export function reportOf(seen: Observations): RehearsalReport {
       holds: tally.holds.summary(),
       polls: tally.polls.summary(),
     },
-    room: { admitted: sale.admitted, foundNothing: foundNothing(tally), missed: tally.missed },
+    room: { admitted: sale.admitted, foundNothing: countEmptyHanded(tally), missed: tally.missed },
     ranks,
     cheats: tally.cheats,
     waitingList: { joined: tally.joined, cancelledOrders: played.cancelled, offers: tally.offers },

@@ -17,11 +17,11 @@ export interface Goods {
 const pageMax = 1_000;
 const noDates = { availableFrom: null, availableUntil: null } as const;
 
-const cannot = (what: string, { message }: Refused): CommandFailure =>
+const setupFailure = (what: string, { message }: Refused): CommandFailure =>
   usageFailure(`The rehearsal cannot ${what}: ${withoutAdviceOnKeys(message)}`);
 
 function requireDone(what: string, result: { readonly kind: "changed" | "released" } | Refused): void {
-  if (result.kind === "refused") throw cannot(what, result);
+  if (result.kind === "refused") throw setupFailure(what, result);
 }
 
 async function chooseTerms(
@@ -150,6 +150,6 @@ export async function createSale(
     ...(unitsPerBuyer && { unitsPerBuyer }),
     ...(pacing && { pacing }),
   });
-  if (result.kind === "refused") throw cannot("create its sale", result);
+  if (result.kind === "refused") throw setupFailure("create its sale", result);
   return result.sale;
 }

@@ -1,6 +1,6 @@
 /** What the buyers of a rehearsal have experienced. */
 import { Histogram } from "../shopper/histogram.ts";
-import type { ToldRank } from "./published-rank.ts";
+import type { ReportedRank } from "./published-rank.ts";
 import type { BuyerKind } from "./roles.ts";
 
 export const outcomes = [
@@ -12,12 +12,12 @@ export type Outcome = (typeof outcomes)[number];
 export type Cheat = "no-ticket" | "another's-ticket" | "before-admission" | "second-purchase";
 
 /** What happened to one buyer. */
-export interface Story {
+export interface BuyerRecord {
   readonly customer: string;
   readonly kind: BuyerKind;
   outcome: Outcome;
   /** Every distinct rank that the queue reported to the buyer. */
-  readonly ranks: ToldRank[];
+  readonly ranks: ReportedRank[];
   /** The rank of the buyer's last ticket. */
   rank: number | undefined;
   /** Whether the buyer was admitted and wanted to buy, but at first there was no unit. */
@@ -25,7 +25,7 @@ export interface Story {
 }
 
 export class Tally {
-  readonly stories: Story[] = [];
+  readonly stories: BuyerRecord[] = [];
   readonly holds = new Histogram();
   /** The latency of polls, from the time at which a poll was due until its answer. */
   readonly polls = new Histogram();

@@ -10,7 +10,7 @@ import type { OrderRequest, Service, ShownItem } from "./port/service.ts";
 import type { RecordedOperation, Recorder } from "./recorder.ts";
 import { failureText } from "./reply-text.ts";
 import type { Mismatch, Tally } from "./tally.ts";
-import { differences, expectedOf, type OwnOrder, withoutStatus } from "./verify.ts";
+import { differences, expectedConfirmation, type OwnOrder, withoutStatus } from "./verify.ts";
 
 /** State shared by all clients of a run. */
 export interface Shop {
@@ -29,7 +29,7 @@ export interface Shop {
 }
 
 /** The recorded fields of an operation, without client, times and status. */
-type Noted = Omit<RecordedOperation, "client" | "start" | "end" | "status" | "position">;
+type OperationFields = Omit<RecordedOperation, "client" | "start" | "end" | "status" | "position">;
 
 export class CheckedClient {
   readonly #shop: Shop;
@@ -114,7 +114,7 @@ export class CheckedClient {
     const { number, priceMinor } = order;
     tally.placedAt(facts.endNs);
     if (facts.replayed) tally.replayed++;
-    const expected = expectedOf(request, items.get(name), order);
+    const expected = expectedConfirmation(request, items.get(name), order);
     if (Object.keys(expected).some((fact) => fact in order)) tally.confirmationsCompared++;
     for (const { fact, expected: wished, got } of differences(expected, order)) {
       this.#mismatch("wrong-answer", `order ${number ?? ""}: ${fact}`, wished, got, number);
@@ -188,7 +188,7 @@ export class CheckedClient {
   }
 
   /** An order without an answer may have been placed, unless the failure is definite. */
-  async #orderFailed(asked: Noted, failure: ClientFailure, start: number): Promise<boolean> {
+  async #orderFailed(asked: OperationFields, failure: ClientFailure, start: number): Promise<boolean> {
     const { recorder, clock, tally, service } = this.#shop;
     if (failure.definite) return true;
     tally.unknown++;
@@ -222,7 +222,11 @@ export class CheckedClient {
   }
 
   /** `start` was taken before the call; the end time is that of the answer. */
-  async #record(what: Noted, { endNs: end, status, position }: ReplyFacts, start: number): Promise<void> {
+  async #record(
+    what: OperationFields,
+    { endNs: end, status, position }: ReplyFacts,
+    start: number,
+  ): Promise<void> {
     await this.#shop.recorder?.add({ client: this.#client, ...what, start, end, status, position });
   }
 }

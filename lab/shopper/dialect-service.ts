@@ -13,12 +13,12 @@ import type { Effect } from "../../src/client/retry.ts";
 import { type Answered, Sender } from "../../src/client/sender.ts";
 import type { Attempt } from "../../src/client/transport.ts";
 import { type DialectChoice, dialectOf } from "./dialects/all.ts";
-import type { Asked, Call } from "./dialects/dialect.ts";
+import type { Call, DialectRequest } from "./dialects/dialect.ts";
 import { type ItemAnswer, type OrderAnswer, refusedWithPage, type Service } from "./port/service.ts";
 import { replyText } from "./reply-text.ts";
 
 /** How one kind of request is repeated, and which replies mean "no" although the dialect does not describe them. */
-interface Handling {
+interface RequestPolicy {
   readonly effect: Effect;
   /** `isPathKnown`: whether the server has understood such a request before. */
   readonly isDenial: (answer: Answered, isPathKnown: boolean) => boolean;
@@ -26,9 +26,9 @@ interface Handling {
 
 const isClientError = ({ status }: Answered): boolean => status >= 400 && status < 500;
 
-const isPage = ({ body }: Answered): boolean => body.trimStart().startsWith("<");
+const isHtmlPage = ({ body }: Answered): boolean => body.trimStart().startsWith("<");
 
-const handling = {
+const requestPolicies = {
   item: { effect: { kind: "read" }, isDenial: isClientError },
   search: { effect: { kind: "read" }, isDenial: () => false },
   order: {
@@ -46,9 +46,9 @@ const handling = {
     effect: { kind: "read" },
     // A web framework's page for an unknown path must not pass for a lost order.
     isDenial: (answer, isPathKnown) =>
-      [400, 404, 410].includes(answer.status) && (isPathKnown || !isPage(answer)),
+      [400, 404, 410].includes(answer.status) && (isPathKnown || !isHtmlPage(answer)),
   },
-} as const satisfies Record<string, Handling>;
+} as const satisfies Record<string, RequestPolicy>;
 
 export function dialectService(choice: DialectChoice, options: ClientOptions): Service {
   const dialect = dialectOf(choice);
@@ -57,7 +57,11 @@ export function dialectService(choice: DialectChoice, options: ClientOptions): S
   const understoodCalls = new Set<object>();
 
   /** Sends a request and parses its reply. After a denial, `value` is undefined. */
-  const send = async <About, Told>(call: Call<About, Told>, about: About, { effect, isDenial }: Handling) => {
+  const send = async <About, Told>(
+    call: Call<About, Told>,
+    about: About,
+    { effect, isDenial }: RequestPolicy,
+  ) => {
     const request = attemptOf(call.ask(about), options);
     const { answer, facts } = await sender.send(request, effect);
     const { status, body } = answer;
@@ -81,7 +85,7 @@ export function dialectService(choice: DialectChoice, options: ClientOptions): S
   };
 
   const item = async (requested: string): Promise<ItemAnswer> => {
-    const { value, quote, factsWith } = await send(dialect.item, requested, handling.item);
+    const { value, quote, factsWith } = await send(dialect.item, requested, requestPolicies.item);
     if (value === undefined) return { kind: "missing", quoted: quote(), facts: factsWith(404) };
     return { kind: "found", item: { ...value, name: requested }, facts: factsWith(200) };
   };
@@ -105,11 +109,11 @@ export function dialectService(choice: DialectChoice, options: ClientOptions): S
     search:
       search &&
       (async (like) => {
-        const { value: items = [], factsWith } = await send(search, like, handling.search);
+        const { value: items = [], factsWith } = await send(search, like, requestPolicies.search);
         return { items, complete: true, facts: factsWith(200) };
       }),
     order: async (request): Promise<OrderAnswer> => {
-      const { value, answer, quote, factsWith } = await send(dialect.order, request, handling.order);
+      const { value, answer, quote, factsWith } = await send(dialect.order, request, requestPolicies.order);
       if (typeof value === "object") return { kind: "placed", order: value, facts: factsWith(200) };
       const refusal = value === undefined ? refusalIn(answer) : { reason: value, available: undefined };
       const facts = factsWith(isClientError(answer) ? answer.status : 409);
@@ -118,7 +122,7 @@ export function dialectService(choice: DialectChoice, options: ClientOptions): S
     query:
       query &&
       (async (number) => {
-        const { value, quote, factsWith } = await send(query, number, handling.query);
+        const { value, quote, factsWith } = await send(query, number, requestPolicies.query);
         if (value === undefined) return { kind: "missing", quoted: quote(), facts: factsWith(404) };
         return { kind: "found", order: value, facts: factsWith(200) };
       }),
@@ -126,7 +130,7 @@ export function dialectService(choice: DialectChoice, options: ClientOptions): S
   };
 }
 
-function attemptOf({ method, path, body, form }: Asked, { token }: ClientOptions): Attempt {
+function attemptOf({ method, path, body, form }: DialectRequest, { token }: ClientOptions): Attempt {
   const headers = {
     ...(body !== undefined && { "content-type": "application/json" }),
     ...(form !== undefined && { "content-type": "application/x-www-form-urlencoded" }),
@@ -148,6 +152,6 @@ function refusalIn(answer: Answered): {
     return { reason, available: optionalInteger(error, "available") };
   } catch (error) {
     if (!(error instanceof MalformedReply)) throw error;
-    return { reason: isPage(answer) ? refusedWithPage : `status ${status}`, available: undefined };
+    return { reason: isHtmlPage(answer) ? refusedWithPage : `status ${status}`, available: undefined };
   }
 }

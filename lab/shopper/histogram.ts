@@ -3,7 +3,7 @@
  * 64 buckets per power of two, a percentile is at most 1.6 % too high. Mean and maximum are exact.
  */
 
-const perDoubling = 64;
+const bucketsPerDoubling = 64;
 const doublings = 32;
 
 export interface LatencySummary {
@@ -15,7 +15,7 @@ export interface LatencySummary {
 }
 
 export class Histogram {
-  readonly #counts = new Uint32Array(perDoubling * (doublings + 1));
+  readonly #counts = new Uint32Array(bucketsPerDoubling * (doublings + 1));
   #count = 0;
   #sumNs = 0;
   #maxNs = 0;
@@ -60,14 +60,14 @@ export class Histogram {
 }
 
 function bucketOf(us: number): number {
-  if (us < perDoubling) return Math.max(0, us);
+  if (us < bucketsPerDoubling) return Math.max(0, us);
   const doubling = Math.min(doublings, Math.floor(Math.log2(us)) - 5);
-  const within = Math.floor(us / 2 ** (doubling - 1)) - perDoubling;
-  return doubling * perDoubling + Math.min(perDoubling - 1, Math.max(0, within));
+  const within = Math.floor(us / 2 ** (doubling - 1)) - bucketsPerDoubling;
+  return doubling * bucketsPerDoubling + Math.min(bucketsPerDoubling - 1, Math.max(0, within));
 }
 
 function upperEndUs(bucket: number): number {
-  if (bucket < perDoubling) return bucket + 1;
-  const doubling = Math.floor(bucket / perDoubling);
-  return (perDoubling + (bucket % perDoubling) + 1) * 2 ** (doubling - 1);
+  if (bucket < bucketsPerDoubling) return bucket + 1;
+  const doubling = Math.floor(bucket / bucketsPerDoubling);
+  return (bucketsPerDoubling + (bucket % bucketsPerDoubling) + 1) * 2 ** (doubling - 1);
 }

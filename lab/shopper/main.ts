@@ -96,24 +96,24 @@ async function runClients(
   const pacer = options.rate === undefined ? undefined : new Pacer(options.rate, clock);
   let seconds: number;
   try {
-    await all(shoppers.map((shopper) => rounds(shopper, options, pacer, stopping)));
+    await settleAllOrThrow(shoppers.map((shopper) => runRounds(shopper, options, pacer, stopping)));
     seconds = (clock() - start) / 1e9;
   } finally {
     clearTimeout(timer);
   }
   tally.shopping = false;
-  if (options.verify === "all") await all(shoppers.map((shopper) => shopper.verifyAll()));
+  if (options.verify === "all") await settleAllOrThrow(shoppers.map((shopper) => shopper.verifyAll()));
   return reportOf(tally, service, options, seconds);
 }
 
 /** Waits for all promises, even after one has failed, and then rethrows the failure. */
-async function all(promises: readonly Promise<void>[]): Promise<void> {
+async function settleAllOrThrow(promises: readonly Promise<void>[]): Promise<void> {
   const ended = await Promise.allSettled(promises);
   const failed = ended.find((end) => end.status === "rejected");
   if (failed !== undefined) throw failed.reason;
 }
 
-async function rounds(
+async function runRounds(
   shopper: Shopper,
   options: ShopOptions,
   pacer: Pacer | undefined,

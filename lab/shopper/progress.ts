@@ -24,7 +24,7 @@ export function snapshotOf(tally: Tally, atNs: number): ShopSnapshot {
   return { atNs, shopping, rounds, placed, verified, answers };
 }
 
-const grouped = (value: number): string => Math.round(value).toLocaleString("en-US");
+const formatInteger = (value: number): string => Math.round(value).toLocaleString("en-US");
 
 /** The rate and mean latencies between two snapshots. */
 export function progressLine(before: ShopSnapshot, now: ShopSnapshot): string {
@@ -36,9 +36,9 @@ export function progressLine(before: ShopSnapshot, now: ShopSnapshot): string {
     return [`${kind} ${meanMs.toFixed(1)} ms`];
   });
   const heard = latencies.length === 0 ? "no answer at present" : latencies.join(", ");
-  if (!now.shopping) return `verifying orders: ${grouped(now.verified)} so far; ${heard}`;
+  if (!now.shopping) return `verifying orders: ${formatInteger(now.verified)} so far; ${heard}`;
   const rate = seconds > 0 ? (now.rounds - before.rounds) / seconds : 0;
-  return `${grouped(now.placed)} orders placed, ${grouped(rate)} rounds a second; ${heard}`;
+  return `${formatInteger(now.placed)} orders placed, ${formatInteger(rate)} rounds a second; ${heard}`;
 }
 
 const everyMs = 1_000;

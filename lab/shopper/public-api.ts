@@ -10,7 +10,7 @@ import type { ReportedOrder, Service, ShownItem } from "./port/service.ts";
 import { replyText } from "./reply-text.ts";
 
 /** Omits the secret, which only the first answer contains, and the lists and maps that shoppers do not use. */
-function told(order: Order): ReportedOrder {
+function toReportedOrder(order: Order): ReportedOrder {
   const {
     lines,
     secret,
@@ -74,11 +74,11 @@ export function publicApi(options: ClientOptions): Service {
     },
     order: async (request, key) => {
       const result = await client.order(request, key);
-      return result.kind === "placed" ? { ...result, order: told(result.order) } : result;
+      return result.kind === "placed" ? { ...result, order: toReportedOrder(result.order) } : result;
     },
     query: async (number) => {
       const result = await client.orderByNumber(number);
-      return result.kind === "found" ? { ...result, order: told(result.order) } : result;
+      return result.kind === "found" ? { ...result, order: toReportedOrder(result.order) } : result;
     },
     close: () => client.close(),
   };

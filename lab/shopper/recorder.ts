@@ -11,18 +11,18 @@ const chunkCharacters = 256 * 1024;
 /** Buffer limit during a write; above it callers of `add` must wait. */
 const waitingCharactersMax = 16 * 1024 * 1024;
 
-type Always = "client" | "op" | "start" | "end" | "status";
-type Loose<T> = { readonly [Field in keyof T]?: T[Field] | undefined };
-type Value = Loose<NonNullable<Operation["value"]>>;
+type RequiredField = "client" | "op" | "start" | "end" | "status";
+type AllowUndefined<T> = { readonly [Field in keyof T]?: T[Field] | undefined };
+type Value = AllowUndefined<NonNullable<Operation["value"]>>;
 
 /** One line. Fields that do not apply may be undefined, and are left out of the file. */
-export type RecordedOperation = Pick<Operation, Always> &
-  Loose<Omit<Operation, Always | "value" | "rows">> & {
+export type RecordedOperation = Pick<Operation, RequiredField> &
+  AllowUndefined<Omit<Operation, RequiredField | "value" | "rows">> & {
     readonly value?: Value | undefined;
     readonly rows?: readonly (Value & { readonly item: string })[] | undefined;
   };
 
-function unwritable(path: string, cause: unknown): OperatingFailure {
+function writeFailure(path: string, cause: unknown): OperatingFailure {
   const reason = cause instanceof Error ? cause.message : String(cause);
   return new OperatingFailure("storage", `The history cannot be written to ${path}: ${reason}.`, { cause });
 }
@@ -42,7 +42,7 @@ export class Recorder {
   /** Creates the file. This and all other methods reject with an `OperatingFailure` if the file cannot be written. */
   static async create(path: string, header: HistoryHeader): Promise<Recorder> {
     const file = await open(path, "w").catch((error: unknown) => {
-      throw unwritable(path, error);
+      throw writeFailure(path, error);
     });
     const recorder = new Recorder(path, file);
     recorder.#waiting = `${JSON.stringify(header)}\n`;
@@ -68,7 +68,7 @@ export class Recorder {
       }
     } catch (error) {
       // Nobody may be waiting for this write: the next `add` or `close` reports the error.
-      this.#failure = unwritable(this.#path, error);
+      this.#failure = writeFailure(this.#path, error);
     } finally {
       this.#writing = undefined;
     }
@@ -79,7 +79,7 @@ export class Recorder {
       await this.#writing;
       if (this.#failure !== undefined) throw this.#failure;
       await this.#file.appendFile(this.#waiting).catch((error: unknown) => {
-        throw unwritable(this.#path, error);
+        throw writeFailure(this.#path, error);
       });
       this.#waiting = "";
     } finally {

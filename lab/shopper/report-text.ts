@@ -2,12 +2,12 @@
 import { printable } from "./reply-text.ts";
 import { noOrderSucceeded, type ShopReport } from "./report.ts";
 
-export const grouped = (value: number): string => value.toLocaleString("en-US");
-const ms = (value: number): string => value.toFixed(value < 10 ? 3 : 1);
+export const formatInteger = (value: number): string => value.toLocaleString("en-US");
+const formatMs = (value: number): string => value.toFixed(value < 10 ? 3 : 1);
 
 /** Formats a count with its noun, such as `3 orders`. */
-export function counted(count: number, one: string): string {
-  return `${grouped(count)} ${one}${count === 1 ? "" : "s"}`;
+export function formatCount(count: number, one: string): string {
+  return `${formatInteger(count)} ${one}${count === 1 ? "" : "s"}`;
 }
 
 /** Every request's latency by kind, as the client measured it. */
@@ -17,7 +17,7 @@ function latencyTable({ requests }: ShopReport): string[] {
   return [
     row("request", ["count", "mean ms", "p50 ms", "p99 ms", "max ms"]),
     ...Object.entries(requests).map(([kind, { count, meanMs, p50Ms, p99Ms, maxMs }]) =>
-      row(kind, [grouped(count), ms(meanMs), ms(p50Ms), ms(p99Ms), ms(maxMs)]),
+      row(kind, [formatInteger(count), formatMs(meanMs), formatMs(p50Ms), formatMs(p99Ms), formatMs(maxMs)]),
     ),
   ];
 }
@@ -25,18 +25,20 @@ function latencyTable({ requests }: ShopReport): string[] {
 function orderLines(report: ShopReport): string[] {
   const { requests, ordersPlaced, ordersRefused, ordersUnknown, dialect, writeGapMs } = report;
   if (requests.order === undefined && ordersUnknown === 0) return [];
-  const refusals = Object.entries(ordersRefused).map(([reason, count]) => `${grouped(count)} ${reason}`);
+  const refusals = Object.entries(ordersRefused).map(
+    ([reason, count]) => `${formatInteger(count)} ${reason}`,
+  );
   const refused = refusals.length === 0 ? "none refused" : `refused: ${refusals.join(", ")}`;
-  const lines = [`${counted(ordersPlaced, "order")} placed, ${refused}`];
+  const lines = [`${formatCount(ordersPlaced, "order")} placed, ${refused}`];
   if (report.firstRefusal !== undefined) lines.push(`  first refusal: ${report.firstRefusal}`);
   if (ordersUnknown > 0) {
     const why = dialect === undefined ? "" : `: ${dialect} has no keys for a safe retry`;
     lines.push(
-      `${counted(ordersUnknown, "order")} of unknown outcome${why}`,
+      `${formatCount(ordersUnknown, "order")} of unknown outcome${why}`,
       `  first: ${report.firstUnknown}`,
     );
   }
-  if (ordersPlaced > 1) lines.push(`longest time without a new order: ${ms(writeGapMs)} ms`);
+  if (ordersPlaced > 1) lines.push(`longest time without a new order: ${formatMs(writeGapMs)} ms`);
   return lines;
 }
 
@@ -49,10 +51,10 @@ function retryLines(report: ShopReport): string[] {
     [retries504, "after an unknown outcome"],
     [retries429, "after 429"],
   ] as const;
-  const told = causes.flatMap(([count, cause]) => (count === 0 ? [] : [`${grouped(count)} ${cause}`]));
+  const told = causes.flatMap(([count, cause]) => (count === 0 ? [] : [`${formatInteger(count)} ${cause}`]));
   if (told.length === 0) return [];
   const replayed =
-    ordersReplayed === 0 ? "" : `; ${counted(ordersReplayed, "order")} turned out to be placed already`;
+    ordersReplayed === 0 ? "" : `; ${formatCount(ordersReplayed, "order")} turned out to be placed already`;
   return [`requests sent again: ${told.join(", ")}${replayed}`];
 }
 
@@ -68,11 +70,11 @@ function failureLines(report: ShopReport): string[] {
   const { errors, errorMessages, mismatches, mismatchesTotal } = report;
   const lines: string[] = [];
   if (errors > 0) {
-    lines.push(`FAILED: ${counted(errors, "request")} had no usable answer`);
+    lines.push(`FAILED: ${formatCount(errors, "request")} had no usable answer`);
     lines.push(...exampleLines(errorMessages));
   } else if (noOrderSucceeded(report)) lines.push("FAILED: no order was confirmed");
   if (mismatchesTotal > 0) {
-    lines.push(`WRONG: ${counted(mismatchesTotal, "contradiction")} between answers`);
+    lines.push(`WRONG: ${formatCount(mismatchesTotal, "contradiction")} between answers`);
     const examples = mismatches.map(({ client, what, message, expected, got }) => {
       const difference = `expected ${JSON.stringify(expected)}, got ${JSON.stringify(got)}`;
       return `client ${client}: ${what}: ${message}; ${difference}`;
@@ -96,9 +98,9 @@ function scopeLines(report: ShopReport): string[] {
     ? ["verified: every order placed is there, as it was confirmed"]
     : [
         confirmationsCompared > 0 &&
-          `checked: ${counted(confirmationsCompared, "confirmation")}, each as requested`,
+          `checked: ${formatCount(confirmationsCompared, "confirmation")}, each as requested`,
         ordersVerified > 0 &&
-          `checked: ${counted(ordersVerified, "answer")} to order queries, each as confirmed`,
+          `checked: ${formatCount(ordersVerified, "answer")} to order queries, each as confirmed`,
       ];
   const unqueried =
     ordersPlaced === 0 ? "orders, because none was confirmed" : "whether every order is still there";
@@ -107,7 +109,7 @@ function scopeLines(report: ShopReport): string[] {
   return [
     ...orders,
     positionsCompared > 0 &&
-      `checked: ${counted(positionsCompared, "item read")}, none older than an earlier answer`,
+      `checked: ${formatCount(positionsCompared, "item read")}, none older than an earlier answer`,
     !everyOrderQueried && `not checked: ${unqueried}`,
     `not checked: ${stock}; ${stockAdvice[report.recording]}`,
   ].filter((line) => line !== false);
@@ -117,7 +119,7 @@ export function formatShopReport(report: ShopReport): string {
   const { clients, mode, seed, rounds, seconds, roundsPerSecond, dialect } = report;
   const words = dialect === undefined ? "" : `, dialect ${dialect}`;
   const lines = [
-    `${counted(clients, "client")}, mode ${mode}, seed ${seed}${words}: ${counted(rounds, "round")} in ${seconds.toFixed(1)} s (${grouped(Math.round(roundsPerSecond))} a second)`,
+    `${formatCount(clients, "client")}, mode ${mode}, seed ${seed}${words}: ${formatCount(rounds, "round")} in ${seconds.toFixed(1)} s (${formatInteger(Math.round(roundsPerSecond))} a second)`,
     "",
     ...latencyTable(report),
     "",

@@ -8,9 +8,9 @@ import type { Listing, Service, ShownItem } from "./port/service.ts";
 import { publicApi } from "./public-api.ts";
 
 /** Time limit for the first connection to the service. */
-const reachMs = 5_000;
+const connectTimeoutMs = 5_000;
 /** The maximum number of item names listed in an error message. */
-const namesTold = 10;
+const namesListedMax = 10;
 
 export interface Setup {
   /** The items to shop for, at least one. */
@@ -27,7 +27,7 @@ export function openService(options: ShopOptions, deadlineMs = options.deadlineM
 
 /** Rejects with a `RangeError` if the options do not fit the service. */
 export async function setUp(options: ShopOptions): Promise<Setup> {
-  const service = openService(options, Math.min(options.deadlineMs, reachMs));
+  const service = openService(options, Math.min(options.deadlineMs, connectTimeoutMs));
   try {
     const fault = unsupportedOption(options, service);
     if (fault !== undefined) throw new RangeError(fault);
@@ -72,9 +72,9 @@ function chosenItems(
   return requested.map((name) => {
     const item = listed.find((known) => known.name === name);
     if (item !== undefined) return item;
-    const names = listed.slice(0, namesTold).map((known) => known.name);
+    const names = listed.slice(0, namesListedMax).map((known) => known.name);
     const others =
-      names.length === 0 ? "" : `; it has ${names.join(", ")}${listed.length > namesTold ? ", …" : ""}`;
+      names.length === 0 ? "" : `; it has ${names.join(", ")}${listed.length > namesListedMax ? ", …" : ""}`;
     throw new RangeError(`${service} has no item ${name}${others}`);
   });
 }

@@ -12,7 +12,7 @@ const ownOrdersMax = 200_000;
 /** One order in this many is verified immediately. */
 const sampleEvery = 16;
 /** Orders placed before query mode starts. */
-const queryPrelude = 10;
+const ordersBeforeQueries = 10;
 
 export class Shopper {
   readonly #shop: Shop;
@@ -30,7 +30,7 @@ export class Shopper {
   /** Runs once before the rounds. */
   async prepare(): Promise<void> {
     if (this.#shop.options.mode !== "query") return;
-    for (let i = 0; i < queryPrelude; i++) await this.#order(this.#choices.item());
+    for (let i = 0; i < ordersBeforeQueries; i++) await this.#order(this.#choices.item());
   }
 
   async round(): Promise<void> {

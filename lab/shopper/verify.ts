@@ -25,7 +25,7 @@ export function withoutStatus({ status: _, cancelledAt: __, ...agreed }: Reporte
 }
 
 /** The expected fields of the confirmation. `item`: the requested item, if known. */
-export function expectedOf(
+export function expectedConfirmation(
   request: OrderRequest,
   item: ShownItem | undefined,
   { priceMinor }: ReportedOrder,

@@ -48,12 +48,12 @@ export interface ViolationSearch {
 }
 
 /** The kinds of violation that the search must find. Other kinds are reported if they occur. */
-const needed = ["lost", "doubled", "unrecorded"] as const satisfies readonly ViolationKind[];
+const requiredViolations = ["lost", "doubled", "unrecorded"] as const satisfies readonly ViolationKind[];
 
 /** The wall-clock time limit for one history. */
 const historyLimitMs = 120_000;
 
-function replayOf(seed: number, { seconds, faults, model }: ViolationSearchOptions): string {
+function replayCommand(seed: number, { seconds, faults, model }: ViolationSearchOptions): string {
   const modelFlag = model === undefined ? "" : ` --fault-model ${model}`;
   return `npm run bazaar -- sim --log course --seed ${seed} --seconds ${seconds}${faults ? modelFlag : " --no-faults"}`;
 }
@@ -82,7 +82,7 @@ export async function searchViolations(options: ViolationSearchOptions): Promise
       return false;
     }
     if (answer.violations === undefined) {
-      failure ??= `${replayOf(seed, options)}\n${answer.message}`;
+      failure ??= `${replayCommand(seed, options)}\n${answer.message}`;
       return true;
     }
     sums.rejected++;
@@ -96,11 +96,11 @@ export async function searchViolations(options: ViolationSearchOptions): Promise
         kind,
         seed,
         histories: seed - from + 1,
-        replay: replayOf(seed, options),
+        replay: replayCommand(seed, options),
         recording,
       });
     }
-    return model === undefined && needed.every((kind) => proofs.has(kind));
+    return model === undefined && requiredViolations.every((kind) => proofs.has(kind));
   };
   const limits = { limitMs: historyLimitMs, ...(workers !== undefined && { workers }) };
   await runTasks({ tasks: tasksOf(options), ...limits, answered });
@@ -109,7 +109,7 @@ export async function searchViolations(options: ViolationSearchOptions): Promise
     ...sums,
     counts,
     proofs: kindsOf(violations).flatMap((kind) => proofs.get(kind) ?? []),
-    missing: faults && model === undefined ? needed.filter((kind) => !proofs.has(kind)) : [],
+    missing: faults && model === undefined ? requiredViolations.filter((kind) => !proofs.has(kind)) : [],
     realSeconds: (performance.now() - began) / 1_000,
   };
 }

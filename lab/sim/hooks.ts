@@ -7,32 +7,38 @@
  * not know about this. A *mutant* (mutants.ts) changes one line of one file in the same way.
  */
 import { isBuiltin, registerHooks } from "node:module";
-import { production, replacedFiles, replacedPackages, simulated, timeless } from "./substitutions.ts";
+import {
+  deterministicModules,
+  productionPathOf,
+  replacedFiles,
+  replacedPackages,
+  withSimulatedClock,
+} from "./substitutions.ts";
 
 const mutant = process.env.BAZAAR_SIM_MUTANT;
 /** Loaded on demand: an installed package contains no mutants. */
-const mutate = mutant === undefined ? undefined : (await import("./mutants.ts")).mutation(mutant);
+const mutate = mutant === undefined ? undefined : (await import("./mutants.ts")).mutatorFor(mutant);
 
 const format = import.meta.url.endsWith(".ts") ? "module-typescript" : "module";
 
 registerHooks({
   resolve(specifier, context, next) {
-    if (production(context.parentURL) === undefined) return next(specifier, context);
+    if (productionPathOf(context.parentURL) === undefined) return next(specifier, context);
     const other = replacedPackages[specifier];
     if (other !== undefined) return { url: other, format, shortCircuit: true };
-    if (isBuiltin(specifier) && !timeless.has(specifier)) {
+    if (isBuiltin(specifier) && !deterministicModules.has(specifier)) {
       throw new Error(`${context.parentURL} imports ${specifier}, which the simulator does not replace`);
     }
     const resolved = next(specifier, context);
-    const file = production(resolved.url);
+    const file = productionPathOf(resolved.url);
     const url = file === undefined ? undefined : replacedFiles[file];
     return url === undefined ? resolved : { url, format, shortCircuit: true };
   },
   load(url, context, next) {
-    const file = production(url);
+    const file = productionPathOf(url);
     const loaded = next(url, context);
     if (file === undefined || loaded.source === undefined || loaded.source === null) return loaded;
     const text = typeof loaded.source === "string" ? loaded.source : new TextDecoder().decode(loaded.source);
-    return { ...loaded, source: simulated(file, mutate?.(file, text) ?? text) };
+    return { ...loaded, source: withSimulatedClock(file, mutate?.(file, text) ?? text) };
   },
 });

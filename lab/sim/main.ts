@@ -53,7 +53,7 @@ export interface SimReport {
 }
 
 /** After this many histories every situation must have occurred. */
-const manyHistories = 200;
+const historiesForFullCoverage = 200;
 /**
  * The wall-clock time limit for one history. A history of two virtual minutes takes less than a tenth of it, even on a
  * busy machine.
@@ -62,7 +62,7 @@ const historyLimitMs = 600_000;
 /** One history in this many is run twice, and must give exactly the same result. */
 const replayEvery = 50;
 
-function replayOf(seed: number, { seconds, faults, hasEngine }: SimulateOptions): string {
+function replayCommand(seed: number, { seconds, faults, hasEngine }: SimulateOptions): string {
   const log = hasEngine === true ? " --log engine" : "";
   return `npm run bazaar -- sim --seed ${seed} --seconds ${seconds}${faults ? "" : " --no-faults"}${log}`;
 }
@@ -79,7 +79,11 @@ function* tasksOf(options: SimulateOptions, endsAt: number): Generator<Task> {
   }
 }
 
-function keep(directory: string, seed: number, answer: Extract<TaskResult, { kind: "broken" }>): string {
+function saveHistory(
+  directory: string,
+  seed: number,
+  answer: Extract<TaskResult, { kind: "broken" }>,
+): string {
   const path = join(directory, `seed-${seed}.jsonl`);
   writeFileSync(path, answer.history.map((operation) => `${JSON.stringify(operation)}\n`).join(""));
   return path;
@@ -99,7 +103,7 @@ export async function simulate(
   const sums = { steps: 0, operations: 0, orders: 0, longestGapMs: 0, replayed: 0 };
   let directory: string | undefined;
   const fail = (seed: number, message: string, history: string): void => {
-    const failure = { seed, message, replay: replayOf(seed, options), history };
+    const failure = { seed, message, replay: replayCommand(seed, options), history };
     failures.push(failure);
     onFailure(failure);
   };
@@ -121,7 +125,7 @@ export async function simulate(
     outcomes.set(seed, outcome);
     if (answer.kind === "broken") {
       directory ??= mkdtempSync(join(tmpdir(), "bazaar-sim-"));
-      fail(seed, answer.message, keep(directory, seed, answer));
+      fail(seed, answer.message, saveHistory(directory, seed, answer));
       return false;
     }
     const { verdict } = answer;
@@ -145,7 +149,7 @@ export async function simulate(
     ...sums,
     failures,
     situations: Object.fromEntries(coverage.counts),
-    missing: options.faults && histories >= manyHistories ? coverage.missing : [],
+    missing: options.faults && histories >= historiesForFullCoverage ? coverage.missing : [],
     realSeconds: (performance.now() - began) / 1_000,
   };
 }

@@ -1,9 +1,9 @@
 /** Runs histories with a mutant until one breaks a promise or the seeds run out. */
 import { readFileSync } from "node:fs";
-import { ships } from "../features/fulfillments/simulation.ts";
-import { sells } from "../features/waiting-room/simulation.ts";
+import { hasMailOrderShop } from "../features/fulfillments/simulation.ts";
+import { sellsScarceGoods } from "../features/waiting-room/simulation.ts";
 import { overtakesOrders } from "./market/overtaken-orders.ts";
-import { editsOf, type Mutant, mutated } from "./mutant.ts";
+import { applyMutant, editsOf, type Mutant } from "./mutant.ts";
 import { mutantNamed } from "./mutants.ts";
 import { runTasks } from "./runner.ts";
 import type { Task, TaskResult } from "./world/task.ts";
@@ -34,8 +34,8 @@ function* tasksOf({ from, seeds, seconds }: HuntOptions, mutant: string | undefi
     mutant === undefined ? {} : mutantNamed(mutant);
   const log = needsEngine ? ({ log: "engine" } as const) : {};
   for (let seed = from; seed < from + seeds; seed++) {
-    if (needsShipping && !ships(seed)) continue;
-    if ((!needsScarceGoods || sells(seed)) && (!needsOvertakenOrders || overtakesOrders(seed)))
+    if (needsShipping && !hasMailOrderShop(seed)) continue;
+    if ((!needsScarceGoods || sellsScarceGoods(seed)) && (!needsOvertakenOrders || overtakesOrders(seed)))
       yield { seed, ms: seconds * 1_000, faults: true, traced: false, ...log };
   }
 }
@@ -44,7 +44,7 @@ function* tasksOf({ from, seeds, seconds }: HuntOptions, mutant: string | undefi
 export function changedTexts(name: string): readonly string[] {
   const mutant = mutantNamed(name);
   return editsOf(mutant).map(({ file }) =>
-    mutated(mutant, file, readFileSync(new URL(`../../src/${file}`, import.meta.url), "utf8")),
+    applyMutant(mutant, file, readFileSync(new URL(`../../src/${file}`, import.meta.url), "utf8")),
   );
 }
 

@@ -28,7 +28,7 @@ export interface Mutant extends Edit {
 /** Deliberate bugs, keyed by name. */
 export type MutantTable = Readonly<Record<string, Omit<Mutant, "name">>>;
 
-export const ofScarceGoods = (table: MutantTable): MutantTable =>
+export const requiringScarceGoods = (table: MutantTable): MutantTable =>
   Object.fromEntries(
     Object.entries(table).map(([name, mutant]) => [name, { ...mutant, needsScarceGoods: true }]),
   );
@@ -45,7 +45,7 @@ export const editsOf = (mutant: Mutant): readonly Edit[] =>
   mutant.without === undefined ? [mutant] : [mutant, mutant.without];
 
 /** The text of a production file with the mutant's edits of it. Throws unless each `from` occurs exactly once. */
-export function mutated(mutant: Mutant, file: string, text: string): string {
+export function applyMutant(mutant: Mutant, file: string, text: string): string {
   let changed = text;
   for (const { from, to } of editsOf(mutant).filter((edit) => edit.file === file)) {
     const [before = "", after, ...more] = changed.split(from);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { stripTypeScriptTypes } from "node:module";
 import { test } from "node:test";
-import { mutated } from "./mutant.ts";
+import { applyMutant } from "./mutant.ts";
 import { changedTexts } from "./mutant-hunt.test-support.ts";
 import { mutantNamed, mutants } from "./mutants.ts";
 
@@ -21,9 +21,9 @@ for (const mutant of mutants) {
 
 test("a mutant whose text is missing, ambiguous or unknown is an error", () => {
   const mutant = { name: "one", rule: "", file: "a.ts", from: "a", to: "b" };
-  assert.equal(mutated(mutant, "a.ts", "-a-"), "-b-");
-  assert.equal(mutated(mutant, "other.ts", "-a-"), "-a-");
-  assert.throws(() => mutated(mutant, "a.ts", "-"), /no place/);
-  assert.throws(() => mutated(mutant, "a.ts", "a-a"), /several/);
+  assert.equal(applyMutant(mutant, "a.ts", "-a-"), "-b-");
+  assert.equal(applyMutant(mutant, "other.ts", "-a-"), "-a-");
+  assert.throws(() => applyMutant(mutant, "a.ts", "-"), /no place/);
+  assert.throws(() => applyMutant(mutant, "a.ts", "a-a"), /several/);
   assert.throws(() => mutantNamed("nobody"), /no mutant/);
 });

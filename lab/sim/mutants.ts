@@ -5,21 +5,21 @@
  */
 import { assert } from "../../src/lib/assert.ts";
 import { loadParts } from "../feature-parts.ts";
-import { type Mutant, type MutantTable, mutated } from "./mutant.ts";
+import { applyMutant, type Mutant, type MutantTable } from "./mutant.ts";
 import { engineMutants } from "./mutants-engine.ts";
 import { logMutants } from "./mutants-log.ts";
 import { marketMutants } from "./mutants-market.ts";
 import { raftMutants } from "./mutants-raft.ts";
 import { readMutants } from "./mutants-reads.ts";
 
-const ofFeatures = await loadParts<MutantTable>("mutants.ts");
+const featureMutants = await loadParts<MutantTable>("mutants.ts");
 
-const listed = (table: MutantTable): Mutant[] =>
+const listMutants = (table: MutantTable): Mutant[] =>
   Object.entries(table).map(([name, mutant]) => ({ name, ...mutant }));
 
 export const mutants: readonly Mutant[] = [
-  ...[raftMutants, logMutants, readMutants, marketMutants, ...ofFeatures].flatMap(listed),
-  ...listed(engineMutants).map((mutant): Mutant => ({ ...mutant, needsEngine: true })),
+  ...[raftMutants, logMutants, readMutants, marketMutants, ...featureMutants].flatMap(listMutants),
+  ...listMutants(engineMutants).map((mutant): Mutant => ({ ...mutant, needsEngine: true })),
 ];
 
 export function mutantNamed(name: string): Mutant {
@@ -29,7 +29,7 @@ export function mutantNamed(name: string): Mutant {
 }
 
 /** Returns the function that gives the text to load for a production file. */
-export function mutation(name: string): (file: string, text: string) => string {
+export function mutatorFor(name: string): (file: string, text: string) => string {
   const mutant = mutantNamed(name);
-  return (file, text) => mutated(mutant, file, text);
+  return (file, text) => applyMutant(mutant, file, text);
 }

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { simulated } from "./substitutions.ts";
+import { withSimulatedClock } from "./substitutions.ts";
 
 test("a replaced module is imported statically, so that the loader's timing cannot change a history", () => {
   const file = "api/routes/access/credentials.ts";
   for (const specifier of ["./verify-token.ts", "../access/verify-token.js", "node:fs/promises"]) {
-    const text = simulated(file, `await import("${specifier}");`);
+    const text = withSimulatedClock(file, `await import("${specifier}");`);
     assert.match(text, /^import \* as (\w+) from "file:.*\/modules\/.*"; await \1;$/);
   }
-  assert.equal(simulated(file, 'await import("./other.ts");'), 'await import("./other.ts");');
+  assert.equal(withSimulatedClock(file, 'await import("./other.ts");'), 'await import("./other.ts");');
 });

@@ -8,19 +8,19 @@ import { moduleUrl } from "../../src/lib/module-url.ts";
 
 /** Folders with simulated code: the product, and the published protocol. */
 const sources = ["../../src/", "../course/"].map((folder) => fileURLToPath(new URL(folder, import.meta.url)));
-const own = (name: string): string => moduleUrl(`./modules/${name}`, import.meta.url).href;
+const replacementUrl = (name: string): string => moduleUrl(`./modules/${name}`, import.meta.url).href;
 
 /** Replacements for imported packages. */
 export const replacedPackages: Readonly<Record<string, string>> = {
-  "node:net": own("net.ts"),
-  "node:http": own("http.ts"),
-  "node:crypto": own("crypto.ts"),
-  "node:timers/promises": own("timers-promises.ts"),
-  "node:fs/promises": own("fs-promises.ts"),
+  "node:net": replacementUrl("net.ts"),
+  "node:http": replacementUrl("http.ts"),
+  "node:crypto": replacementUrl("crypto.ts"),
+  "node:timers/promises": replacementUrl("timers-promises.ts"),
+  "node:fs/promises": replacementUrl("fs-promises.ts"),
 };
 
 /** Modules without time, randomness or I/O, which need no replacement. */
-export const timeless: ReadonlySet<string> = new Set([
+export const deterministicModules: ReadonlySet<string> = new Set([
   "node:assert/strict",
   "node:buffer",
   "node:events",
@@ -30,20 +30,20 @@ export const timeless: ReadonlySet<string> = new Set([
 ]);
 
 /** Code that would bypass the simulation. */
-const escapes = /\bMath\.random\(|\bAbortSignal\.timeout\(|\bhrtime\b/;
+const bypassPattern = /\bMath\.random\(|\bAbortSignal\.timeout\(|\bhrtime\b/;
 
 /** Production files that are replaced as a whole. */
 export const replacedFiles: Readonly<Record<string, string>> = {
-  "processes/frontend/pages/page-renderer.ts": own("page-renderer.ts"),
-  "replication/external/open-engine.ts": own("engine.ts"),
-  "replication/wal/node-files.ts": own("replica-disk.ts"),
-  "storage/sqlite/file/damage.ts": own("replica-disk.ts"),
-  "storage/sqlite/file/directory-lock.ts": own("replica-disk.ts"),
-  "lib/threads/start-thread.ts": own("store-threads.ts"),
-  "processes/frontend/connections/http-listener.ts": own("http-listener.ts"),
-  "api/routes/access/verify-token.ts": own("verify-token.ts"),
-  "processes/frontend/cache/leased-reads.ts": own("leased-reads.ts"),
-  "market/core/apply.ts": own("apply.ts"),
+  "processes/frontend/pages/page-renderer.ts": replacementUrl("page-renderer.ts"),
+  "replication/external/open-engine.ts": replacementUrl("engine.ts"),
+  "replication/wal/node-files.ts": replacementUrl("replica-disk.ts"),
+  "storage/sqlite/file/damage.ts": replacementUrl("replica-disk.ts"),
+  "storage/sqlite/file/directory-lock.ts": replacementUrl("replica-disk.ts"),
+  "lib/threads/start-thread.ts": replacementUrl("store-threads.ts"),
+  "processes/frontend/connections/http-listener.ts": replacementUrl("http-listener.ts"),
+  "api/routes/access/verify-token.ts": replacementUrl("verify-token.ts"),
+  "processes/frontend/cache/leased-reads.ts": replacementUrl("leased-reads.ts"),
+  "market/core/apply.ts": replacementUrl("apply.ts"),
 };
 
 const globals = [
@@ -57,7 +57,7 @@ const globals = [
 ] as const;
 
 /** The path of a production source file within its folder; `undefined` for any other module. */
-export function production(url: string | undefined): string | undefined {
+export function productionPathOf(url: string | undefined): string | undefined {
   if (url === undefined || !url.startsWith("file:")) return undefined;
   const path = fileURLToPath(url);
   const folder = sources.find((each) => path.startsWith(each));
@@ -82,13 +82,15 @@ function withStaticImports(file: string, text: string): string {
 }
 
 /** Gives a production file the simulated clock. The import goes on the first line, so that line numbers do not change. */
-export function simulated(file: string, text: string): string {
-  if (escapes.test(text))
-    throw new Error(`${file} uses ${escapes.exec(text)?.[0]}, which the simulator does not replace`);
+export function withSimulatedClock(file: string, text: string): string {
+  if (bypassPattern.test(text))
+    throw new Error(`${file} uses ${bypassPattern.exec(text)?.[0]}, which the simulator does not replace`);
   const taken = globals.filter((name) => {
     const used = new RegExp(String.raw`\b${name}\b`).test(text);
     return used && !new RegExp(String.raw`import \{[^}]*\b${name}\b`).test(text);
   });
   const body = withStaticImports(file, text);
-  return taken.length === 0 ? body : `import { ${taken.join(", ")} } from "${own("clock.ts")}"; ${body}`;
+  return taken.length === 0
+    ? body
+    : `import { ${taken.join(", ")} } from "${replacementUrl("clock.ts")}"; ${body}`;
 }

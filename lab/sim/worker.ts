@@ -8,7 +8,7 @@ import { Coverage } from "./world/coverage.ts";
 import type { Task, TaskResult } from "./world/task.ts";
 import { type HistoryOptions, PromiseBroken, runHistory } from "./world/world.ts";
 
-async function carryOut({ seed, ms, faults, traced, log, model }: Task): Promise<TaskResult> {
+async function runTask({ seed, ms, faults, traced, log, model }: Task): Promise<TaskResult> {
   const coverage = new Coverage("market");
   const began = process.cpuUsage();
   const trace = traced ? { trace: (line: string) => process.stdout.write(`${line}\n`) } : {};
@@ -36,7 +36,7 @@ async function carryOut({ seed, ms, faults, traced, log, model }: Task): Promise
 process.memoryUsage.rss = () => 0;
 
 process.on("message", (task: Task) => {
-  void carryOut(task).then((result) => process.send?.(result));
+  void runTask(task).then((result) => process.send?.(result));
 });
 // A history that was ended leaves pending promises. A running history handles its own rejections.
 process.on("unhandledRejection", () => {});

@@ -19,7 +19,7 @@ const waitingMax = 20_000;
 /** The first client id of the direct readers. It is above the ids of all other clients in a history. */
 const firstClient = 10_000;
 
-export interface DirectReading {
+export interface DirectReaderOptions {
   /** The cluster's name, which its processes put into their handshake. */
   readonly cluster: string;
   /** Ports of the order replicas. */
@@ -34,9 +34,9 @@ export interface DirectReading {
 }
 
 /** Receives each read as an operation of a history; without a `value`, the replica does not know the item. */
-type Receive = (operation: RecordedOperation) => void;
+type ReadListener = (operation: RecordedOperation) => void;
 
-interface Asked {
+interface PendingRead {
   readonly item: string;
   readonly start: number;
 }
@@ -44,13 +44,13 @@ interface Asked {
 class DirectReader {
   readonly #client: number;
   readonly #items: readonly string[];
-  readonly #read: Receive;
+  readonly #read: ReadListener;
   readonly #dialer: Dialer;
   readonly #timer: NodeJS.Timeout;
-  readonly #waiting = new Map<number, Asked>();
+  readonly #waiting = new Map<number, PendingRead>();
   #nextCorrelationId = 1;
 
-  constructor(reading: DirectReading, number: number, port: number, read: Receive) {
+  constructor(reading: DirectReaderOptions, number: number, port: number, read: ReadListener) {
     this.#client = firstClient + number;
     this.#items = reading.items;
     this.#read = read;
@@ -110,7 +110,7 @@ class DirectReader {
 export class DirectReaders {
   readonly #readers: readonly DirectReader[];
 
-  constructor(reading: DirectReading, read: Receive) {
+  constructor(reading: DirectReaderOptions, read: ReadListener) {
     const ports = reading.ports.flatMap((port) =>
       Array.from({ length: reading.readersPerReplica }, () => port),
     );

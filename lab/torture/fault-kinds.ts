@@ -3,7 +3,7 @@ import type { faultNames } from "../../src/protocol/fault-names.ts";
 
 /** A role in the market, or a resource that all processes share. */
 export type Role = "leader" | "follower" | "front-end" | "catalog";
-export type Affected = Role | "links" | "space" | "clock" | "everything";
+export type AffectedResource = Role | "links" | "space" | "clock" | "everything";
 
 /** The processes that a fault strikes: one of each role, or all of them if the name begins with `all`. */
 export const targets = {
@@ -46,7 +46,7 @@ interface Fault {
   /** The bounds of the fault's duration in milliseconds, which is drawn log-uniformly; without them it ends by itself. */
   readonly lasts?: readonly [low: number, high: number];
   /** The resource that the fault affects instead of the target's roles. The target's processes keep running. */
-  readonly affects?: Affected;
+  readonly affects?: AffectedResource;
 }
 
 function fault(
@@ -58,10 +58,10 @@ function fault(
   return { action, description, targets, ...more };
 }
 
-const replica = ["leader", "follower"] as const;
-const pairs = ["leader and follower", "leader and front-end", "follower and catalog"] as const;
-const still = { lasts: [100, 5_000] } as const;
-const severed = { lasts: [300, 5_000], affects: "links" } as const;
+const replicaTargets = ["leader", "follower"] as const;
+const pairTargets = ["leader and follower", "leader and front-end", "follower and catalog"] as const;
+const pauseDuration = { lasts: [100, 5_000] } as const;
+const linkFaultOptions = { lasts: [300, 5_000], affects: "links" } as const;
 
 export const faultKinds = {
   "kill-leader": fault("kill", "the leader killed", ["leader"]),
@@ -69,7 +69,7 @@ export const faultKinds = {
   "kill-front-end": fault("kill", "a front-end killed", ["front-end"]),
   "kill-catalog": fault("kill", "a catalog killed", ["catalog"]),
   "kill-several": fault("kill", "several processes killed at the same time", [
-    ...pairs,
+    ...pairTargets,
     "all front-ends",
     "all catalogs",
     "all replicas",
@@ -82,32 +82,52 @@ export const faultKinds = {
     { lasts: [120, 280] },
   ),
   "kill-all": fault("kill", "all processes killed at the same time", ["all"], { affects: "everything" }),
-  "pause-leader": fault("pause", "the leader paused", ["leader"], still),
-  "pause-follower": fault("pause", "a follower paused", ["follower"], still),
-  "pause-front-end": fault("pause", "a front-end paused", ["front-end"], still),
-  "pause-catalog": fault("pause", "a catalog paused", ["catalog"], still),
-  "pause-several": fault("pause", "several processes paused", [...pairs, "all replicas"], still),
+  "pause-leader": fault("pause", "the leader paused", ["leader"], pauseDuration),
+  "pause-follower": fault("pause", "a follower paused", ["follower"], pauseDuration),
+  "pause-front-end": fault("pause", "a front-end paused", ["front-end"], pauseDuration),
+  "pause-catalog": fault("pause", "a catalog paused", ["catalog"], pauseDuration),
+  "pause-several": fault(
+    "pause",
+    "several processes paused",
+    [...pairTargets, "all replicas"],
+    pauseDuration,
+  ),
   stutter: fault(
     "stutter",
     "processes paused repeatedly and briefly",
     ["leader", "front-end", "leader and front-end", "all replicas"],
     { lasts: [800, 4_000] },
   ),
-  "cut-link": fault("degrade-links", "a link cut", replica, severed),
-  "cut-one-way": fault("degrade-links", "a link cut in one direction", replica, severed),
-  isolate: fault("degrade-links", "a replica isolated from all other processes", replica, severed),
-  "isolate-one-way": fault("degrade-links", "a replica isolated in one direction", replica, severed),
-  "slow-links": fault("degrade-links", "a replica's links delayed", replica, severed),
-  "lossy-links": fault("degrade-links", "a replica's links delayed and lossy", replica, severed),
-  "failed-sync": fault("fail-sync", "a failed fsync", replica, { lasts: [3_000, 3_000] }),
-  "hung-disk": fault("hang-disk", "a disk that hangs", replica, { lasts: [300, 6_000] }),
-  "full-disk": fault("fill-disk", "a full disk", [...replica, "all replicas"], {
+  "cut-link": fault("degrade-links", "a link cut", replicaTargets, linkFaultOptions),
+  "cut-one-way": fault("degrade-links", "a link cut in one direction", replicaTargets, linkFaultOptions),
+  isolate: fault(
+    "degrade-links",
+    "a replica isolated from all other processes",
+    replicaTargets,
+    linkFaultOptions,
+  ),
+  "isolate-one-way": fault(
+    "degrade-links",
+    "a replica isolated in one direction",
+    replicaTargets,
+    linkFaultOptions,
+  ),
+  "slow-links": fault("degrade-links", "a replica's links delayed", replicaTargets, linkFaultOptions),
+  "lossy-links": fault(
+    "degrade-links",
+    "a replica's links delayed and lossy",
+    replicaTargets,
+    linkFaultOptions,
+  ),
+  "failed-sync": fault("fail-sync", "a failed fsync", replicaTargets, { lasts: [3_000, 3_000] }),
+  "hung-disk": fault("hang-disk", "a disk that hangs", replicaTargets, { lasts: [300, 6_000] }),
+  "full-disk": fault("fill-disk", "a full disk", [...replicaTargets, "all replicas"], {
     lasts: [1_000, 6_000],
     affects: "space",
   }),
-  "flipped-bit": fault("damage-disk", "a bit flipped in a log", replica),
-  "torn-log": fault("damage-disk", "a truncated log", replica),
-  "lost-disk": fault("damage-disk", "a replica's disk, log or database lost", replica),
+  "flipped-bit": fault("damage-disk", "a bit flipped in a log", replicaTargets),
+  "torn-log": fault("damage-disk", "a truncated log", replicaTargets),
+  "lost-disk": fault("damage-disk", "a replica's disk, log or database lost", replicaTargets),
   "clock-jump": fault("set-clock", "the wall clock set", ["all"], { affects: "clock" }),
   "rolling-restart": fault("restart", "all processes restarted gracefully, one after another", ["all"]),
   "hand-over": fault(
@@ -122,7 +142,7 @@ export type FaultKind = keyof typeof faultKinds;
 export const allFaultKinds = Object.keys(faultKinds) as readonly FaultKind[];
 
 /** What the fault affects with this target. Two faults may overlap only if they affect different things. */
-export function affectedBy(kind: FaultKind, target: Target): readonly Affected[] {
+export function affectedBy(kind: FaultKind, target: Target): readonly AffectedResource[] {
   const { affects } = faultKinds[kind];
   return affects === undefined ? rolesOf(target) : [affects];
 }

@@ -13,13 +13,13 @@ import { Nemesis } from "./nemesis.ts";
 import { type RecordedRun, runRecorded } from "./recorded-run.ts";
 import { countEvents, type Gaps, type TortureReport, warningsIn } from "./report.ts";
 import { cannotMount, ResizableDisk } from "./resizable-disk.ts";
-import { hasTarget, type Shape } from "./schedule.ts";
+import { type ClusterShape, hasTarget } from "./schedule.ts";
 import { cannotInjectSyncFaults } from "./sync-faults.ts";
 import { hotItems, testMarket } from "./test-market.ts";
 import { cannotSetClock, WallClock } from "./wall-clock.ts";
 import { longestGapMs, quantile } from "./write-gaps.ts";
 
-export interface TortureOptions extends Shape {
+export interface TortureOptions extends ClusterShape {
   readonly seconds: number;
   readonly kinds: readonly FaultKind[];
   readonly seed: number;
@@ -84,7 +84,7 @@ async function separateDisks(market: Market, disks: Map<string, ResizableDisk>):
 }
 
 /** Replace the link to a replica's own disk by a copy of its files. */
-function bringHome(directory: string): void {
+function copyFromOwnDisk(directory: string): void {
   const copy = `${directory}.moved`;
   cpSync(readlinkSync(directory), copy, { recursive: true });
   rmSync(directory);
@@ -206,7 +206,7 @@ export async function torture(
     };
   } finally {
     await market?.close();
-    if (keep) for (const name of disks.keys()) bringHome(join(directory, "data", name));
+    if (keep) for (const name of disks.keys()) copyFromOwnDisk(join(directory, "data", name));
     for (const disk of disks.values()) await disk.unmount();
     if (!keep) rmSync(directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
   }

@@ -7,13 +7,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Market } from "../harness/market.ts";
 import type { Injected, SkippedFault } from "./fault-injector.ts";
 import type { FaultKind } from "./fault-kinds.ts";
-import { type Running, whyUnhealthy } from "./recorded-run.ts";
-import { type PlannedFault, type Shape, schedule } from "./schedule.ts";
+import { type RunContext, whyUnhealthy } from "./recorded-run.ts";
+import { type ClusterShape, type PlannedFault, schedule } from "./schedule.ts";
 
-const ordersBetween = 10;
+const ordersBetweenRounds = 10;
 const ordersWithinMs = 60_000;
 
-export interface NemesisOptions extends Shape {
+export interface NemesisOptions extends ClusterShape {
   readonly seed: number;
   readonly kinds: readonly FaultKind[];
   readonly seconds: number;
@@ -34,7 +34,7 @@ export class Nemesis {
   }
 
   /** `signal` ends the run after the current round. */
-  async run(market: Market, { load, injector }: Running, signal: AbortSignal): Promise<void> {
+  async run(market: Market, { load, injector }: RunContext, signal: AbortSignal): Promise<void> {
     const { seed, kinds, seconds } = this.#options;
     const began = performance.now();
     const strike = async (fault: PlannedFault): Promise<void> => {
@@ -63,7 +63,7 @@ export class Nemesis {
           break;
         }
         injector.markAllHealthy();
-        await load.waitForOrders(ordersBetween, ordersWithinMs);
+        await load.waitForOrders(ordersBetweenRounds, ordersWithinMs);
       }
       await sleep(round.restMs);
     }

@@ -23,13 +23,13 @@ import type { PipelinedAnswer } from "./pipelined-reader.ts";
 
 /** After this time without an answer a change is retried at the next front-end. */
 const changeTimes = { attemptTimeoutMs: 1_000, deadlineMs: 1_500 } as const;
-const givenUpMs = 60_000;
+const giveUpAfterMs = 60_000;
 /**
  * Reads are not retried elsewhere: the interesting ones are those that a paused front-end finds when it resumes. The
  * deadline is longer than any fault, and faults follow each other closely.
  */
 const readTimes = { attemptTimeoutMs: 5_000, deadlineMs: 60_000 } as const;
-const errorsTold = 20;
+const errorsShownMax = 20;
 
 export interface OperationRecorderOptions {
   /** Addresses of front-ends, at least one. */
@@ -95,7 +95,7 @@ function orderFacts(side: Side, lines: NonNullable<RecordedOperation["lines"]>):
 }
 
 /** The fields of an answered order, with the price of a single line in `value`. */
-function shown({ side, lines }: Order): OrderFacts & Pick<RecordedOperation, "value"> {
+function answeredOrderFields({ side, lines }: Order): OrderFacts & Pick<RecordedOperation, "value"> {
   const told = lines.map(({ name, quantity, priceMinor }) => ({ item: name, quantity, priceMinor }));
   const value = told.length === 1 ? { value: { priceMinor: told[0]?.priceMinor } } : {};
   return { ...orderFacts(side, told), ...value };
@@ -194,7 +194,7 @@ export class OperationRecorder {
       (reads) => reads.orderByNumber(number),
       (answer) =>
         answer.kind === "found"
-          ? { ...shown(answer.order), cancelled: answer.order.status === "cancelled" }
+          ? { ...answeredOrderFields(answer.order), cancelled: answer.order.status === "cancelled" }
           : {},
     );
     return result?.kind === "found";
@@ -251,7 +251,7 @@ export class OperationRecorder {
     const { number } = order;
     this.nextNumber = Math.max(this.nextNumber, number + 1);
     this.placed.push(number);
-    const { value: _, ...facts } = shown(order);
+    const { value: _, ...facts } = answeredOrderFields(order);
     return { number, facts };
   }
 
@@ -282,13 +282,17 @@ export class OperationRecorder {
           return undefined;
         }
         const { order } = result;
-        await this.#record({ ...asked, number: order.number, ...shown(order) }, start, result.facts);
+        await this.#record(
+          { ...asked, number: order.number, ...answeredOrderFields(order) },
+          start,
+          result.facts,
+        );
         return order;
       } catch (error) {
         if (!(error instanceof ClientFailure)) throw error;
         if (!error.definite) await this.add({ ...asked, start, end: monotonicNs(), status: null });
         const isOpen = error.code === "unreachable" || error.code === "outcome-unknown";
-        if (!isOpen || monotonicNs() - began > givenUpMs * 1e6) {
+        if (!isOpen || monotonicNs() - began > giveUpAfterMs * 1e6) {
           this.error(error.message);
           return undefined;
         }
@@ -311,7 +315,7 @@ export class OperationRecorder {
   error(message: string): void {
     if (this.#ended) return;
     this.errorsTotal++;
-    if (this.errors.length < errorsTold) this.errors.push(message);
+    if (this.errors.length < errorsShownMax) this.errors.push(message);
   }
 
   /** Complete the file. Closes all connections; requests without an answer are recorded as such. */

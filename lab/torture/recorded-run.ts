@@ -7,7 +7,7 @@ import { monotonicNs } from "../../src/client/clock.ts";
 import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 import { formatVerdict, type VerifyOptions, verifyHistory } from "../check/main.ts";
 import type { Market } from "../harness/market.ts";
-import { DirectReaders, type DirectReading } from "./direct-readers.ts";
+import { type DirectReaderOptions, DirectReaders } from "./direct-readers.ts";
 import { FaultInjector, type FaultTools } from "./fault-injector.ts";
 import { LoadGenerator, type LoadOptions } from "./load-generator.ts";
 import { OperationRecorder } from "./operation-recorder.ts";
@@ -17,7 +17,7 @@ const healthyWithinMs = 90_000;
 const stopWithinMs = 180_000;
 const stopMsPerOrder = 5;
 /** The maximum length of a reported violation, in characters. */
-const toldCharacters = 8_000;
+const violationCharactersMax = 8_000;
 
 export interface RecordedRunOptions extends LoadOptions {
   /** File for the history. */
@@ -26,13 +26,13 @@ export interface RecordedRunOptions extends LoadOptions {
   /** Where clients send their requests: at least one address. */
   readonly urls: readonly string[];
   /** Clients that ask the replicas themselves; default: none. */
-  readonly directReaders?: Pick<DirectReading, "items" | "readersPerReplica" | "askEveryMs">;
+  readonly directReaders?: Pick<DirectReaderOptions, "items" | "readersPerReplica" | "askEveryMs">;
   readonly tools?: FaultTools;
   readonly print?: (line: string) => void;
 }
 
 /** The context that is passed to the function that injects faults. */
-export interface Running {
+export interface RunContext {
   readonly load: LoadGenerator;
   readonly recorder: OperationRecorder;
   readonly injector: FaultInjector;
@@ -58,7 +58,7 @@ export interface RecordedRun {
 export async function runRecorded(
   market: Market,
   options: RecordedRunOptions,
-  breakMarket: (running: Running) => Promise<void>,
+  breakMarket: (running: RunContext) => Promise<void>,
 ): Promise<RecordedRun> {
   const { history, directReaders, tools, print = () => undefined } = options;
   const anomalies: string[] = [];
@@ -115,7 +115,7 @@ export async function runRecorded(
   anomalies.push(...(await market.unexpectedEnds(timeline.events)));
   const verdict = await verifyHistory(history, { smallest: true, ...options.verify });
   if (verdict.kind !== "ok") {
-    anomalies.push(`P1–P4, the history: ${formatVerdict(verdict).slice(0, toldCharacters)}`);
+    anomalies.push(`P1–P4, the history: ${formatVerdict(verdict).slice(0, violationCharactersMax)}`);
   }
   const differences = await market.differences("--deep");
   if (differences !== "") anomalies.push(`P5 ${differences}`);

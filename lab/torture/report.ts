@@ -53,9 +53,11 @@ export interface TortureReport {
   readonly data?: string;
 }
 
-const rounded = (ms: number): number => Math.round(ms * 10) / 10;
+const roundToTenth = (ms: number): number => Math.round(ms * 10) / 10;
 
-function counted(counts: Readonly<Partial<Record<string, number>>>): readonly (readonly [string, string])[] {
+function countRows(
+  counts: Readonly<Partial<Record<string, number>>>,
+): readonly (readonly [string, string])[] {
   return Object.entries(counts).map(([name, count]) => [name, `${count}`] as const);
 }
 
@@ -70,12 +72,12 @@ export function formatTorture(report: TortureReport): string {
     `torture of ${shape.orders} order replicas, ${shape.frontends} front-ends and ${shape.catalogs} catalogs for ${Math.round(report.seconds)} s, seed ${report.seed}; disks: ${report.disks}`,
     "",
     `faults, in ${report.rounds} rounds:`,
-    ...columns(counted(report.faults)),
+    ...columns(countRows(report.faults)),
     ...report.notRun.map(({ kind, why }) => `  not run: ${kind}, because it ${why}`),
-    ...columns(counted(report.passedOver).map(([kind, count]) => [`no target for ${kind}`, count])),
+    ...columns(countRows(report.passedOver).map(([kind, count]) => [`no target for ${kind}`, count])),
     "",
     "events:",
-    ...columns(counted(report.happened)),
+    ...columns(countRows(report.happened)),
     ...report.warnings.map((warning) => `  warning from ${warning}`),
     "",
     "operations:",
@@ -92,7 +94,7 @@ export function formatTorture(report: TortureReport): string {
       ["changes read at once at another front-end", `${all.deliveries}`],
     ]),
     "",
-    `write gap after ${gaps.count} faults that affected the leader: p50 ${rounded(gaps.p50)} ms, p99 ${rounded(gaps.p99)} ms, max ${rounded(gaps.max)} ms; longest overall ${rounded(report.longestGapMs)} ms`,
+    `write gap after ${gaps.count} faults that affected the leader: p50 ${roundToTenth(gaps.p50)} ms, p99 ${roundToTenth(gaps.p99)} ms, max ${roundToTenth(gaps.max)} ms; longest overall ${roundToTenth(report.longestGapMs)} ms`,
     `anomalies: ${anomalies.length}`,
     ...anomalies.map((anomaly) => `  ANOMALY ${anomaly.trimEnd().replaceAll("\n", "\n  ")}`),
   ];
@@ -106,8 +108,8 @@ export function tortureExitCode({ anomalies }: TortureReport): 0 | 3 {
   return anomalies.length === 0 ? 0 : 3;
 }
 
-const elected = "replicas elected leader";
-const resent = "orders that front-ends sent again";
+const electedLabel = "replicas elected leader";
+const resentLabel = "orders that front-ends sent again";
 const eventLabels: Partial<Record<TimelineEvent["event"]["kind"], string>> = {
   "leadership-transferred": "leaderships handed over",
   "suffix-truncated": "log suffixes replaced by a leader's",
@@ -121,7 +123,7 @@ const eventLabels: Partial<Record<TimelineEvent["event"]["kind"], string>> = {
 /** Counts events by the labels of the report, because faults without any effect prove nothing. */
 export function countEvents(events: readonly TimelineEvent[]): Record<string, number> {
   const counts = Object.fromEntries(
-    [elected, ...Object.values(eventLabels), resent].map((label) => [label, 0]),
+    [electedLabel, ...Object.values(eventLabels), resentLabel].map((label) => [label, 0]),
   );
   const add = (label: string, count: number): void => {
     counts[label] = (counts[label] ?? 0) + count;
@@ -129,8 +131,8 @@ export function countEvents(events: readonly TimelineEvent[]): Record<string, nu
   for (const { event } of events) {
     const label = eventLabels[event.kind];
     if (label !== undefined) add(label, 1);
-    if (event.kind === "state-changed" && event.state === "leader") add(elected, 1);
-    if (event.kind === "orders-resent") add(resent, event.count);
+    if (event.kind === "state-changed" && event.state === "leader") add(electedLabel, 1);
+    if (event.kind === "orders-resent") add(resentLabel, event.count);
   }
   return counts;
 }

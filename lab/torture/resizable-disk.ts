@@ -11,7 +11,7 @@ import { unmountAtEnd } from "../harness/mounted-disk.ts";
 const bytesPerKibibyte = 1024;
 const fillTriesMax = 10;
 
-function mountWords(path: string, kibibytes: number): string[] {
+function mountArguments(path: string, kibibytes: number): string[] {
   return ["-t", "tmpfs", "-o", `size=${kibibytes}k`, "bazaar-disk", path];
 }
 
@@ -19,7 +19,7 @@ function mountWords(path: string, kibibytes: number): string[] {
 export const cannotMount: string | false =
   process.platform === "linux" && process.getuid?.() === 0
     ? false
-    : `needs Linux and root, for: mount ${mountWords("DIR", 8_192).join(" ")}`;
+    : `needs Linux and root, for: mount ${mountArguments("DIR", 8_192).join(" ")}`;
 
 export class ResizableDisk {
   readonly path = mkdtempSync(join(tmpdir(), "bazaar-disk-"));
@@ -29,7 +29,7 @@ export class ResizableDisk {
   constructor(mebibytes: number) {
     this.#kibibytes = mebibytes * 1024;
     try {
-      execFileSync("mount", mountWords(this.path, this.#kibibytes));
+      execFileSync("mount", mountArguments(this.path, this.#kibibytes));
     } catch (error) {
       rmdirSync(this.path);
       throw error;

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { affectedBy, allFaultKinds, chooseFaults, damagesDisk, faultKinds } from "./fault-kinds.ts";
-import { hasTarget, minorityOf, type Round, type Shape, schedule } from "./schedule.ts";
+import { type ClusterShape, hasTarget, minorityOf, type Round, schedule } from "./schedule.ts";
 
-const shape: Shape = { orders: 3, frontends: 2, catalogs: 2 };
+const shape: ClusterShape = { orders: 3, frontends: 2, catalogs: 2 };
 
-function draw(seed: number, count: number, given: Shape = shape): Round[] {
+function draw(seed: number, count: number, given: ClusterShape = shape): Round[] {
   const kinds = allFaultKinds.filter((kind) => hasTarget(kind, given));
   const rounds: Round[] = [];
   for (const round of schedule(seed, kinds, given)) if (rounds.push(round) === count) return rounds;

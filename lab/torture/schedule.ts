@@ -17,7 +17,7 @@ import { integerBetween, type Random, seededRandom } from "../../src/lib/random.
 import { affectedBy, damagesDisk, type FaultKind, faultKinds, rolesOf, type Target } from "./fault-kinds.ts";
 
 /** The number of processes of each role. */
-export interface Shape {
+export interface ClusterShape {
   readonly orders: number;
   readonly frontends: number;
   readonly catalogs: number;
@@ -50,7 +50,7 @@ const restMsMax = 600;
  */
 const offsetsMs = [0, 40, 400, 1_500] as const;
 /** Share of rounds without disk damage after which the next round does not wait for recovery. */
-const unsettledShare = 0.3;
+const skipRecoveryShare = 0.3;
 const seedMax = 2 ** 48;
 
 /** The largest number of replicas whose disks may be damaged at the same time. */
@@ -59,7 +59,7 @@ export function minorityOf(orders: number): number {
 }
 
 /** Whether a market of this shape has this target. A single replica is struck only together with everything else. */
-function exists(target: Target, { orders, catalogs }: Shape): boolean {
+function targetExists(target: Target, { orders, catalogs }: ClusterShape): boolean {
   const roles = rolesOf(target);
   const isMissing =
     (catalogs === 0 && roles.includes("catalog")) || (orders === 1 && roles.includes("leader"));
@@ -67,13 +67,13 @@ function exists(target: Target, { orders, catalogs }: Shape): boolean {
 }
 
 /** Whether this kind of fault has a target in a market of this shape. */
-export function hasTarget(kind: FaultKind, shape: Shape): boolean {
+export function hasTarget(kind: FaultKind, shape: ClusterShape): boolean {
   if (damagesDisk(kind) && minorityOf(shape.orders) === 0) return false;
-  return faultKinds[kind].targets.some((target) => exists(target, shape));
+  return faultKinds[kind].targets.some((target) => targetExists(target, shape));
 }
 
 /** Whether this fault may overlap with the others of the round. */
-function fits(faults: readonly PlannedFault[], further: PlannedFault, shape: Shape): boolean {
+function canOverlap(faults: readonly PlannedFault[], further: PlannedFault, shape: ClusterShape): boolean {
   const damaged = [...faults, further].filter(({ kind }) => damagesDisk(kind)).length;
   if (damaged > minorityOf(shape.orders)) return false;
   const affected = new Set(faults.flatMap(({ kind, target }) => affectedBy(kind, target)));
@@ -92,18 +92,27 @@ function shuffled<T>(random: Random, values: readonly T[]): T[] {
 }
 
 /** Draws the target, the duration and the seed of a fault that the market has a target for. */
-export function drawFault(random: Random, kind: FaultKind, afterMs: number, shape: Shape): PlannedFault {
+export function drawFault(
+  random: Random,
+  kind: FaultKind,
+  afterMs: number,
+  shape: ClusterShape,
+): PlannedFault {
   const { targets, lasts: [low, high] = [0, 0] } = faultKinds[kind];
   const target = pick(
     random,
-    targets.filter((one) => exists(one, shape)),
+    targets.filter((one) => targetExists(one, shape)),
   );
   const lastsMs = low === 0 ? 0 : Math.round(low * (high / low) ** random());
   return { kind, target, afterMs, lastsMs, seed: integerBetween(random, 0, seedMax) };
 }
 
 /** An endless sequence of rounds. Every kind must have a target. */
-export function* schedule(seed: number, kinds: readonly FaultKind[], shape: Shape): Generator<Round, never> {
+export function* schedule(
+  seed: number,
+  kinds: readonly FaultKind[],
+  shape: ClusterShape,
+): Generator<Round, never> {
   assert(kinds.length > 0, "a schedule needs faults");
   assert(
     kinds.every((kind) => hasTarget(kind, shape)),
@@ -124,14 +133,14 @@ export function* schedule(seed: number, kinds: readonly FaultKind[], shape: Shap
       const kind = deal();
       const afterMs = Math.round(random() * pick(random, offsetsMs));
       const further = drawFault(random, kind, afterMs, shape);
-      if (fits(faults, further, shape)) faults.push(further);
+      if (canOverlap(faults, further, shape)) faults.push(further);
       else aside.push(kind);
     }
     deck.push(...aside.reverse());
     const damaging = faults.some(({ kind }) => damagesDisk(kind));
     yield {
       faults: faults.sort((a, b) => a.afterMs - b.afterMs),
-      waitsForRecovery: damaging || random() >= unsettledShare,
+      waitsForRecovery: damaging || random() >= skipRecoveryShare,
       restMs: Math.round(random() * restMsMax),
     };
   }

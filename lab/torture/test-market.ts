@@ -5,14 +5,19 @@
 
 export const topics = ["north", "east", "south", "west"] as const;
 const itemsPerTopic = 20;
-const plenty = 1_000_000;
-const few = 20;
+const ampleStock = 1_000_000;
+const scarceStock = 20;
 
 const items = Array.from({ length: topics.length * itemsPerTopic }, (_, i) => {
   const topic = topics[i % topics.length];
   const number = Math.floor(i / topics.length) + 1;
   const name = `${topic}-${String(number).padStart(2, "0")}`;
-  return { name, topic, priceMinor: 100 + 7 * i, quantity: number === itemsPerTopic ? few : plenty };
+  return {
+    name,
+    topic,
+    priceMinor: 100 + 7 * i,
+    quantity: number === itemsPerTopic ? scarceStock : ampleStock,
+  };
 });
 
 /** The market's definition, in the format of a market file. */

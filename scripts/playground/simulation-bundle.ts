@@ -7,7 +7,12 @@ import { basename, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { build, type Plugin } from "esbuild";
 import { featureFolders } from "../../lab/feature-parts.ts";
-import { production, replacedFiles, replacedPackages, simulated } from "../../lab/sim/substitutions.ts";
+import {
+  productionPathOf,
+  replacedFiles,
+  replacedPackages,
+  withSimulatedClock,
+} from "../../lab/sim/substitutions.ts";
 import { present } from "../../src/lib/assert.ts";
 import { root } from "../check.ts";
 
@@ -18,7 +23,7 @@ export interface Bundle {
 }
 
 /** Production code imports these files on demand, and never in a simulated market. They need SQLite, DNS or real files. */
-const unreached = [
+const excludedFiles = [
   "address-guard.ts",
   "bootstrap-file.ts",
   "deliveries.ts",
@@ -30,7 +35,7 @@ const unreached = [
 ];
 
 const standIn = (name: string): string => join(import.meta.dirname, "node", `${name}.ts`);
-const productionFile = (path: string): string | undefined => production(pathToFileURL(path).href);
+const productionFile = (path: string): string | undefined => productionPathOf(pathToFileURL(path).href);
 const endsInOneOf = (files: readonly string[]): RegExp =>
   new RegExp(`/(${files.map((file) => basename(file, ".ts")).join("|")})\\.ts$`);
 
@@ -75,14 +80,14 @@ const substitutions = (mutate: ((file: string, text: string) => string) | undefi
         return url ? { path: fileURLToPath(url) } : undefined;
       },
     );
-    bundler.onResolve({ filter: endsInOneOf(unreached) }, ({ kind }) =>
+    bundler.onResolve({ filter: endsInOneOf(excludedFiles) }, ({ kind }) =>
       kind === "dynamic-import" ? { external: true } : undefined,
     );
     bundler.onLoad({ filter: /\.ts$/, namespace: "file" }, ({ path }) => {
       const file = productionFile(path);
       if (file === undefined) return undefined;
       const text = readFileSync(path, "utf8");
-      return { contents: simulated(file, mutate?.(file, text) ?? text), loader: "ts" };
+      return { contents: withSimulatedClock(file, mutate?.(file, text) ?? text), loader: "ts" };
     });
   },
 });
@@ -93,7 +98,7 @@ const substitutions = (mutate: ((file: string, text: string) => string) | undefi
  */
 export async function bundleSimulation(entry: string, mutant?: string): Promise<Bundle> {
   const mutate =
-    mutant === undefined ? undefined : (await import("../../lab/sim/mutants.ts")).mutation(mutant);
+    mutant === undefined ? undefined : (await import("../../lab/sim/mutants.ts")).mutatorFor(mutant);
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
     entryPoints: [entry],

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import Stripe from "stripe";
 import { balanceOf, type Session } from "../../examples/drop/demo/stand-in-session.ts";
 import { StripeStandIn } from "../../examples/drop/demo/stripe-stand-in.ts";
-import { money, stripeCurrency } from "../../examples/drop/shop/currency.ts";
+import { formatMoney, stripeCurrency } from "../../examples/drop/shop/currency.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { present } from "../../src/lib/assert.ts";
@@ -23,7 +23,7 @@ test("the example shop charges only currencies that Stripe counts as Bazaar does
   for (const currency of ["ISK", "UGX", "MGA", "KWD"])
     assert.throws(() => stripeCurrency(currency), /another unit/);
   assert.deepEqual(
-    ["EUR", "JPY"].map((code) => money(14_950, stripeCurrency(code))),
+    ["EUR", "JPY"].map((code) => formatMoney(14_950, stripeCurrency(code))),
     ["€149.50", "¥14,950"],
   );
 });
@@ -183,16 +183,19 @@ test("the example shop turns every payment into one order or one refund", async 
     await assertEnds(buyer, session, "paid", [session]);
   });
 
-  await t.test("a late payment is refunded if the goods are sold out, even if stock returns later", async () => {
-    const buyer = await newBuyer();
-    const session = await buyer.checkOut();
-    await payLate(session, async () => {
-      await operator.releaseHold(buyer.id);
-      await operator.hold({ name: buyer.name, quantity: 1 });
-    });
-    await operator.changeItem(buyer.name, { delta: 1 });
-    await assertEnds(buyer, session, "refunded", []);
-  });
+  await t.test(
+    "a late payment is refunded if the goods are sold out, even if stock returns later",
+    async () => {
+      const buyer = await newBuyer();
+      const session = await buyer.checkOut();
+      await payLate(session, async () => {
+        await operator.releaseHold(buyer.id);
+        await operator.hold({ name: buyer.name, quantity: 1 });
+      });
+      await operator.changeItem(buyer.name, { delta: 1 });
+      await assertEnds(buyer, session, "refunded", []);
+    },
+  );
 
   await t.test("a payment for a basket that has changed since is refunded", async () => {
     const buyer = await newBuyer();
@@ -281,45 +284,54 @@ test("the example shop turns every payment into one order or one refund", async 
     },
   );
 
-  await t.test("an exchange for a more expensive item is charged once, and a return refunds both payments", async () => {
-    const { buyer, session, number } = await buy();
-    const dearer = await exchange(number, 16_900);
-    await shop.says(new RegExp(`please pay \\$20 at \\S+order=${dearer}$`, "m"));
-    const tabs = [await buyer.openDifference(dearer), await buyer.openDifference(dearer)] as const;
-    await payLate(tabs[0], () => pay(tabs[1]));
-    await caughtUp();
-    assert.equal(balanceOf([session, ...tabs]), 17_390);
-    await operator.returnUnits(dearer, { lines });
-    await caughtUp();
-    assert.equal(balanceOf([session, ...tabs]), 490);
-  });
+  await t.test(
+    "an exchange for a more expensive item is charged once, and a return refunds both payments",
+    async () => {
+      const { buyer, session, number } = await buy();
+      const dearer = await exchange(number, 16_900);
+      await shop.says(new RegExp(`please pay \\$20 at \\S+order=${dearer}$`, "m"));
+      const tabs = [await buyer.openDifference(dearer), await buyer.openDifference(dearer)] as const;
+      await payLate(tabs[0], () => pay(tabs[1]));
+      await caughtUp();
+      assert.equal(balanceOf([session, ...tabs]), 17_390);
+      await operator.returnUnits(dearer, { lines });
+      await caughtUp();
+      assert.equal(balanceOf([session, ...tabs]), 490);
+    },
+  );
 
-  await t.test("a price difference below Stripe's minimum is not charged until another difference adds to it", async () => {
-    const { buyer, number } = await buy();
-    const dearer = await exchange(number, 14_930);
-    await shop.says(new RegExp(`thank you for order ${dearer}$`, "m"));
-    assert.match(await buyer.followLink(dearer), /^409 The difference is too small/);
-    await shop.says(new RegExp(`please pay \\$0.60 at \\S+order=${await exchange(dearer, 14_960)}$`, "m"));
-  });
+  await t.test(
+    "a price difference below Stripe's minimum is not charged until another difference adds to it",
+    async () => {
+      const { buyer, number } = await buy();
+      const dearer = await exchange(number, 14_930);
+      await shop.says(new RegExp(`thank you for order ${dearer}$`, "m"));
+      assert.match(await buyer.followLink(dearer), /^409 The difference is too small/);
+      await shop.says(new RegExp(`please pay \\$0.60 at \\S+order=${await exchange(dearer, 14_960)}$`, "m"));
+    },
+  );
 
-  await t.test("a price difference that is being debited can be paid again only if the debit fails", async () => {
-    const { buyer, session, number } = await buy();
-    const dearer = await exchange(number, 16_900);
-    const [debit, otherTab] = [await buyer.openDifference(dearer), await buyer.openDifference(dearer)];
-    await pay(debit, "debit");
-    assert.match(await buyer.followLink(dearer), /^409 Your payment is on its way/);
-    await expired(otherTab);
-    await act(debit, "failed");
-    await shop.says(/your payment has failed; please pay \$20 /);
+  await t.test(
+    "a price difference that is being debited can be paid again only if the debit fails",
+    async () => {
+      const { buyer, session, number } = await buy();
+      const dearer = await exchange(number, 16_900);
+      const [debit, otherTab] = [await buyer.openDifference(dearer), await buyer.openDifference(dearer)];
+      await pay(debit, "debit");
+      assert.match(await buyer.followLink(dearer), /^409 Your payment is on its way/);
+      await expired(otherTab);
+      await act(debit, "failed");
+      await shop.says(/your payment has failed; please pay \$20 /);
 
-    // The second debit arrives after the goods were returned.
-    const second = await buyer.openDifference(dearer);
-    await pay(second, "debit");
-    await operator.returnUnits(dearer, { lines });
-    assert.deepEqual(await refunded(session), [14_900]);
-    await act(second, "succeeded");
-    assert.deepEqual(await refunded(second), [2_000]);
-  });
+      // The second debit arrives after the goods were returned.
+      const second = await buyer.openDifference(dearer);
+      await pay(second, "debit");
+      await operator.returnUnits(dearer, { lines });
+      assert.deepEqual(await refunded(session), [14_900]);
+      await act(second, "succeeded");
+      assert.deepEqual(await refunded(second), [2_000]);
+    },
+  );
 
   await t.test("metadata that names the payment of another order refunds nothing", async () => {
     const [own, other] = [await buy(), await buy()];
@@ -327,15 +339,18 @@ test("the example shop turns every payment into one order or one refund", async 
     assert.deepEqual([changed.kind, await refunded(own.session), other.session.refunds], ["changed", [], []]);
   });
 
-  await t.test("a pending bank debit holds the goods for days, and buys them when the money arrives", async () => {
-    const buyer = await newBuyer();
-    const session = await buyer.checkOut();
-    await pay(session, "debit");
-    await assertEnds(buyer, session, "processing", []);
-    assert.ok(Date.parse((await buyer.hold()).expiresAt) > Date.now() + 12 * dayMs);
-    await act(session, "succeeded");
-    await assertEnds(buyer, session, "paid", [session]);
-  });
+  await t.test(
+    "a pending bank debit holds the goods for days, and buys them when the money arrives",
+    async () => {
+      const buyer = await newBuyer();
+      const session = await buyer.checkOut();
+      await pay(session, "debit");
+      await assertEnds(buyer, session, "processing", []);
+      assert.ok(Date.parse((await buyer.hold()).expiresAt) > Date.now() + 12 * dayMs);
+      await act(session, "succeeded");
+      await assertEnds(buyer, session, "paid", [session]);
+    },
+  );
 
   await t.test("a failed bank debit releases the held goods", async () => {
     const buyer = await newBuyer();

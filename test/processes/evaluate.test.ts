@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { type Evaluation, evaluate, evaluationPage, isSound } from "../../lab/evaluate/main.ts";
-import { bazaar, entry, exitOf, isMarked } from "../../lab/harness/processes.ts";
+import { bazaar, commandLineIncludes, entry, exitOf } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
@@ -26,7 +26,7 @@ function start(directory: string, ...words: readonly string[]) {
 /** Lists leftover market files, and processes whose command line mentions them. */
 function remains(markets: string): readonly string[] {
   const pids = existsSync("/proc") ? readdirSync("/proc").filter((name) => /^\d+$/.test(name)) : [];
-  return [...readdirSync(markets), ...pids.filter((pid) => isMarked(Number(pid), markets))];
+  return [...readdirSync(markets), ...pids.filter((pid) => commandLineIncludes(Number(pid), markets))];
 }
 
 const count = (text: string, part: string): number => text.split(part).length - 1;

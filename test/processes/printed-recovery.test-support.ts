@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { after, type TestContext } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { Market } from "../../lab/harness/market.ts";
-import { bazaar, entry, exitOf, type Ran } from "../../lab/harness/processes.ts";
+import { bazaar, type CommandResult, entry, exitOf } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
 import { askStatus } from "../../src/processes/supervisor/control/control-client.ts";
@@ -121,7 +121,7 @@ export class Operator {
     return present(/^ready in .*: (\S+)/m.exec(this.said)?.[1], `an address in: ${this.said}`);
   }
 
-  run(...words: readonly string[]): Promise<Ran> {
+  run(...words: readonly string[]): Promise<CommandResult> {
     return bazaar(...words, "--data", this.data);
   }
 

@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
-import { bazaar, entry, type Ran } from "../../lab/harness/processes.ts";
+import { bazaar, type CommandResult, entry } from "../../lab/harness/processes.ts";
 import { present } from "../../src/lib/assert.ts";
 import type { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
 import { builtinMarkets } from "../../src/market/definition/builtin-markets.ts";
@@ -17,7 +17,10 @@ import { startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 const single = { orders: 1, catalogs: 0 } as const;
 
-function assertRefused({ code, stdout, stderr }: Ran, ...expected: readonly (RegExp | string)[]): void {
+function assertRefused(
+  { code, stdout, stderr }: CommandResult,
+  ...expected: readonly (RegExp | string)[]
+): void {
   assert.equal(code, 2, stderr);
   assert.equal(stdout, "");
   for (const words of expected) assert.match(stderr, new RegExp(words));
@@ -87,7 +90,7 @@ test("a port in use, or a market that does not match the stored data, is refused
     assertRefused(await bazaar("up", ...words), `Port ${market.port} .*taken`, "--port");
     assert.equal(existsSync(data), false, "nothing is left behind");
   }
-  const again = (...words: string[]): Promise<Ran> => market.run("up", "--port", "0", ...words);
+  const again = (...words: string[]): Promise<CommandResult> => market.run("up", "--port", "0", ...words);
   assertRefused(await again(), `process ${market.supervisor.pid} `);
   assert.ok((await market.status()).processes.every(({ up }) => up));
   await market.stop();
@@ -133,7 +136,7 @@ test("a broken market file is refused with every problem and its path", async (t
   const directory = temporaryDirectory(t);
   const file = join(directory, "market.json");
   const data = join(directory, "data");
-  const up = (): Promise<Ran> => bazaar("up", "--data", data, "--market", file);
+  const up = (): Promise<CommandResult> => bazaar("up", "--data", data, "--market", file);
   const items = [{ name: "7", priceMinor: 1e15, quantity: 1 }];
   writeFileSync(file, JSON.stringify({ name: "x", resource: "Things", items }));
   assertRefused(await up(), "resource", "items\\[0\\]\\.name", "items\\[0\\]\\.priceMinor");

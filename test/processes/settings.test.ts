@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Market } from "../../lab/harness/market.ts";
-import { entry, exitOf, ownEnvironment, type Ran } from "../../lab/harness/processes.ts";
+import { type CommandResult, entry, exitOf, ownEnvironment } from "../../lab/harness/processes.ts";
 
-function run(variables: NodeJS.ProcessEnv, ...words: readonly string[]): Promise<Ran> {
+function run(variables: NodeJS.ProcessEnv, ...words: readonly string[]): Promise<CommandResult> {
   return exitOf(spawn(process.execPath, [entry, ...words], { env: { ...ownEnvironment(), ...variables } }));
 }
 

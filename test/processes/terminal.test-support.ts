@@ -10,7 +10,7 @@ import { copyFileSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { hasExited, isMarked, type Output, outputOf } from "../../lab/harness/processes.ts";
+import { commandLineIncludes, hasExited, type Output, outputOf } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
 import { askSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
@@ -116,7 +116,7 @@ export class Terminal {
     process.off("SIGTERM", this.#abandon);
     process.off("SIGINT", this.#abandon);
     for (const child of this.#running) signalGroup(child, "SIGKILL");
-    for (const pid of this.#seen) if (isMarked(pid, this.directory)) process.kill(pid, "SIGKILL");
+    for (const pid of this.#seen) if (commandLineIncludes(pid, this.directory)) process.kill(pid, "SIGKILL");
     rmSync(this.directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
   }
 }

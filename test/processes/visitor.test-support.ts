@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import type { TestContext } from "node:test";
 import type { Market } from "../../lab/harness/market.ts";
-import { entry, exitOf, type Output, outputOf, type Ran } from "../../lab/harness/processes.ts";
+import { type CommandResult, entry, exitOf, type Output, outputOf } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import type { ShopReport } from "../../lab/shopper/report.ts";
 import { ordersOf } from "../proof/large-market.ts";
@@ -11,7 +11,7 @@ import { ordersOf } from "../proof/large-market.ts";
 export class Visitor {
   readonly #child: ChildProcess;
   readonly #output: Output;
-  readonly #ended: Promise<Ran>;
+  readonly #ended: Promise<CommandResult>;
 
   constructor(t: TestContext, { url }: Market, ...words: readonly string[]) {
     const endless = ["--seconds", "3600", "--json"];

@@ -1,8 +1,8 @@
 /** The pages of the Stripe stand-in: one where a buyer pays, and one that lists the payments. */
-import { money } from "../shop/currency.ts";
+import { formatMoney } from "../shop/currency.ts";
 import { balanceOf, isComplete, type Session, totalOf } from "./stand-in-session.ts";
 
-const escaped = (text: string): string => text.replace(/[&<>"]/g, (one) => `&#${one.charCodeAt(0)};`);
+const escapeHtml = (text: string): string => text.replace(/[&<>"]/g, (one) => `&#${one.charCodeAt(0)};`);
 
 const input = (name: string, label: string, value = ""): string =>
   `<label>${label} <input name="${name}" value="${value}"></label>`;
@@ -49,9 +49,9 @@ export function checkoutPage(session: Session): string {
       : "<p>This checkout is over.</p>";
   return page(
     "Pay",
-    `<p>${escaped(session.title)}</p><h1>${money(totalOf(session), currency)}</h1>
-    <p>Shipping ${money(shipping, currency)}, discount ${money(discount, currency)}</p>${choice}
-    <p><a href="${escaped(session.cancelUrl)}">Back to the shop</a></p>`,
+    `<p>${escapeHtml(session.title)}</p><h1>${formatMoney(totalOf(session), currency)}</h1>
+    <p>Shipping ${formatMoney(shipping, currency)}, discount ${formatMoney(discount, currency)}</p>${choice}
+    <p><a href="${escapeHtml(session.cancelUrl)}">Back to the shop</a></p>`,
   );
 }
 
@@ -61,9 +61,9 @@ function paymentRow(session: Session): string {
   const bank =
     button("action", "succeeded", "The money arrives") + button("action", "failed", "The debit fails");
   const refunds = session.refunds.map(
-    (one) => `<br>Refund of ${money(one.amount, one.currency)} ${one.status}`,
+    (one) => `<br>Refund of ${formatMoney(one.amount, one.currency)} ${one.status}`,
   );
-  return `<li><p><b>${money(totalOf(session), session.currency)} ${session.state}</b>: ${escaped(session.title)}<br>
+  return `<li><p><b>${formatMoney(totalOf(session), session.currency)} ${session.state}</b>: ${escapeHtml(session.title)}<br>
     ${session.payment}<br>${count("accepted")} of ${count("sent")} callbacks accepted${refunds.join("")}</p>
     <form method="post" action="/payments/${session.id}">
     ${session.state === "processing" ? bank : ""}${button("action", "repeat", "Repeat the callbacks")}</form></li>`;
@@ -73,7 +73,7 @@ export function paymentsPage(sessions: readonly Session[]): string {
   const rows = sessions.filter(isComplete).map(paymentRow);
   return page(
     "Payments",
-    `<h1>Payments</h1><p>Balance: ${money(balanceOf(sessions), sessions[0]?.currency ?? "eur")}</p>
+    `<h1>Payments</h1><p>Balance: ${formatMoney(balanceOf(sessions), sessions[0]?.currency ?? "eur")}</p>
     <ul>${rows.reverse().join("") || "<li><p>None yet.</p></li>"}</ul>`,
   );
 }

@@ -44,14 +44,14 @@ export const totalOf = ({ subtotal, shipping, discount }: Session): number => su
 
 export const isComplete = ({ state }: Session): boolean => state !== "open" && state !== "expired";
 
-const receivedOf = (session: Session): number =>
+const amountReceived = (session: Session): number =>
   session.state === "paid" || session.state === "refunded" ? totalOf(session) : 0;
 
 /** What was received, less the refunds that have not failed. The stand-in takes no fees. */
 export function balanceOf(sessions: readonly Session[]): number {
   const refunds = sessions.flatMap((one) => one.refunds).filter(({ status }) => status !== "failed");
   return (
-    sessions.reduce((sum, one) => sum + receivedOf(one), 0) -
+    sessions.reduce((sum, one) => sum + amountReceived(one), 0) -
     refunds.reduce((sum, one) => sum + one.amount, 0)
   );
 }
@@ -122,7 +122,7 @@ export function intentObject(
     object: "payment_intent",
     status: intentStatus[state],
     amount: totalOf(session),
-    amount_received: receivedOf(session),
+    amount_received: amountReceived(session),
     metadata,
   };
 }

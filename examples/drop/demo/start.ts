@@ -11,10 +11,10 @@ import { simulateBuyer } from "./crowd.ts";
 import { type Options, readOptions, usage } from "./options.ts";
 import { StripeStandIn } from "./stripe-stand-in.ts";
 
-const here = (path: string): string => join(import.meta.dirname, path);
+const localPath = (path: string): string => join(import.meta.dirname, path);
 const children = new Map<ChildProcess, Promise<unknown>>();
-const stopped = Promise.withResolvers<void>();
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => stopped.resolve());
+const stopRequest = Promise.withResolvers<void>();
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => stopRequest.resolve());
 process.on("exit", () => {
   for (const child of children.keys()) child.kill();
 });
@@ -32,7 +32,7 @@ function startProgram(
     env: { ...Object.fromEntries(inherited), ...variables },
     stdio: ["ignore", "pipe", "inherit"],
   });
-  const exited = once(child, "exit").then(() => stopped.reject(new Error(`The ${name} has stopped.`)));
+  const exited = once(child, "exit").then(() => stopRequest.reject(new Error(`The ${name} has stopped.`)));
   children.set(child, exited);
   return new Promise((resolve) => {
     createInterface(child.stdout).on("line", (line) => {
@@ -53,10 +53,10 @@ async function start({ port, data, opensIn, crowd, usesStripe }: Options): Promi
 
   const token = randomUUID();
   const up = [
-    here("../../../bin/bazaar.mjs"),
+    localPath("../../../bin/bazaar.mjs"),
     "up",
     "--market",
-    here("market.json"),
+    localPath("market.json"),
     "--data",
     data,
     "--port",
@@ -71,7 +71,7 @@ async function start({ port, data, opensIn, crowd, usesStripe }: Options): Promi
   if (key.kind === "refused") throw new Error(key.message);
 
   const standIn = usesStripe ? undefined : await StripeStandIn.start(`${shopUrl}/stripe`);
-  await startProgram("shop", [here("../shop/server.ts")], {
+  await startProgram("shop", [localPath("../shop/server.ts")], {
     SHOP_URL: shopUrl,
     PORT: port,
     BAZAAR_URL: marketUrl,
@@ -110,8 +110,8 @@ function prepare(): Options {
 }
 
 const options = prepare();
-start(options).catch(stopped.reject);
-await stopped.promise.catch((error: Error) => {
+start(options).catch(stopRequest.reject);
+await stopRequest.promise.catch((error: Error) => {
   console.error(error.message);
   process.exitCode = 1;
 });

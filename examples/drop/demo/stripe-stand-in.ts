@@ -47,7 +47,7 @@ const json = (content: object, status = 200): Reply => ({
 const refusal = (status: number, code: string, message: string): Reply =>
   json({ error: { type: "invalid_request_error", code, message } }, status);
 const list = (data: readonly object[]): Reply => json({ object: "list", data, has_more: false });
-const found = (content: object | null | undefined): Reply =>
+const objectOrNotFound = (content: object | null | undefined): Reply =>
   content ? json(content) : refusal(404, "resource_missing", "There is no such object.");
 const html = (body: string): Reply => ({ status: 200, headers: { "content-type": "text/html" }, body });
 const redirect = (location: string): Reply => ({ status: 303, headers: { location } });
@@ -108,7 +108,7 @@ export class StripeStandIn {
       case "GET /v1/checkout/sessions":
         return list(all.filter(({ state }) => state === form.get("status")).map((one) => sessionObject(one)));
       case "GET /v1/refunds/":
-        return found(all.flatMap(({ refunds }) => refunds).find((one) => one.id === id));
+        return objectOrNotFound(all.flatMap(({ refunds }) => refunds).find((one) => one.id === id));
       default:
     }
     const session =
@@ -126,7 +126,7 @@ export class StripeStandIn {
         session.state = "expired";
         return json(sessionObject(session));
       case "GET /v1/payment_intents/":
-        return found(intentObject(session));
+        return objectOrNotFound(intentObject(session));
       case "GET /v1/refunds":
         return list(session.refunds.toReversed());
       case "POST /v1/refunds": {

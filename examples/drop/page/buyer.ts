@@ -49,7 +49,11 @@ const refusalTexts: Readonly<Record<string, string>> = {
 };
 
 /** Throws a refusal as a message for the buyer. */
-function check(result: { readonly kind: string; readonly reason?: string; readonly message?: string }): void {
+function throwIfRefused(result: {
+  readonly kind: string;
+  readonly reason?: string;
+  readonly message?: string;
+}): void {
   if (result.kind === "refused") throw new Error(refusalTexts[result.reason ?? ""] ?? result.message);
 }
 
@@ -88,7 +92,7 @@ export async function connect(show: (change: Partial<State>) => void) {
       show({ queue: { ...reply, at: now() } });
     };
     try {
-      check(await market.waitInQueue(sale.name, { ticket: ticket(), signal, onProgress }));
+      throwIfRefused(await market.waitInQueue(sale.name, { ticket: ticket(), signal, onProgress }));
     } catch (error) {
       if (!signal.aborted) throw error;
     }
@@ -121,7 +125,7 @@ export async function connect(show: (change: Partial<State>) => void) {
   async function change(request: Promise<{ readonly kind: string }>): Promise<void> {
     const result = await request;
     await refresh();
-    check(result);
+    throwIfRefused(result);
   }
 
   const refreshQuietly = (): void => void refresh().catch(() => {});

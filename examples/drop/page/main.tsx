@@ -1,6 +1,6 @@
 /** Draws the page: the product, its sizes with their live stock, and the buyer's next step. */
 import { render } from "preact";
-import { money } from "../shop/currency.ts";
+import { formatMoney } from "../shop/currency.ts";
 import { connect, type State } from "./buyer.ts";
 import { type Action, stepOf } from "./step.ts";
 
@@ -108,7 +108,7 @@ function Page() {
       </div>
       <div class="product">
         <h1>{buyer.product}</h1>
-        <span class="price">{money(priceMinor, currency)}</span>
+        <span class="price">{formatMoney(priceMinor, currency)}</span>
         <p>Made once. One pair for each customer.</p>
         <Sizes />
       </div>

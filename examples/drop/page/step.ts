@@ -26,7 +26,7 @@ export interface Step {
 const basketMsMax = 86_400_000;
 
 /** Formats a duration as `4:05` or `12:04:05`. */
-function clock(ms: number): string {
+function formatCountdown(ms: number): string {
   const seconds = Math.max(0, Math.ceil(ms / 1_000));
   const parts = [Math.floor(seconds / 3_600), Math.floor(seconds / 60) % 60, seconds % 60];
   return parts
@@ -52,7 +52,7 @@ function orderStep(buyer: Buyer, order: Order): Step {
 }
 
 /** The step of a buyer who has an order, a basket or a place on the waiting list. */
-function ownStep(buyer: Buyer, { order, hold, entry }: State): Step | undefined {
+function purchaseStep(buyer: Buyer, { order, hold, entry }: State): Step | undefined {
   if (order !== undefined) return orderStep(buyer, order);
   if (hold !== undefined) {
     const leftMs = Date.parse(hold.expiresAt) - buyer.now();
@@ -65,7 +65,7 @@ function ownStep(buyer: Buyer, { order, hold, entry }: State): Step | undefined 
     return {
       title: hold.offer ? "A pair came back" : "In your basket",
       text: "Nobody else can buy it until the time is up.",
-      figure: clock(leftMs),
+      figure: formatCountdown(leftMs),
       primary: { label: "Pay now", run: () => buyer.pay(hold) },
       secondary: { label: "Give it back", run: () => buyer.release(hold) },
     };
@@ -81,14 +81,14 @@ function ownStep(buyer: Buyer, { order, hold, entry }: State): Step | undefined 
 
 /** `chosen`: the name of the item whose size is selected. */
 export function stepOf(buyer: Buyer, state: State, chosen: string | undefined): Step {
-  const own = ownStep(buyer, state);
+  const own = purchaseStep(buyer, state);
   if (own !== undefined) return own;
 
   const { queue, stock } = state;
   const join = { label: "Join the queue", run: buyer.joinQueue };
   const opensInMs = buyer.opensAt - buyer.now();
   if (opensInMs > 0) {
-    const figure = clock(opensInMs);
+    const figure = formatCountdown(opensInMs);
     return queue === undefined
       ? { title: "Opens in", text: "Join any time before. Places are drawn by lot.", figure, primary: join }
       : {
@@ -132,7 +132,7 @@ export function stepOf(buyer: Buyer, state: State, chosen: string | undefined): 
     title: "It is your turn",
     text: "Put a pair in your basket before the time is up.",
     hint,
-    ...(turnMs < Infinity && { figure: clock(turnMs) }),
+    ...(turnMs < Infinity && { figure: formatCountdown(turnMs) }),
     ...(chosen !== undefined && {
       primary: { label: "Put in the basket", run: () => buyer.reserve(chosen) },
     }),

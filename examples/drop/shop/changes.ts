@@ -5,8 +5,8 @@
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type BazaarClient, type Change, ClientFailure } from "bazaar";
-import { startDifference } from "./checkout.ts";
-import { money } from "./currency.ts";
+import { startExchangeCheckout } from "./checkout.ts";
+import { formatMoney } from "./currency.ts";
 import { expireSessions } from "./open-sessions.ts";
 import { differenceNotes, type Purchase, purchaseOf, refundExcess } from "./purchase.ts";
 import { settings } from "./settings.ts";
@@ -31,11 +31,11 @@ async function paymentRequest({ first, dueMinor }: Purchase, number: number): Pr
   if (dueMinor === 0) return undefined;
   // Only Stripe knows its minimum charge, so a payment page is opened as a test. It would expire before the mail is
   // read, so the mail's link opens a new page.
-  const isChargeable = await startDifference(first, dueMinor).then(
+  const isChargeable = await startExchangeCheckout(first, dueMinor).then(
     (page) => page !== undefined,
     () => true,
   );
-  const amount = money(dueMinor, first.currency);
+  const amount = formatMoney(dueMinor, first.currency);
   if (isChargeable) return `please pay ${amount} at ${settings.shopUrl}/difference?order=${number}`;
   console.log(`not collected: ${amount} for order ${number} is below Stripe's minimum`);
   return undefined;

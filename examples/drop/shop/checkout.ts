@@ -4,7 +4,7 @@ import type Stripe from "stripe";
 import { stripeCurrency } from "./currency.ts";
 import { rememberSession } from "./open-sessions.ts";
 import { settings } from "./settings.ts";
-import { isFinal, stripe } from "./stripe.ts";
+import { isPermanentError, stripe } from "./stripe.ts";
 
 /** Stripe's shortest session has 30 minutes, so it outlasts the hold. An extra minute allows for a clock that is behind. */
 const sessionSeconds = 31 * 60;
@@ -16,7 +16,7 @@ const freeShippingFromMinor = 20_000;
  * Opens a session. Returns `undefined` if the amount is below Stripe's minimum, which depends on the account's currency
  * and on exchange rates.
  */
-async function open(details: Stripe.Checkout.SessionCreateParams): Promise<string | undefined> {
+async function openSession(details: Stripe.Checkout.SessionCreateParams): Promise<string | undefined> {
   try {
     const session = await stripe.checkout.sessions.create({
       mode: "payment",
@@ -30,7 +30,7 @@ async function open(details: Stripe.Checkout.SessionCreateParams): Promise<strin
     rememberSession(session);
     return session.url ?? settings.shopUrl;
   } catch (error) {
-    if (isFinal(error) && error.code === "amount_too_small") return undefined;
+    if (isPermanentError(error) && error.code === "amount_too_small") return undefined;
     throw error;
   }
 }
@@ -39,7 +39,7 @@ async function open(details: Stripe.Checkout.SessionCreateParams): Promise<strin
 export async function startCheckout(hold: Hold): Promise<string | undefined> {
   const currency = stripeCurrency(hold.currency);
   const amount = hold.totalMinor < freeShippingFromMinor ? shippingMinor : 0;
-  return await open({
+  return await openSession({
     line_items: hold.lines.map(({ name, quantity, priceMinor }) => ({
       quantity,
       price_data: { currency, unit_amount: priceMinor, product_data: { name } },
@@ -63,11 +63,11 @@ export async function startCheckout(hold: Hold): Promise<string | undefined> {
  * Returns the address of the page on which the buyer pays the price difference of an exchange. `first` is the order
  * with which the purchase began.
  */
-export async function startDifference(first: Order, amount: number): Promise<string | undefined> {
+export async function startExchangeCheckout(first: Order, amount: number): Promise<string | undefined> {
   const name = `Exchange for order ${first.number}`;
   // After a restore, an order number may belong to a different order, but a reference cannot.
   const metadata = { differenceOf: first.reference ?? "" };
-  return await open({
+  return await openSession({
     line_items: [
       {
         quantity: 1,

@@ -1,14 +1,14 @@
 /** Bazaar counts in the minor units of ISO 4217. Stripe mostly does too: https://docs.stripe.com/currencies. */
 
-const withoutDecimals = "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF".split(" ");
-const withThreeDecimals = "BHD IQD JOD KWD LYD OMR TND".split(" ");
+const zeroDecimalCurrencies = "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF".split(" ");
+const threeDecimalCurrencies = "BHD IQD JOD KWD LYD OMR TND".split(" ");
 
 /** Stripe counts ISK and UGX in hundredths, and MGA in whole units, so it would charge 14,900 ISK as 149. */
-const withOtherUnit = ["ISK", "UGX", "MGA"];
+const mismatchedUnitCurrencies = ["ISK", "UGX", "MGA"];
 
 /** Stripe's code for a currency. Throws unless its amounts are known to mean the same there. */
 export function stripeCurrency(currency: string): string {
-  if (withOtherUnit.includes(currency) || withThreeDecimals.includes(currency))
+  if (mismatchedUnitCurrencies.includes(currency) || threeDecimalCurrencies.includes(currency))
     throw new Error(
       `This shop cannot charge ${currency}, because Stripe may count it in another unit than Bazaar. ` +
         "Use another currency, or convert every amount to and from Stripe.",
@@ -17,8 +17,8 @@ export function stripeCurrency(currency: string): string {
 }
 
 /** Formats an amount of a currency that `stripeCurrency` accepts. */
-export function money(minor: number, currency: string): string {
-  const amount = withoutDecimals.includes(currency.toUpperCase()) ? minor : minor / 100;
+export function formatMoney(minor: number, currency: string): string {
+  const amount = zeroDecimalCurrencies.includes(currency.toUpperCase()) ? minor : minor / 100;
   return new Intl.NumberFormat("en", {
     style: "currency",
     currency,

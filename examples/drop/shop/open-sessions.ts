@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type Stripe from "stripe";
-import { isFinal, stripe } from "./stripe.ts";
+import { isPermanentError, stripe } from "./stripe.ts";
 
 type Session = Stripe.Checkout.Session;
 
@@ -43,7 +43,7 @@ export function expireSessions(purpose: string): void {
     for (const id of [...(sessions.get(purpose) ?? [])]) {
       await stripe.checkout.sessions.expire(id).then(forgetSession, (error: unknown) => {
         // Stripe refuses if the session is no longer open.
-        if (!isFinal(error)) throw error;
+        if (!isPermanentError(error)) throw error;
       });
     }
   });

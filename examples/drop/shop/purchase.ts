@@ -6,7 +6,7 @@
 import type { BazaarClient, Order } from "bazaar";
 import type Stripe from "stripe";
 import { refund, refundsOf, sumOf } from "./refunds.ts";
-import { isFinal, stripe } from "./stripe.ts";
+import { isPermanentError, stripe } from "./stripe.ts";
 
 /** What the first order's metadata says about a payment for an exchange. */
 export const differenceNotes = {
@@ -98,7 +98,7 @@ export async function purchaseOf(market: BazaarClient, number: number): Promise<
     const dueMinor = Math.max(0, kept - paidMinor - pendingMinor);
     return { first, payments, excessMinor: paidMinor - kept, dueMinor };
   } catch (error) {
-    if (!isFinal(error)) throw error;
+    if (!isPermanentError(error)) throw error;
     return undefined;
   }
 }

@@ -1,7 +1,7 @@
 /** Makes refunds at Stripe. A refund that is refused or fails is reported to a person, and blocks nothing else. */
 import type Stripe from "stripe";
-import { money } from "./currency.ts";
-import { isFinal, stripe } from "./stripe.ts";
+import { formatMoney } from "./currency.ts";
+import { isPermanentError, stripe } from "./stripe.ts";
 
 export type RefundOutcome = "refunded" | "refund-pending" | "refund-failed";
 
@@ -21,7 +21,7 @@ export function outcomeOf({ status }: Stripe.Refund): RefundOutcome {
 /** A placeholder for your bookkeeping and alerting. */
 export function report(made: Stripe.Refund, cause: string): RefundOutcome {
   const outcome = outcomeOf(made);
-  const what = `${cause} (${money(made.amount, made.currency)})`;
+  const what = `${cause} (${formatMoney(made.amount, made.currency)})`;
   if (outcome === "refund-failed")
     console.error(`refund ${made.payment_intent} by hand: ${what}: ${made.failure_reason ?? made.status}`);
   else console.log(`${outcome} ${made.payment_intent}: ${what}`);
@@ -45,7 +45,7 @@ export async function refund(
       cause,
     );
   } catch (error) {
-    if (!isFinal(error)) throw error;
+    if (!isPermanentError(error)) throw error;
     console.error(`refund ${payment} by hand: ${cause} (${amount} minor units): ${error.message}`);
     return "refund-failed";
   }

@@ -10,7 +10,7 @@ import { buffer } from "node:stream/consumers";
 import { BazaarClient, type Order, signBuyerToken } from "bazaar";
 import { build } from "esbuild";
 import { followChanges } from "./changes.ts";
-import { startCheckout, startDifference } from "./checkout.ts";
+import { startCheckout, startExchangeCheckout } from "./checkout.ts";
 import { loadSessions } from "./open-sessions.ts";
 import { receiveCallback, settle } from "./payments.ts";
 import { purchaseOf } from "./purchase.ts";
@@ -23,14 +23,14 @@ const market = new BazaarClient({ url: settings.marketUrl, token: settings.marke
 
 const folder = join(import.meta.dirname, "../page");
 const file = (name: string): Promise<Buffer> => readFile(join(folder, name));
-const bundled = await build({
+const pageBundle = await build({
   entryPoints: [join(folder, "main.tsx")],
   bundle: true,
   format: "esm",
   write: false,
 });
 const files: Readonly<Record<string, Reply>> = {
-  "GET /page.js": [200, bundled.outputFiles[0]?.text ?? "", { "content-type": "text/javascript" }],
+  "GET /page.js": [200, pageBundle.outputFiles[0]?.text ?? "", { "content-type": "text/javascript" }],
   "GET /page.css": [200, await file("page.css"), { "content-type": "text/css" }],
   "GET /shoe.svg": [200, await file("shoe.svg"), { "content-type": "image/svg+xml" }],
 };
@@ -53,7 +53,7 @@ async function payDifference({ number }: Order): Promise<Reply> {
   const purchase = await purchaseOf(market, number);
   if (purchase === undefined || purchase.excessMinor >= 0) return [409, "There is nothing to pay."];
   if (purchase.dueMinor === 0) return [409, "Your payment is on its way. We will write to you if it fails."];
-  const location = await startDifference(purchase.first, purchase.dueMinor);
+  const location = await startExchangeCheckout(purchase.first, purchase.dueMinor);
   return location === undefined
     ? [409, "The difference is too small to charge, so there is nothing to pay."]
     : [303, "", { location }];

@@ -12,7 +12,7 @@ export const stripe = new Stripe(settings.stripeKey, {
 });
 
 /** Whether a repetition would fail too. Stripe replays the first answer to an idempotency key, even a 500. */
-export function isFinal(error: unknown): error is InstanceType<typeof Stripe.errors.StripeError> {
+export function isPermanentError(error: unknown): error is InstanceType<typeof Stripe.errors.StripeError> {
   const { StripeError, StripeInvalidRequestError, StripeCardError, StripePermissionError } = Stripe.errors;
   if (error instanceof StripeError && error.headers?.["idempotent-replayed"] === "true") return true;
   return [StripeInvalidRequestError, StripeCardError, StripePermissionError].some(

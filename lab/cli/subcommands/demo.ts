@@ -6,7 +6,7 @@ import { killedCode, onStopSignals } from "../../../src/cli/output/stop-signals.
 import { CommandFailure, type ExitCode, exitCodes } from "../../../src/lib/command-line/command-failure.ts";
 import { dialectNames } from "../../../src/protocol/dialects.ts";
 import { playSystem } from "../../demo/main.ts";
-import { joined } from "../../demo/scene.ts";
+import { formatList } from "../../demo/scene.ts";
 import { Transcript } from "../../demo/transcript.ts";
 
 export async function run({ dialect }: FlagsOf<"demo">): Promise<ExitCode> {
@@ -31,7 +31,10 @@ export async function run({ dialect }: FlagsOf<"demo">): Promise<ExitCode> {
   const seconds = Math.round(performance.now() / 1_000);
   transcript.add(
     "",
-    transcript.styled("green", `PASSED: ${joined(names)}; ${transcript.met} expectations in ${seconds} s.`),
+    transcript.styled(
+      "green",
+      `PASSED: ${formatList(names)}; ${transcript.met} expectations in ${seconds} s.`,
+    ),
   );
   if (dialect === undefined)
     transcript.add(`To see all of one system:  ${invocationOf("demo", env)} --dialect toystore`);

@@ -62,11 +62,11 @@ function openPage(directory: string): PageFile {
   return { path, finish, discard };
 }
 
-const tell = (line: string): void => void process.stderr.write(`${line}\n`);
+const printProgress = (line: string): void => void process.stderr.write(`${line}\n`);
 
 /** Prints the announcement. At a terminal, it also asks the user for confirmation. */
 async function announce(text: string, signal: AbortSignal): Promise<void> {
-  tell(text);
+  printProgress(text);
   if (!process.stdin.isTTY) return;
   process.stderr.write("Continue? [y/N] ");
   const lines = createInterface({ input: process.stdin, signal });
@@ -83,7 +83,7 @@ export async function run({ url: urls, out, quick, json }: FlagsOf<"evaluate">):
   const reason = new CommandFailure(exitCodes.failure, "The evaluation was stopped; there is no new report.");
   onStopSignals({
     stop: () => {
-      tell("stopping");
+      printProgress("stopping");
       stopped.abort(reason);
     },
     kill: () => {
@@ -96,7 +96,7 @@ export async function run({ url: urls, out, quick, json }: FlagsOf<"evaluate">):
     const token = process.env.BAZAAR_TOKEN || undefined;
     const evaluation =
       urls.length === 0
-        ? await evaluate({ quick, signal }, tell)
+        ? await evaluate({ quick, signal }, printProgress)
         : await evaluateRemote({ quick, signal, urls, token, announce: (text) => announce(text, signal) });
     const command = ["bazaar", ...process.argv.slice(2)].join(" ");
     file.finish(
@@ -105,9 +105,11 @@ export async function run({ url: urls, out, quick, json }: FlagsOf<"evaluate">):
         : evaluationPage(evaluation, version, command),
     );
     if (json) process.stdout.write(`${JSON.stringify({ version, command, ...evaluation }, undefined, 2)}\n`);
-    tell(`written: ${file.path}`);
+    printProgress(`written: ${file.path}`);
     if (isSound(evaluation)) return exitCodes.ok;
-    tell("A client got an error or a wrong answer, or a database was wrong. The page has the details.");
+    printProgress(
+      "A client got an error or a wrong answer, or a database was wrong. The page has the details.",
+    );
     return exitCodes.verification;
   } catch (error) {
     file.discard();

@@ -17,7 +17,7 @@ const pollMs = 200;
 const referenceOf = (i: number): string => `lesson-${i + 1}`;
 
 /** Evaluates the lesson's steps. It polls while the next step depends on the market and not on the reader. */
-function settled(
+function waitForMarketSteps(
   data: string,
   references: readonly string[],
   withinMs: number,
@@ -30,7 +30,7 @@ function settled(
 
 async function overview(data: string): Promise<ExitCode> {
   const references = lessons.map((_, i) => referenceOf(i));
-  const all = await settled(data, references, overviewWithinMs, (evidence) =>
+  const all = await waitForMarketSteps(data, references, overviewWithinMs, (evidence) =>
     lessons.map((lesson, i) => progressOf(lesson, referenceOf(i), evidence)),
   );
   for (const [i, { title, page }] of lessons.entries()) {
@@ -45,7 +45,7 @@ export async function run(flags: FlagsOf<"lesson">, [number]: readonly string[])
   const i = Number(number) - 1;
   const chosen = lessons[i];
   if (chosen === undefined) throw usageFailure(`There are lessons 1 to ${lessons.length}.`);
-  const [steps = []] = await settled(flags.data, [referenceOf(i)], lessonWithinMs, (evidence) => {
+  const [steps = []] = await waitForMarketSteps(flags.data, [referenceOf(i)], lessonWithinMs, (evidence) => {
     const seen = progressOf(chosen, referenceOf(i), evidence);
     return [seen.some(isMissing) ? seen : [...seen, ...repairSteps(evidence.cluster)]];
   });

@@ -19,7 +19,7 @@ import type { ShopOptions } from "../../shopper/options.ts";
 import { watchShop } from "../../shopper/progress.ts";
 import { failureText, printable } from "../../shopper/reply-text.ts";
 import { type ShopReport, shopExitCode } from "../../shopper/report.ts";
-import { counted, formatShopReport } from "../../shopper/report-text.ts";
+import { formatCount, formatShopReport } from "../../shopper/report-text.ts";
 import { chooseDialect, mappingAdvice } from "../dialect-choice.ts";
 
 async function urlOf(flags: FlagsOf<"shop">): Promise<string> {
@@ -125,7 +125,7 @@ function startFailure(url: string, failure: ClientFailure): CommandFailure {
 
 export async function run(flags: FlagsOf<"shop">): Promise<ExitCode> {
   const options = await optionsOf(flags);
-  const announcement = `shopping at ${options.url}: ${counted(flags.clients, "client")}, mode ${flags.mode}\n`;
+  const announcement = `shopping at ${options.url}: ${formatCount(flags.clients, "client")}, mode ${flags.mode}\n`;
   try {
     const report = await finishShop(startShop(options), announcement);
     process.stdout.write(flags.json ? `${JSON.stringify(report)}\n` : formatShopReport(report));

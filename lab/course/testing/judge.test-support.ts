@@ -26,12 +26,12 @@ export async function assertRejected(client: RecordingClient, ...needed: readonl
     initial === undefined || JSON.stringify(initial) === JSON.stringify(client.header.initial);
   const isIllegal = (one: Recording): boolean => checkLinearizable(one).kind === "illegal";
   const { operations } = minimize(client, (one) => isAsBegun(one) && isIllegal(one));
-  assert.deepEqual(operations.map(inWords), needed);
+  assert.deepEqual(operations.map(operationLabel), needed);
   if (process.env.PICTURES !== undefined)
     console.log(`${timeline({ header: client.header, operations }, operations)}\n`);
 }
 
-function inWords({ op, client, side, quantity, number }: Operation): string {
+function operationLabel({ op, client, side, quantity, number }: Operation): string {
   const what = op === "order" ? ` ${side} ${quantity}` : op === "query" ? ` #${number}` : "";
   return `${op}${what} by ${client}`;
 }

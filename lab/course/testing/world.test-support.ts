@@ -235,7 +235,7 @@ export class CourseWorld {
   }
 
   async #carry(message: Message): Promise<void> {
-    const rule = this.#fates.find((one) => isLike(one.message, message));
+    const rule = this.#fates.find((one) => matchesMessage(one.message, message));
     if (rule === undefined) return;
     this.#fates = this.#fates.filter((one) => one !== rule);
     if ((await rule.decide()) === "lost") throw new NoAnswer(`${message.kind} to ${message.to} was lost`);
@@ -261,6 +261,6 @@ export class CourseWorld {
   }
 }
 
-function isLike(a: Message, b: Message): boolean {
+function matchesMessage(a: Message, b: Message): boolean {
   return a.leg === b.leg && a.from === b.from && a.to === b.to && a.kind === b.kind;
 }

@@ -15,10 +15,10 @@ import type { AccessSituation } from "./situations.ts";
 /** A search by customer finds both spellings of Ann, but they are different buyers. */
 const names = ["ann@example.com", "Ann@example.com", "bob"] as const;
 const tabsPerBuyer = 2;
-const lengths = [1, 2, 3, 8] as const;
+const holdDurations = [1, 2, 3, 8] as const;
 /** The quantities of a hold's lines. Each hold alone is within the limit of units. */
 const baskets = [[1], [2], [3], [1, 1], [1, 2]] as const;
-const pryEveryMs = 400;
+const foreignAccessEveryMs = 400;
 /** Buyers try to access the newest holds, which are likely to be active. */
 const recentHolds = 5;
 const firstClient = 3_000_000;
@@ -42,7 +42,7 @@ export class Buyers {
   start(): void {
     for (const [i, buyer] of names.entries())
       for (let tab = 0; tab < tabsPerBuyer; tab++) void this.#keepShopping(firstClient + i, buyer);
-    this.#clients.repeat(pryEveryMs, () => this.#pry());
+    this.#clients.repeat(foreignAccessEveryMs, () => this.#pry());
   }
 
   /** Queries the final state of every hold as the shop, and retries until each query is answered. */
@@ -76,7 +76,7 @@ export class Buyers {
     const made = await this.#write(
       client,
       buyer,
-      hold({ side: "buy", lines, short: false }, schedule.pick(lengths)),
+      hold({ side: "buy", lines, short: false }, schedule.pick(holdDurations)),
     );
     if (made?.status !== 200 || made.hold === undefined) return;
     const held = { hold: made.hold, lines, reference: undefined, buyer };
@@ -84,7 +84,7 @@ export class Buyers {
     await http.wait(schedule.random() * 1_200);
     if (clients.isStopped) return;
     const plan = schedule.pick(["release", "release", "extend", "pay", "leave"]);
-    if (plan === "extend") await this.#write(client, buyer, extension(held, schedule.pick(lengths)));
+    if (plan === "extend") await this.#write(client, buyer, extension(held, schedule.pick(holdDurations)));
     if (plan === "release")
       await this.#write(client, buyer, { ...release(held), others: [extension(held, 1).request] });
     if (plan !== "pay") return;

@@ -59,7 +59,7 @@ interface Revocation {
   readonly answered: number;
 }
 
-const never: Revocation = { sent: Number.POSITIVE_INFINITY, answered: Number.POSITIVE_INFINITY };
+const notRevoked: Revocation = { sent: Number.POSITIVE_INFINITY, answered: Number.POSITIVE_INFINITY };
 
 /** Returns the revocations, keyed by the key's id. */
 function revocationsIn(calls: readonly Call[]): ReadonlyMap<number | undefined, Revocation> {
@@ -67,7 +67,7 @@ function revocationsIn(calls: readonly Call[]): ReadonlyMap<number | undefined, 
   for (const { method, url, start, end, status } of calls) {
     if (method !== "DELETE" || !url.startsWith("/keys/")) continue;
     const id = Number(url.slice("/keys/".length));
-    const { sent, answered } = revocations.get(id) ?? never;
+    const { sent, answered } = revocations.get(id) ?? notRevoked;
     revocations.set(id, {
       sent: Math.min(sent, start),
       answered: status === 200 ? Math.min(answered, end) : answered,
@@ -104,7 +104,7 @@ export function callProblem(calls: readonly Call[]): string | undefined {
     if (url === "/holds" && hold !== undefined) owners.set(`/holds/${String(hold.id)}`, by?.buyer);
   for (const call of calls) {
     const problem =
-      credentialProblem(call, revocations.get(call.by?.keyId) ?? never) ?? ownerProblem(call, owners);
+      credentialProblem(call, revocations.get(call.by?.keyId) ?? notRevoked) ?? ownerProblem(call, owners);
     if (problem !== undefined) return `${problem}: ${describeCall(call)}`;
   }
   return undefined;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Call } from "./model-calls.ts";
-import { admissionProblem, authorProblem, type FeedChange, strangerProblem } from "./model-feed.ts";
+import { admissionProblem, anonymousReadProblem, authorProblem, type FeedChange } from "./model-feed.ts";
 
 const local = { key: "local" };
 const web = { key: "web", keyId: 1 };
@@ -45,7 +45,7 @@ test("an anonymous read is a violation while the market is known to be private",
   ];
   const problemAt = (start: number): string | undefined => {
     const read = { by: undefined, method: "GET", url: "/items/Lamp", start, end: start + 2, status: 200 };
-    return strangerProblem([access(1, "private"), access(2, "open")], [...changes, read]);
+    return anonymousReadProblem([access(1, "private"), access(2, "open")], [...changes, read]);
   };
   assert.deepEqual([19, 29, 51].map(problemAt), [undefined, undefined, undefined]);
   assert.match(problemAt(21) ?? "", /a stranger read/);

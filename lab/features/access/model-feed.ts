@@ -34,7 +34,7 @@ export function admissionProblem(feed: readonly FeedChange[]): string | undefine
   return undefined;
 }
 
-const isSame = (a: Author | undefined, b: Author | undefined): boolean =>
+const isSameAuthor = (a: Author | undefined, b: Author | undefined): boolean =>
   a?.key === b?.key && a?.keyId === b?.keyId && a?.buyer === b?.buyer;
 
 /** Each buyer has their own idempotency keys; all other callers share one namespace. */
@@ -57,7 +57,7 @@ export function authorProblem(feed: readonly FeedChange[], calls: readonly Call[
     const authors = (isBatch || call.isReplayed === true ? attempts.get(requestOf(call)) : undefined) ?? [
       call,
     ];
-    const wrong = changes?.find((change) => !authors.some(({ by }) => isSame(by, change.by)));
+    const wrong = changes?.find((change) => !authors.some(({ by }) => isSameAuthor(by, change.by)));
     if (wrong !== undefined)
       return `the feed names the wrong author, ${JSON.stringify(wrong.by)}, at position ${wrong.position}: ${describeCall(call)}`;
   }
@@ -87,7 +87,10 @@ function accessChanges(feed: readonly FeedChange[], calls: readonly Call[]): rea
  * Finds an anonymous read that returned more than the access mode allowed at any time during the read. No such read
  * accepts stale data.
  */
-export function strangerProblem(feed: readonly FeedChange[], calls: readonly Call[]): string | undefined {
+export function anonymousReadProblem(
+  feed: readonly FeedChange[],
+  calls: readonly Call[],
+): string | undefined {
   const changes = accessChanges(feed, calls);
   for (const call of calls) {
     const { by, method, status, start, end } = call;

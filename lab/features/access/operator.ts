@@ -2,7 +2,7 @@
 import { assert } from "../../../src/lib/assert.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import type { Scene } from "../../sim/market/simulated-feature.ts";
-import { sent } from "../../sim/market/writes.ts";
+import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import type { Callers, Key } from "./callers.ts";
 import type { FeedChange } from "./model-feed.ts";
@@ -14,8 +14,8 @@ const switchEveryMs = 4_000;
  * The probability of an orderly key rotation. Otherwise the shop uses the old key until it is revoked, as if it had
  * been stolen.
  */
-const orderlyChance = 0.4;
-const hideChance = 0.6;
+const orderlyRotationChance = 0.4;
+const partitionFrontendChance = 0.6;
 
 export class Operator {
   /** The key that the shop's server sends, and signs tokens with. Until the first key is added, it is the operator's token. */
@@ -39,7 +39,7 @@ export class Operator {
   async setLimits(kind: string | undefined): Promise<void> {
     const { schedule } = this.#clients;
     const limits = { unitsPerBuyer: schedule.pick([3, 3, 5]), secondsPerItem: schedule.pick([2, 3, 5]) };
-    await this.#change(sent("PATCH", "/access", { kind, ...limits }));
+    await this.#change(jsonRequest("PATCH", "/access", { kind, ...limits }));
   }
 
   /** Changes the kind of access again and again, and whether sales figures are hidden. */
@@ -48,7 +48,7 @@ export class Operator {
     const change = async (): Promise<void> => {
       const kind = this.#clients.schedule.pick(["open", "open", "shop", "private", "private"]);
       this.#hideFrontend();
-      await this.#change(sent("PATCH", "/access", { kind, hideSalesFigures: ++changes % 3 !== 0 }));
+      await this.#change(jsonRequest("PATCH", "/access", { kind, hideSalesFigures: ++changes % 3 !== 0 }));
       this.#scene.reached("the kind of access was changed");
     };
     this.#clients.repeat(switchEveryMs, () => void change());
@@ -65,7 +65,7 @@ export class Operator {
       if (clients.isStopped) return;
       const old = this.shopKey;
       const next = await this.#addKey();
-      if (schedule.chance(orderlyChance)) this.shopKey = next;
+      if (schedule.chance(orderlyRotationChance)) this.shopKey = next;
       this.#hideFrontend();
       await this.#change({ method: "DELETE", url: `/keys/${old.by.keyId}` });
       this.shopKey = next;
@@ -89,7 +89,7 @@ export class Operator {
   #hideFrontend(): void {
     const { cluster, nemesis, reached } = this.#scene;
     const { schedule, network, frontends } = cluster;
-    if (frontends.length === 1 || !schedule.chance(hideChance)) return;
+    if (frontends.length === 1 || !schedule.chance(partitionFrontendChance)) return;
     const port = schedule.pick(cluster.frontendPorts);
     this.#hiddenPort = port;
     nemesis.later(0, () => {
@@ -106,7 +106,7 @@ export class Operator {
 
   async #addKey(): Promise<Key> {
     const name = this.#clients.schedule.pick(["web", "till"]);
-    const request = sent("POST", "/keys", { name, scopes: ["read", "checkout", "stock"] });
+    const request = jsonRequest("POST", "/keys", { name, scopes: ["read", "checkout", "stock"] });
     const { id, secret } = await this.#change<{ id: number; secret: string }>(request);
     return { by: { key: name, keyId: id }, secret };
   }

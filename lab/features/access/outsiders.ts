@@ -2,7 +2,7 @@
 import type { Clients } from "../../sim/market/clients.ts";
 import { drawOrderRequest, pickItem } from "../../sim/market/order-requests.ts";
 import { writeUntilAnswered } from "../../sim/market/retried-write.ts";
-import { order, sent } from "../../sim/market/writes.ts";
+import { jsonRequest, order } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import type { Callers, Key } from "./callers.ts";
 
@@ -37,7 +37,7 @@ function probes(clients: Clients): readonly Request[] {
   return [
     { method: "GET", url },
     { method: "GET", url: `${url}?consistency=stale` },
-    sent("POST", "/holds", { name: "No such item", quantity: 1 }),
+    jsonRequest("POST", "/holds", { name: "No such item", quantity: 1 }),
   ];
 }
 

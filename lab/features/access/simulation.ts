@@ -8,7 +8,7 @@ import { Buyers } from "./buyers.ts";
 import { Callers } from "./callers.ts";
 import { limitProblem } from "./invariants.ts";
 import { callProblem } from "./model-calls.ts";
-import { admissionProblem, authorProblem, strangerProblem } from "./model-feed.ts";
+import { admissionProblem, anonymousReadProblem, authorProblem } from "./model-feed.ts";
 import { Operator } from "./operator.ts";
 import { startStrangers, useExpiringTokens, useRevokedKey } from "./outsiders.ts";
 import { type AccessSituation, situations } from "./situations.ts";
@@ -72,7 +72,7 @@ export const simulation: Simulation<AccessSituation> = {
           callProblem(calls) ??
           admissionProblem(feed) ??
           authorProblem(feed, calls) ??
-          strangerProblem(feed, calls);
+          anonymousReadProblem(feed, calls);
         if (problem !== undefined) clients.schedule.fail(new Error(problem));
       },
     };

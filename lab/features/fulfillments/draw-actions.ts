@@ -15,8 +15,8 @@ import type { Order, Unit } from "./model-order.ts";
 import type { Shop } from "./model-shop.ts";
 
 const locations = ["default", "annex"] as const;
-const atTheDesk = ["refund", "cancel", "edit"] as const;
-const atTheShelf = [
+const officeActions = ["refund", "cancel", "edit"] as const;
+const warehouseActions = [
   "ship",
   "ship",
   "ship",
@@ -43,7 +43,7 @@ export function drawRound(schedule: Schedule, shop: Shop): readonly Action[] {
   for (const [hold, { basket }] of shop.holds)
     if (schedule.chance(0.6)) actions.push({ kind: "pay", hold, basket });
   const open = [...shop.orders].filter(([, order]) => order.kept().length > 0).slice(-changedOrders);
-  const kinds = isCounting ? atTheDesk : [...atTheDesk, ...atTheShelf];
+  const kinds = isCounting ? officeActions : [...officeActions, ...warehouseActions];
   for (let i = isCounting ? 1 : schedule.between(3, 7); i > 0 && open.length > 0; i--)
     actions.push(drawChange(schedule, schedule.pick(kinds), ...schedule.pick(open)));
   if (!isCounting && open.length > 0) actions.push(...drawBadges(schedule, shop, ...schedule.pick(open)));

@@ -126,7 +126,7 @@ interface ShownRefund {
 }
 
 /** An order has a `number`, and a hold or an entry of a waiting list an `id`. */
-export interface Shown {
+export interface ReplyData {
   readonly number: number;
   readonly id: string;
   readonly lines: readonly ShownLine[];

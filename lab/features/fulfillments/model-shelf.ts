@@ -13,7 +13,7 @@ export interface Piece {
 
 export const contentsOf = (name: GoodName) => goods[name].uses ?? { name, units: 1 };
 
-export const otherThan = (location: string): string => (location === "default" ? "annex" : "default");
+export const otherLocation = (location: string): string => (location === "default" ? "annex" : "default");
 
 export class Shelf {
   readonly #pieces = new Set<Piece>();
@@ -73,10 +73,10 @@ export class Shelf {
       for (const location of ["default", "annex"]) {
         const overdrawn = Math.max(0, -this.onHand(name, location));
         this.#add(name, location, overdrawn);
-        this.#add(name, otherThan(location), -overdrawn);
+        this.#add(name, otherLocation(location), -overdrawn);
         const missing = Math.max(0, this.find(name, location).length - this.onHand(name, location));
         for (const piece of this.find(name, location, "free").slice(0, missing))
-          piece.location = otherThan(location);
+          piece.location = otherLocation(location);
       }
   }
 

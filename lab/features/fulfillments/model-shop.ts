@@ -12,18 +12,18 @@ import {
   goods,
   type OrderAction,
   type ParcelRow,
+  type ReplyData,
   type Return,
   type Shipment,
-  type Shown,
   sum,
 } from "./model-actions.ts";
 import { chargeFor } from "./model-cash.ts";
 import { Order, type Unit } from "./model-order.ts";
-import { contentsOf, otherThan, type Piece, Shelf } from "./model-shelf.ts";
+import { contentsOf, otherLocation, type Piece, Shelf } from "./model-shelf.ts";
 import { nameOfTax } from "./model-till.ts";
 
 /** What an action does once the market has accepted it. It is `undefined` if the market must refuse the action. */
-type Effect = ((shown: Shown) => void) | undefined;
+type Effect = ((shown: ReplyData) => void) | undefined;
 
 export interface ShownStock {
   readonly name: string;
@@ -74,7 +74,7 @@ export class Shop {
    * Checks the market's answer to an action, and applies it to the model. `answer` is the reply's data, or the reason
    * of a refusal.
    */
-  follow(action: Action, answer: Shown | string): void {
+  follow(action: Action, answer: ReplyData | string): void {
     const effect = "number" in action ? this.#change(action) : this.#effect(action);
     if (typeof answer === "string") {
       // The market's maximums differ between histories, and other checkers judge them.
@@ -103,7 +103,13 @@ export class Shop {
     this.shelf.rebook();
   }
 
-  checkOrder({ number, totalMinor, grandTotalMinor = totalMinor, refundedMinor = 0, ...shown }: Shown): void {
+  checkOrder({
+    number,
+    totalMinor,
+    grandTotalMinor = totalMinor,
+    refundedMinor = 0,
+    ...shown
+  }: ReplyData): void {
     const order = present(this.orders.get(number), `order ${number} in the shop`);
     compare(`the payment of order ${number}`, grandTotalMinor, chargeFor(order.basket));
     compare(`the cash of order ${number}`, grandTotalMinor - refundedMinor, order.balanceMinor);
@@ -146,7 +152,7 @@ export class Shop {
     for (const place of shown.locations ?? []) this.checkStock(name, place, place.name);
   }
 
-  checkList(fulfillment: string, shown: readonly Shown[]): void {
+  checkList(fulfillment: string, shown: readonly ReplyData[]): void {
     compare(
       `the ${fulfillment} orders`,
       shown.map(({ number }) => number).sort((a, b) => a - b),
@@ -248,7 +254,7 @@ export class Shop {
     }
   }
 
-  #pick(basket: Basket, { lines }: Shown): Order {
+  #pick(basket: Basket, { lines }: ReplyData): Order {
     const units = lines.flatMap((each, line) => this.shelf.pick(each).map((pieces) => ({ line, pieces })));
     return new Order(basket, units);
   }
@@ -269,7 +275,7 @@ export class Shop {
     const units = order.toShip(lines, sender);
     const lacking = this.shelf.lacking(piecesOf(units), sender);
     if (lacking && sender === undefined)
-      return this.#ship(order, { ...shipment, location: otherThan(lacking.location) }, isImported);
+      return this.#ship(order, { ...shipment, location: otherLocation(lacking.location) }, isImported);
     if (lacking || units.length === 0) return undefined;
     return () => {
       const parcel = order.parcels.push({ tracking, isImported });

@@ -7,7 +7,7 @@ import {
   type Adjustment,
   type Basket,
   type RefundTarget,
-  type Shown,
+  type ReplyData,
   type ShownTax,
   sum,
 } from "./model-actions.ts";
@@ -97,7 +97,7 @@ export class Till {
     this.#owed = plus(this.#owed, refund.returned);
   }
 
-  check({ number, returns = [], refunds = [], refundId, refundBreakdown }: Shown): void {
+  check({ number, returns = [], refunds = [], refundId, refundBreakdown }: ReplyData): void {
     const shown = [...returns, ...refunds, { refundId, breakdown: refundBreakdown }];
     for (const [i, refund] of this.refunds.entries()) {
       const what = `refund ${i + 1} of order ${number}`;

@@ -1,7 +1,7 @@
 /** Bugs that make the market differ from the shop's shelf, its cash balance, or its records of parcels and customers. */
 import type { MutantTable } from "../../sim/mutant.ts";
 
-const ofShelf: MutantTable = {
+const shelfMutants: MutantTable = {
   "count-frees-sold-units": {
     rule: "a count of the shelf includes the committed units",
     file: "features/items/feature.ts",
@@ -64,7 +64,7 @@ const ofShelf: MutantTable = {
   },
 };
 
-const ofCash: MutantTable = {
+const cashMutants: MutantTable = {
   "confirmation-drops-adjustments": {
     rule: "a hold's order records all that was paid",
     file: "features/holds/confirmation.ts",
@@ -139,7 +139,7 @@ const ofCash: MutantTable = {
   },
 };
 
-const ofRecords: MutantTable = {
+const recordMutants: MutantTable = {
   "bundle-escapes-the-limit": {
     rule: "a limit that covers bundles counts every unit in them",
     file: "features/customers/limit-subjects.ts",
@@ -173,7 +173,7 @@ const ofRecords: MutantTable = {
 };
 
 export const mutants: MutantTable = Object.fromEntries(
-  Object.entries({ ...ofShelf, ...ofCash, ...ofRecords }).map(([name, mutant]) => [
+  Object.entries({ ...shelfMutants, ...cashMutants, ...recordMutants }).map(([name, mutant]) => [
     name,
     { ...mutant, needsShipping: true },
   ]),

@@ -1,6 +1,6 @@
 /** The HTTP request of each action of the mail-order shop. */
 import type { Clients } from "../../sim/market/clients.ts";
-import { sent } from "../../sim/market/writes.ts";
+import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import { type Action, badge, type ParcelRow } from "./model-actions.ts";
 import { chargeFor } from "./model-cash.ts";
@@ -17,54 +17,59 @@ export function importOf(rows: readonly ParcelRow[]): Request {
 export function requestOf(clients: Clients, action: Action): Request {
   switch (action.kind) {
     case "order":
-      return sent("POST", "/orders", action.basket);
+      return jsonRequest("POST", "/orders", action.basket);
     case "hold":
-      return sent("POST", "/holds", { ...action.basket, adjustments: undefined, expiresIn });
+      return jsonRequest("POST", "/holds", { ...action.basket, adjustments: undefined, expiresIn });
     case "pay":
-      return sent("POST", `/holds/${action.hold}/confirm`, {
+      return jsonRequest("POST", `/holds/${action.hold}/confirm`, {
         adjustments: action.basket.adjustments,
         grandTotalMinor: chargeFor(action.basket),
         ...(clients.schedule.chance(0.5) && { ifExpired: "retake", reference: `payment-${action.hold}` }),
       });
     case "wait":
-      return sent("POST", "/waiting-list", { ...badge, customer: action.customer, expiresIn });
+      return jsonRequest("POST", "/waiting-list", { ...badge, customer: action.customer, expiresIn });
     case "deliver":
-      return sent("PATCH", clients.pathOf(badge.name), { location: "default", delta: 1 });
+      return jsonRequest("PATCH", clients.pathOf(badge.name), { location: "default", delta: 1 });
     case "count":
-      return sent("PATCH", clients.pathOf(action.name), {
+      return jsonRequest("PATCH", clients.pathOf(action.name), {
         location: action.location,
         onHand: action.onHand,
         expected: action.expected,
       });
     case "ship":
-      return sent("POST", `/orders/${action.number}/fulfillments`, {
+      return jsonRequest("POST", `/orders/${action.number}/fulfillments`, {
         lines: action.lines,
         location: action.location,
         tracking: action.tracking,
       });
     case "track":
-      return sent("POST", `/orders/${action.number}/fulfillments/tracking`, {
+      return jsonRequest("POST", `/orders/${action.number}/fulfillments/tracking`, {
         id: action.id,
         tracking: action.tracking,
       });
     case "undo":
-      return sent("POST", `/orders/${action.number}/fulfillments/cancel`, { id: action.id });
+      return jsonRequest("POST", `/orders/${action.number}/fulfillments/cancel`, { id: action.id });
     case "return":
-      return sent("POST", `/orders/${action.number}/return`, action.back);
+      return jsonRequest("POST", `/orders/${action.number}/return`, action.back);
     case "exchange": {
       const { number, back, basket, offer } = action;
-      return sent("POST", `/orders/${number}/exchange`, { ...back, return: back.lines, ...basket, offer });
+      return jsonRequest("POST", `/orders/${number}/exchange`, {
+        ...back,
+        return: back.lines,
+        ...basket,
+        offer,
+      });
     }
     case "refund":
-      return sent("POST", `/orders/${action.number}/refunds`, {
+      return jsonRequest("POST", `/orders/${action.number}/refunds`, {
         refundMinor: action.refundMinor,
         ...action.target,
       });
     case "reverse":
-      return sent("POST", `/orders/${action.number}/refunds/reverse`, { refundId: action.refundId });
+      return jsonRequest("POST", `/orders/${action.number}/refunds/reverse`, { refundId: action.refundId });
     case "cancel":
-      return sent("POST", `/orders/${action.number}/cancel`, {});
+      return jsonRequest("POST", `/orders/${action.number}/cancel`, {});
     case "edit":
-      return sent("PATCH", `/orders/${action.number}`, { metadata: action.metadata });
+      return jsonRequest("PATCH", `/orders/${action.number}`, { metadata: action.metadata });
   }
 }

@@ -13,12 +13,12 @@ import { epochMs } from "../../sim/modules/clock.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import type { Reply } from "../../sim/world/http-client.ts";
 import { hasKeys } from "../access/simulation.ts";
-import { isLinked } from "../items/locations/simulation.ts";
+import { hasLinkedItems } from "../items/locations/simulation.ts";
 import { hasDates } from "../items/simulation.ts";
-import { sells } from "../waiting-room/simulation.ts";
+import { sellsScarceGoods } from "../waiting-room/simulation.ts";
 import { asOperator, operatorToken } from "../waiting-room/storefront.ts";
 import { drawParcelTable, drawRound } from "./draw-actions.ts";
-import { type Action, goodNames, goods, type Shown } from "./model-actions.ts";
+import { type Action, goodNames, goods, type ReplyData } from "./model-actions.ts";
 import { type ReportTotal, Shop } from "./model-shop.ts";
 import { importOf, requestOf } from "./requests.ts";
 
@@ -52,8 +52,8 @@ const importRepeated = "a parcel was imported again";
 const shippingShare = 0.35;
 const shippingSalt = 0x73_686987;
 
-export const ships = (seed: number): boolean =>
-  ![isLinked, hasKeys, hasDates, sells].some((has) => has(seed)) &&
+export const hasMailOrderShop = (seed: number): boolean =>
+  ![hasLinkedItems, hasKeys, hasDates, sellsScarceGoods].some((has) => has(seed)) &&
   seededRandom(seed ^ shippingSalt)() < shippingShare;
 
 const items = goodNames.map((name): ItemDefinition => {
@@ -72,10 +72,10 @@ const items = goodNames.map((name): ItemDefinition => {
 
 export const simulation: Simulation = {
   situations: [...Object.values(situations), offerExchanged, importRepeated],
-  items: (seed) => (ships(seed) ? items : []),
-  locations: (seed) => (ships(seed) ? [{ name: "annex", sells: true }] : []),
-  frontendSettings: (seed) => (ships(seed) ? { localToken: operatorToken } : {}),
-  join: (scene) => (ships(scene.seed) ? new MailOrder(scene) : {}),
+  items: (seed) => (hasMailOrderShop(seed) ? items : []),
+  locations: (seed) => (hasMailOrderShop(seed) ? [{ name: "annex", sells: true }] : []),
+  frontendSettings: (seed) => (hasMailOrderShop(seed) ? { localToken: operatorToken } : {}),
+  join: (scene) => (hasMailOrderShop(scene.seed) ? new MailOrder(scene) : {}),
 };
 
 const client = 6_000_000;
@@ -144,7 +144,7 @@ class MailOrder implements Participant {
     this.#isOpen = false;
   }
 
-  async #act(action: Action): Promise<{ action: Action; answer: Shown | string; position: number }> {
+  async #act(action: Action): Promise<{ action: Action; answer: ReplyData | string; position: number }> {
     const { clients } = this.#scene;
     const [request, key, start] = [requestOf(clients, action), clients.newKey(), clients.http.nowNs];
     // The request is repeated as if the first answer were lost.
@@ -157,7 +157,7 @@ class MailOrder implements Participant {
     );
     const position = positionOf(reply);
     if (status !== 200) return { action, answer: JSON.parse(body).error.reason, position };
-    const answer: Shown = JSON.parse(body).data;
+    const answer: ReplyData = JSON.parse(body).data;
     // These actions go into the common history, so that the checkers can explain every order number and cancellation.
     if (["order", "pay", "exchange", "cancel"].includes(action.kind)) {
       const lines = answer.lines.map(({ name: item, quantity }) => ({ item, quantity }));

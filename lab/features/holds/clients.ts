@@ -24,9 +24,9 @@ export const situations = [
 export type HoldSituation = (typeof situations)[number];
 
 /** Hold durations in seconds. They are short, so that many holds expire during their confirmation. */
-const lengths = [1, 1, 2, 3, 5, 10, 60] as const;
+const holdDurations = [1, 1, 2, 3, 5, 10, 60] as const;
 /** The longest hold, in seconds, whose expiry a client watches. */
-const watchedMax = 2;
+const watchedSecondsMax = 2;
 const queryChance = 0.3;
 const referenceChance = 0.2;
 /** Clients that place holds are numbered from here, apart from other clients. */
@@ -63,7 +63,7 @@ export class HoldClients {
 
   async #shop(client: number): Promise<void> {
     const { schedule, http, items } = this.#clients;
-    const expiresIn = schedule.pick(lengths);
+    const expiresIn = schedule.pick(holdDurations);
     const order = { ...drawOrderRequest(schedule, items), side: "buy" } as const;
     const made = await this.#write(client, hold(order, expiresIn));
     if (made?.status !== 200 || made.hold === undefined) return;
@@ -86,7 +86,7 @@ export class HoldClients {
     if (plan === "watch") return this.#watch(client, held, expiresIn);
     if (schedule.chance(queryChance)) void this.#query(client, held);
     if (plan === "extend") {
-      const seconds = schedule.pick(lengths);
+      const seconds = schedule.pick(holdDurations);
       await this.#write(client, extension(held, seconds));
       await http.wait(Math.min(5, seconds) * 1_000 * (0.5 + 0.4 * schedule.random()));
     }
@@ -113,7 +113,7 @@ export class HoldClients {
   /** Do nothing until the hold expires. Then its units must be back, also in the caches that had the items before. */
   async #watch(client: number, held: HeldUnits, expiresIn: number): Promise<void> {
     const { http } = this.#clients;
-    if (expiresIn > watchedMax) return;
+    if (expiresIn > watchedSecondsMax) return;
     await http.wait(expiresIn * 900);
     let state: HoldState | undefined = "active";
     while (!this.#clients.isStopped && (state === "active" || state === undefined)) {

@@ -47,7 +47,7 @@ export function journalProblem(rows: ReplicaRows): string | undefined {
     if (problem !== undefined) return `the hold of position ${position} ${problem}`;
     const now = holds.get(position);
     const last = history.map(holdIn).at(-1);
-    if (now !== undefined && !isDeepStrictEqual(journaled(now), last && journaled(last)))
+    if (now !== undefined && !isDeepStrictEqual(journaledFields(now), last && journaledFields(last)))
       return `the hold of position ${position} is ${JSON.stringify(now)}, not as the journal says: ${JSON.stringify(history.at(-1))}`;
   }
   return undefined;
@@ -57,7 +57,7 @@ export function journalProblem(rows: ReplicaRows): string | undefined {
  * The part of a hold that its last journal entry must show. A sale marks an active hold after that entry is recorded. Late
  * payments need the mark only once the hold has ended, and the entry of its end has it.
  */
-function journaled(hold: HoldRow): object {
+function journaledFields(hold: HoldRow): object {
   return hold.end === undefined ? { ...hold, marks: { ...hold.marks, sales: undefined } } : hold;
 }
 

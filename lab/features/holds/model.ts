@@ -19,17 +19,17 @@ export const secondNs = 900_000_000;
  */
 const linesReturnedAtOnceMax = 2_000;
 
-type Ending = Exclude<HoldState, "active">;
+type FinalState = Exclude<HoldState, "active">;
 
-const endings: ReadonlyMap<unknown, Ending> = new Map([
+const finalStates: ReadonlyMap<unknown, FinalState> = new Map([
   ["hold-confirmed", "confirmed"],
   ["hold-released", "released"],
   ["hold-expired", "expired"],
 ]);
 
 /** How the hold had ended when the operation took effect, if the answer says so. */
-function endingOf({ op, status, state, reason }: Operation): Ending | undefined {
-  if (status !== 200) return endings.get(reason);
+function finalStateOf({ op, status, state, reason }: Operation): FinalState | undefined {
+  if (status !== 200) return finalStates.get(reason);
   if (op === "confirm-hold") return "confirmed";
   if (op === "release-hold") return "released";
   return state === "active" ? undefined : state;
@@ -95,7 +95,7 @@ class Hold {
 
   /** The answers that say how the hold ended, the earliest first. */
   get #endings(): Operation[] {
-    const told = this.#answers.filter((operation) => endingOf(operation) !== undefined);
+    const told = this.#answers.filter((operation) => finalStateOf(operation) !== undefined);
     return told.sort((a, b) => endOf(a) - endOf(b));
   }
 
@@ -106,7 +106,8 @@ class Hold {
   expiry(isAtOnce: boolean): Write | undefined {
     const { made, id } = this;
     const told = this.#endings;
-    if (made === undefined || told.some((operation) => endingOf(operation) !== "expired")) return undefined;
+    if (made === undefined || told.some((operation) => finalStateOf(operation) !== "expired"))
+      return undefined;
     const [first] = isAtOnce ? told : [];
     const end = first === undefined ? null : endOf(first);
     const start = Math.min(this.#promise.until, end ?? Number.POSITIVE_INFINITY);
@@ -158,13 +159,13 @@ class Hold {
   #checkEnds(report: Report): void {
     const [first, ...others] = this.#endings;
     if (first === undefined) return;
-    const how = endingOf(first);
-    const other = others.find((operation) => endingOf(operation) !== how);
+    const how = finalStateOf(first);
+    const other = others.find((operation) => finalStateOf(operation) !== how);
     const [one, another] = this.#ends;
     if (other !== undefined)
       report(
         "hold-ended-twice",
-        `has ${endingTexts[how ?? "expired"]}, and has ${endingTexts[endingOf(other) ?? "expired"]}`,
+        `has ${finalStateTexts[how ?? "expired"]}, and has ${finalStateTexts[finalStateOf(other) ?? "expired"]}`,
         [first, other],
       );
     else if (another !== undefined)
@@ -175,16 +176,17 @@ class Hold {
       this.#answers.find(({ state, start }) => state === "active" && start > ended);
     if (later === undefined) return;
     const what = later.op === "extend-hold" ? "was extended" : "is shown as active";
-    report("hold-after-end", `${what} after an answer said that it has ${endingTexts[how ?? "expired"]}`, [
-      first,
-      later,
-    ]);
+    report(
+      "hold-after-end",
+      `${what} after an answer said that it has ${finalStateTexts[how ?? "expired"]}`,
+      [first, later],
+    );
   }
 
   #checkTime(report: Report): void {
     const { until, by } = this.#promise;
     const early = this.#answers.find((operation) => {
-      return endingOf(operation) === "expired" && endOf(operation) < until;
+      return finalStateOf(operation) === "expired" && endOf(operation) < until;
     });
     if (early !== undefined)
       report("hold-expired-early", "has expired before the time for which its units were promised", [
@@ -208,7 +210,7 @@ class Hold {
 
 type Report = (rule: Rule, message: string, told: readonly (Operation | undefined)[]) => void;
 
-const endingTexts: Readonly<Record<Ending, string>> = {
+const finalStateTexts: Readonly<Record<FinalState, string>> = {
   confirmed: "been confirmed",
   released: "been released",
   expired: "expired",

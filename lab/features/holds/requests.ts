@@ -7,7 +7,7 @@ import type { HoldState, Operation, OrderedLine } from "../../check/history.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import type { OrderRequest } from "../../sim/market/order-requests.ts";
 import { positionOf } from "../../sim/market/retried-write.ts";
-import { factsOf, linesOf, orderOf, sent, type Write } from "../../sim/market/writes.ts";
+import { factsOf, jsonRequest, linesOf, orderOf, type Write } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
 
 /** A hold that a client made. */
@@ -21,7 +21,7 @@ const withoutPrices = (lines: readonly OrderedLine[]): OrderedLine[] =>
   lines.map(({ item, quantity }) => ({ item, quantity }));
 
 /** The items, quantities and prices of an answer, which must be those that were requested. */
-function toldOf(answer: Order | Hold, asked: readonly OrderedLine[]): ReturnType<typeof factsOf> {
+function answerFields(answer: Order | Hold, asked: readonly OrderedLine[]): ReturnType<typeof factsOf> {
   const shown = linesOf(answer);
   const isSame = JSON.stringify(withoutPrices(shown)) === JSON.stringify(withoutPrices(asked));
   assert(isSame, () => `a hold of ${JSON.stringify(asked)} is shown with ${JSON.stringify(shown)}`);
@@ -30,20 +30,20 @@ function toldOf(answer: Order | Hold, asked: readonly OrderedLine[]): ReturnType
 
 export function hold(order: OrderRequest, expiresIn: number): Write {
   const request = (seconds: number): Request =>
-    sent("POST", "/holds", { ...orderOf(order), expiresIn: seconds });
+    jsonRequest("POST", "/holds", { ...orderOf(order), expiresIn: seconds });
   const lines = order.lines.map(({ by: _, ...line }) => line);
   return {
     asked: { op: "hold", ...factsOf(lines), expiresIn },
     request: request(expiresIn),
-    others: [request(expiresIn + 1), sent("POST", "/orders", orderOf(order))],
+    others: [request(expiresIn + 1), jsonRequest("POST", "/orders", orderOf(order))],
     told: (data) => {
       const made = parseHold(data);
-      return { hold: made.id, ...toldOf(made, lines) };
+      return { hold: made.id, ...answerFields(made, lines) };
     },
   };
 }
 
-const askedOf = ({
+const requestFields = ({
   hold: id,
   lines,
 }: HeldUnits): Pick<Operation, "hold" | "item" | "quantity" | "lines"> => ({
@@ -54,20 +54,20 @@ const askedOf = ({
 export function extension(held: HeldUnits, expiresIn: number): Write {
   const url = `/holds/${held.hold}`;
   return {
-    asked: { op: "extend-hold", ...askedOf(held), expiresIn },
-    request: sent("PATCH", url, { expiresIn }),
-    others: [sent("PATCH", url, { expiresIn: expiresIn + 1 }), sent("DELETE", url, {})],
-    told: (data) => toldOf(parseHold(data), withoutPrices(held.lines)),
+    asked: { op: "extend-hold", ...requestFields(held), expiresIn },
+    request: jsonRequest("PATCH", url, { expiresIn }),
+    others: [jsonRequest("PATCH", url, { expiresIn: expiresIn + 1 }), jsonRequest("DELETE", url, {})],
+    told: (data) => answerFields(parseHold(data), withoutPrices(held.lines)),
   };
 }
 
 export function release(held: HeldUnits): Write {
   const url = `/holds/${held.hold}`;
   return {
-    asked: { op: "release-hold", ...askedOf(held) },
-    request: sent("DELETE", url, {}),
-    others: [sent("POST", `${url}/confirm`, {})],
-    told: (data) => toldOf(parseHold(data), withoutPrices(held.lines)),
+    asked: { op: "release-hold", ...requestFields(held) },
+    request: jsonRequest("DELETE", url, {}),
+    others: [jsonRequest("POST", `${url}/confirm`, {})],
+    told: (data) => answerFields(parseHold(data), withoutPrices(held.lines)),
   };
 }
 
@@ -75,9 +75,9 @@ export function release(held: HeldUnits): Write {
 export function confirmation(held: HeldUnits, reference: string | undefined): Write {
   const url = `/holds/${held.hold}/confirm`;
   return {
-    asked: { op: "confirm-hold", ...askedOf(held) },
-    request: sent("POST", url, reference === undefined ? {} : { reference }),
-    others: [sent("POST", url, { reference: "another" })],
+    asked: { op: "confirm-hold", ...requestFields(held) },
+    request: jsonRequest("POST", url, reference === undefined ? {} : { reference }),
+    others: [jsonRequest("POST", url, { reference: "another" })],
     told: (data) => {
       const order = parseOrder(data);
       const expected = reference ?? held.reference;
@@ -85,7 +85,7 @@ export function confirmation(held: HeldUnits, reference: string | undefined): Wr
         order.reference === expected,
         () => `order ${order.number} has the reference ${order.reference}`,
       );
-      return { number: order.number, ...toldOf(order, withoutPrices(held.lines)) };
+      return { number: order.number, ...answerFields(order, withoutPrices(held.lines)) };
     },
   };
 }
@@ -107,7 +107,7 @@ export async function queryHold(
   const state = found.status as HoldState;
   clients.record({
     ...{ client, op: "query-hold", start, end: http.nowNs, status, position: positionOf(outcome) },
-    ...{ hold: held.hold, state, ...toldOf(found, withoutPrices(held.lines)) },
+    ...{ hold: held.hold, state, ...answerFields(found, withoutPrices(held.lines)) },
   });
   return state;
 }

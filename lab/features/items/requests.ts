@@ -3,7 +3,7 @@
 import { parseItem } from "../../../src/client/parse.ts";
 import type { Item } from "../../../src/client/types.ts";
 import type { ItemDefinition } from "../../../src/market/definition/definition.ts";
-import { sent, stateOf, type Write } from "../../sim/market/writes.ts";
+import { jsonRequest, stateOf, type Write } from "../../sim/market/writes.ts";
 
 interface ItemChange {
   readonly priceMinor?: number;
@@ -14,8 +14,8 @@ export function change(resource: string, item: string, what: ItemChange): Write 
   const url = `/${resource}/${item}`;
   return {
     asked: { op: "change", item, ...what },
-    request: sent("PATCH", url, what),
-    others: [sent("PATCH", url, { ...what, topic: "Another" })],
+    request: jsonRequest("PATCH", url, what),
+    others: [jsonRequest("PATCH", url, { ...what, topic: "Another" })],
     told: (data) => ({ value: stateOf(parseItem(data)) }),
   };
 }
@@ -29,8 +29,8 @@ export function addition(
   const { name, quantity, priceMinor } = item;
   return {
     asked: { op: "change", item: name, delta: quantity, priceMinor },
-    request: sent("POST", `/${resource}`, item),
-    others: [sent("POST", `/${resource}`, { ...item, quantity: quantity + 1 })],
+    request: jsonRequest("POST", `/${resource}`, item),
+    others: [jsonRequest("POST", `/${resource}`, { ...item, quantity: quantity + 1 })],
     told: (data) => {
       const shown = parseItem(data);
       added(shown);

@@ -11,7 +11,7 @@ import type { Machine } from "../../sim/machines/machine.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import type { SimCluster } from "../../sim/market/cluster.ts";
 import type { Scene } from "../../sim/market/simulated-feature.ts";
-import { sent } from "../../sim/market/writes.ts";
+import { jsonRequest } from "../../sim/market/writes.ts";
 import { epochMs } from "../../sim/modules/clock.ts";
 
 export const dateSituations = [
@@ -25,15 +25,15 @@ const dayMs = 24 * 60 * 60_000;
 const askEveryMs = 400;
 const jumpEveryMs = 8_000;
 
-const dated = (name: string, availableFrom: number, availableUntil: number): ItemDefinition => {
+const datedItem = (name: string, availableFrom: number, availableUntil: number): ItemDefinition => {
   return { name, priceMinor: 100, quantity: 2, terms: { availableFrom, availableUntil, maxPerOrder: 1 } };
 };
 
-const onSale = dated("Today", epochMs - dayMs, epochMs + dayMs);
+const onSale = datedItem("Today", epochMs - dayMs, epochMs + dayMs);
 export const datedItems: readonly ItemDefinition[] = [
-  dated("Yesterday", epochMs - 400 * dayMs, epochMs - dayMs),
+  datedItem("Yesterday", epochMs - 400 * dayMs, epochMs - dayMs),
   onSale,
-  dated("Tomorrow", epochMs + dayMs, epochMs + 400 * dayMs),
+  datedItem("Tomorrow", epochMs + dayMs, epochMs + 400 * dayMs),
 ];
 
 export class SaleDates {
@@ -71,7 +71,7 @@ export class SaleDates {
     noteMachines();
     const item = schedule.pick(datedItems);
     const sentAt = schedule.now;
-    const request = sent("POST", "/orders", { name: item.name, quantity: 2 });
+    const request = jsonRequest("POST", "/orders", { name: item.name, quantity: 2 });
     const outcome = await this.#clients.request(schedule.pick(frontendPorts), request);
     if (outcome.kind !== "reply" || outcome.status >= 429) return;
     noteMachines();

@@ -19,7 +19,7 @@ const situations = [
 type Situation = (typeof situations)[number];
 
 /** Maximum number of added items. */
-const addedMax = 3;
+const addedItemsMax = 3;
 /** Share of histories with sale dates. */
 const datesShare = 0.2;
 const datesSalt = 0x64_617465;
@@ -67,7 +67,7 @@ function drawDelta({ schedule, definition }: SimCluster, { quantity }: KnownItem
 /** Sometimes two clients add the same item at the same time, and one of them must be refused. */
 function addItem({ cluster, clients, reached }: Scene<Situation>, client: number): void {
   const { schedule, definition } = cluster;
-  if (clients.added.size >= addedMax) return;
+  if (clients.added.size >= addedItemsMax) return;
   const name = `Parcel-${clients.added.size + 1}`;
   clients.added.add(name);
   for (let i = schedule.chance(0.3) ? 2 : 1; i > 0; i--) {

@@ -22,7 +22,7 @@ export const batchSituations = [
 type BatchScene = Scene<(typeof batchSituations)[number]>;
 
 /** One order of the batch. */
-interface Part {
+interface BatchOrder {
   readonly write: Write;
   /** The request as the history records it. Its key is never sent. */
   readonly asked: Omit<Operation, "start" | "end" | "status">;
@@ -48,7 +48,7 @@ export async function orderBatch(
 ): Promise<void> {
   const { clients } = scene;
   const { http, schedule, ports } = clients;
-  const parts = orderRequests.map((orderRequest, i): Part => {
+  const parts = orderRequests.map((orderRequest, i): BatchOrder => {
     const write = order(orderRequest);
     const asked = { client, ...write.asked, key: `${key}, order ${i}` };
     return { write, asked, mayHaveHappened: false, outcome: undefined };
@@ -103,13 +103,13 @@ function refusesEach(body: string): boolean {
   });
 }
 
-function recordUnknown(clients: Clients, part: Part, start: number): void {
+function recordUnknown(clients: Clients, part: BatchOrder, start: number): void {
   if (part.outcome !== undefined) return;
   part.mayHaveHappened = true;
   clients.record({ ...part.asked, start, end: null, status: null });
 }
 
-function recordAnswers(scene: BatchScene, parts: readonly Part[], body: string, start: number): void {
+function recordAnswers(scene: BatchScene, parts: readonly BatchOrder[], body: string, start: number): void {
   const { clients, reached } = scene;
   reached("a batch was answered");
   const answers = list(parseBody(body).data, "the batch's answer");
@@ -120,12 +120,12 @@ function recordAnswers(scene: BatchScene, parts: readonly Part[], body: string, 
     if (error === undefined) {
       const { number } = parseOrder(data);
       const placed = { ...part.write.told(data), number };
-      if (isNew(scene, part, number)) void findPosition(clients, part, placed, { start, end });
+      if (recordOutcome(scene, part, number)) void findPosition(clients, part, placed, { start, end });
       continue;
     }
     const { reason, status } = parseRefusal(error, 0);
     if (status === 504) recordUnknown(clients, part, start);
-    if (status >= 500 || !isNew(scene, part, reason)) continue;
+    if (status >= 500 || !recordOutcome(scene, part, reason)) continue;
     assert(status === 409, () => `an order of a batch was answered ${status} ${reason}`);
     const operation = { ...part.asked, start, end, status, ...refusalOf(error, status, part.asked) };
     clients.record(operation);
@@ -134,7 +134,7 @@ function recordAnswers(scene: BatchScene, parts: readonly Part[], body: string, 
 }
 
 /** Notes the outcome. Returns whether it is new; a repeated answer must be the same. */
-function isNew({ reached }: BatchScene, part: Part, outcome: number | string): boolean {
+function recordOutcome({ reached }: BatchScene, part: BatchOrder, outcome: number | string): boolean {
   const before = part.outcome;
   part.outcome = outcome;
   const isSame = before === undefined || before === outcome;
@@ -146,7 +146,7 @@ function isNew({ reached }: BatchScene, part: Part, outcome: number | string): b
 /** Until the position is known, the history can only say that the order may have happened. */
 async function findPosition(
   clients: Clients,
-  { asked }: Part,
+  { asked }: BatchOrder,
   placed: Partial<Operation> & { readonly number: number },
   times: { readonly start: number; readonly end: number },
 ): Promise<void> {

@@ -6,7 +6,7 @@ import type { Operation, OrderedLine } from "../../check/history.ts";
 import { drawOrderRequest } from "../../sim/market/order-requests.ts";
 import { writeWithKey } from "../../sim/market/retried-write.ts";
 import type { Simulation } from "../../sim/market/simulated-feature.ts";
-import { linesOf, pricesOf, sent, type Write } from "../../sim/market/writes.ts";
+import { jsonRequest, linesOf, pricesOf, type Write } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import { batchSituations, orderBatch } from "./retried-batch.ts";
 
@@ -72,7 +72,7 @@ export const simulation: Simulation<Situation> = {
 };
 
 function cancellation(placed: PlacedOrder): Write {
-  const request = (number: number): Request => sent("POST", `/orders/${number}/cancel`, {});
+  const request = (number: number): Request => jsonRequest("POST", `/orders/${number}/cancel`, {});
   return {
     asked: { op: "cancel", ...placed },
     request: request(placed.number),

@@ -1,7 +1,7 @@
 /** Bugs in waiting lists and their offers. */
-import { assertions, type MutantTable, ofScarceGoods } from "../../sim/mutant.ts";
+import { assertions, type MutantTable, requiringScarceGoods } from "../../sim/mutant.ts";
 
-export const mutants: MutantTable = ofScarceGoods({
+export const mutants: MutantTable = requiringScarceGoods({
   "offers-wait-for-the-tick": {
     rule: "an offer is made by the command that frees its units",
     file: "features/waiting-lists/policies.ts",

@@ -1,5 +1,5 @@
 /** The simulated buyers of one sale. Most are patient. Others leave, sleep through their turn, or try whatever might gain them something. */
-import { sent } from "../../sim/market/writes.ts";
+import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Checkout } from "./checkout.ts";
 import type { Claim, Line, Place, Purchase } from "./model-recording.ts";
 import type { Regulars } from "./regulars.ts";
@@ -14,8 +14,8 @@ export interface Shop {
 /** The shortest admission period that a sale may have. */
 export const admissionSeconds = 10;
 
-const wanted = ["Sneaker-41", "Sneaker-42", "Pin", "Gift"] as const;
-const tempers = ["patient", "patient", "patient", "greedy", "greedy", "leaves", "sleeps"] as const;
+const wantedItems = ["Sneaker-41", "Sneaker-42", "Pin", "Gift"] as const;
+const behaviours = ["patient", "patient", "patient", "greedy", "greedy", "leaves", "sleeps"] as const;
 const chances = { oversized: 0.3, swap: 0.4, cancel: 0.3, list: 0.3 } as const;
 /** After this many refusals an admitted buyer gives up. */
 const triesMax = 3;
@@ -38,7 +38,7 @@ export class Buyer {
   /** Queues for the sale, and resolves to the buyer's last ticket. `earlier` is the buyer's ticket from an earlier sale. */
   async queue(earlier: string | undefined): Promise<string> {
     const { clients } = this.#store;
-    const temper = clients.schedule.pick(tempers);
+    const temper = clients.schedule.pick(behaviours);
     if (earlier !== undefined) await this.#take({ ticket: earlier });
     let place = await this.#visit(earlier);
     if (temper === "greedy") await Promise.all(clients.ports.map((port) => this.#visit(undefined, port)));
@@ -65,7 +65,7 @@ export class Buyer {
     return again.ticket;
   }
 
-  async #awaitTurn(first: Place, temper: (typeof tempers)[number]): Promise<Place> {
+  async #awaitTurn(first: Place, temper: (typeof behaviours)[number]): Promise<Place> {
     const { http, schedule } = this.#store.clients;
     let place = first;
     while (place.status === "waiting" || place.status === "missed") {
@@ -126,12 +126,12 @@ export class Buyer {
   }
 
   #line(): Line {
-    return { name: this.#store.clients.schedule.pick(wanted), quantity: 1 };
+    return { name: this.#store.clients.schedule.pick(wantedItems), quantity: 1 };
   }
 
   async #visit(ticket: string | undefined, port?: number): Promise<Place> {
     const body = { customer: this.#customer, ticket };
-    const request = sent("POST", `/sales/${this.#sale}/queue`, body);
+    const request = jsonRequest("POST", `/sales/${this.#sale}/queue`, body);
     const call = await this.#store.ask("queue", { sale: this.#sale, ...body }, request, port);
     if (call.data === undefined) throw new Error(`a queue refused a buyer: ${JSON.stringify(call)}`);
     if (!this.#tickets.includes(call.data.ticket)) this.#tickets.push(call.data.ticket);

@@ -1,6 +1,6 @@
 /** What becomes of a simulated hold: it is released, left to expire, or paid, often too late. Callbacks are repeated, each under a new key. */
 import type { Scene } from "../../sim/market/simulated-feature.ts";
-import { sent } from "../../sim/market/writes.ts";
+import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Payment, Purchase } from "./model-recording.ts";
 import type { Storefront } from "./storefront.ts";
 
@@ -35,7 +35,7 @@ export class Checkout {
     const { schedule } = store.clients;
     if (schedule.chance(chances.release)) {
       await store.pause(800);
-      await store.betweenReads(() => store.ask("other", {}, sent("DELETE", `/holds/${hold}`, {})));
+      await store.betweenReads(() => store.ask("other", {}, jsonRequest("DELETE", `/holds/${hold}`, {})));
     }
     if (!schedule.chance(chances.payment)) return undefined;
     const right = { hold, version, totalMinor };
@@ -92,7 +92,7 @@ export class Checkout {
 
   async #callBack(payment: Payment, port: number): Promise<Purchase | undefined> {
     const { hold, ...body } = payment;
-    const request = sent("POST", `/holds/${hold}/confirm`, { ...body, ifExpired: "retake" });
+    const request = jsonRequest("POST", `/holds/${hold}/confirm`, { ...body, ifExpired: "retake" });
     return (await this.#store.ask("pay", payment, request, port)).data;
   }
 }

@@ -7,9 +7,9 @@
 import { addedLines, demandOf, saleStocks, takesFrom } from "./model-goods.ts";
 import type { Judge, Market, Sale, Step } from "./model-market.ts";
 import {
+  assertRule,
   type Claim,
   callsOf,
-  demand,
   type FeedChange,
   type Line,
   type Recording,
@@ -33,7 +33,7 @@ export const admissionSituations = [
   "a hold was changed with the admission that it had used",
   "a customer was admitted a second time",
 ] as const;
-type Reached = (situation: (typeof admissionSituations)[number]) => void;
+type CountSituation = (situation: (typeof admissionSituations)[number]) => void;
 
 /** `kept`: the admission was used for the hold that is changed. `unknown`: no answer has shown the ticket's rank. */
 type Verdict = keyof typeof refusals | "admitted" | "kept" | "unknown";
@@ -51,7 +51,7 @@ function exceedsLimit(sale: Sale | undefined, lines: readonly Line[]): boolean {
 export class AdmissionJudge implements Judge {
   readonly #market: Market;
   readonly #recording: Recording;
-  readonly #reached: Reached;
+  readonly #reached: CountSituation;
   readonly #tickets: ReturnType<typeof ticketsOf>;
   /** Each customer's last use of an admission, keyed by sale name and customer. */
   readonly #uses = new Map<string, { readonly hold: string | undefined; readonly validFrom: number }>();
@@ -67,7 +67,7 @@ export class AdmissionJudge implements Judge {
   readonly #mostOfScarcest: number[] = [];
   #admittedAtTick = -1;
 
-  constructor(market: Market, recording: Recording, reached: Reached) {
+  constructor(market: Market, recording: Recording, reached: CountSituation) {
     this.#market = market;
     this.#recording = recording;
     this.#reached = reached;
@@ -83,14 +83,19 @@ export class AdmissionJudge implements Judge {
       const { asked, error } = call;
       if (error === undefined) continue;
       if (error.reason === "admission-limit")
-        demand(exceedsLimit(sale, asked.lines), "a sale refused units within its limit", call, sale);
+        assertRule(exceedsLimit(sale, asked.lines), "a sale refused units within its limit", call, sale);
       const added = addedLines(asked.lines, holds.get(asked.hold ?? "")?.lines);
       const verdict =
         sale !== undefined && takesFrom(added, saleStocks) ? this.#verdictOf(sale, asked) : "kept";
       if (error.reason !== "not-admitted") {
         if (verdict === "admitted") this.#refused.add(asked.ticket);
       } else if (verdict !== "unknown") {
-        demand(verdict !== "admitted" && verdict !== "kept", "a sale turned away who may buy", call, sale);
+        assertRule(
+          verdict !== "admitted" && verdict !== "kept",
+          "a sale turned away who may buy",
+          call,
+          sale,
+        );
         this.#reached(refusals[verdict]);
       }
     }
@@ -103,14 +108,14 @@ export class AdmissionJudge implements Judge {
     if (change.by !== undefined) return this.#reached("an administrator took units of a sale");
     const claim = this.#claimOf(change);
     const verdict = this.#verdictOf(sale, claim);
-    demand(
+    assertRule(
       !(verdict in refusals),
       `a sale's units were taken without an admission (${verdict})`,
       claim,
       change,
       sale,
     );
-    demand(!exceedsLimit(sale, claim.lines), "an admission took more than the limit", claim, sale);
+    assertRule(!exceedsLimit(sale, claim.lines), "an admission took more than the limit", claim, sale);
     if (verdict === "kept") return this.#reached("a hold was changed with the admission that it had used");
     const issued = this.#issued.get(claim.ticket);
     if (issued !== undefined) return void this.#issued.set(claim.ticket, { ...issued, isUsed: true });
@@ -138,7 +143,7 @@ export class AdmissionJudge implements Judge {
     const matches = (claim: Claim): boolean =>
       kind === "hold-changed" ? claim.hold === hold?.id : claim.reference === (order ?? hold)?.reference;
     const call = callsOf(this.#recording.calls, "claim").find(({ asked }) => matches(asked));
-    demand(call !== undefined, "nobody asked for these units", change);
+    assertRule(call !== undefined, "nobody asked for these units", change);
     return call.asked;
   }
 
@@ -171,7 +176,7 @@ export class AdmissionJudge implements Judge {
    */
   #checkPace(step: Step): void {
     const { tick, sale } = this.#market;
-    demand(tick > this.#admittedAtTick, "the waiting room added two commands in one tick", step);
+    assertRule(tick > this.#admittedAtTick, "the waiting room added two commands in one tick", step);
     this.#admittedAtTick = tick;
     const { count = 0 } = step.thresholds?.find((each) => each.sale === sale?.id) ?? {};
     if (sale === undefined || count === 0 || !this.#recording.hadTrueClocks) return;
@@ -183,6 +188,6 @@ export class AdmissionJudge implements Judge {
       unitsPerBuyer === undefined
         ? Math.ceil(free * Math.max(1 + age, 2 ** (2 * age)))
         : Math.max(1, free / unitsPerBuyer);
-    demand(count <= most, `${count} buyers were admitted for ${free} free units`, step, sale);
+    assertRule(count <= most, `${count} buyers were admitted for ${free} free units`, step, sale);
   }
 }

@@ -27,7 +27,7 @@ export const goods: Readonly<Record<string, Good>> = {
 };
 
 /** The items and products that every sale lists, and the stocks that they use. A gift is not listed, but takes a pin. */
-export const listed = { items: ["Pin"], products: ["Sneaker"] } as const;
+export const saleListing = { items: ["Pin"], products: ["Sneaker"] } as const;
 export const saleStocks: readonly string[] = ["Sneaker-41", "Sneaker-42", "Pin"];
 
 /** The units that the lines take from each stock. */
@@ -43,7 +43,8 @@ export function demandOf(lines: readonly Line[]): ReadonlyMap<string, number> {
 export const takesFrom = (lines: readonly Line[], stocks: Iterable<string>): boolean =>
   [...stocks].some((stock) => demandOf(lines).has(stock));
 
-export const compete = (a: readonly Line[], b: readonly Line[]): boolean => takesFrom(a, demandOf(b).keys());
+export const competeForStock = (a: readonly Line[], b: readonly Line[]): boolean =>
+  takesFrom(a, demandOf(b).keys());
 
 export const unitsOf = (lines: readonly Line[], matches: (name: string) => boolean): number =>
   lines.reduce((sum, { name, quantity }) => sum + (matches(name) ? quantity : 0), 0);

@@ -4,11 +4,11 @@
  * The command that frees units offers them to the oldest entry that fits, within its customer's limit, unless a sale
  * has a queue. Nobody overtakes an entry, and no unit is withheld unless an entry waits for it.
  */
-import { compete, takesFrom, unitsOf } from "./model-goods.ts";
+import { competeForStock, takesFrom, unitsOf } from "./model-goods.ts";
 import type { Judge, Market, Step } from "./model-market.ts";
 import {
+  assertRule,
   callsOf,
-  demand,
   type FeedChange,
   type Line,
   type ListEntry,
@@ -26,29 +26,29 @@ export const offerSituations = [
   "freed units went to a sale's queue instead of an entry",
   "a customer left a waiting list",
 ] as const;
-type Reached = (situation: (typeof offerSituations)[number]) => void;
+type CountSituation = (situation: (typeof offerSituations)[number]) => void;
 
 /** Once the faults have ended, an entry that fits gets its offer within this many ticks. */
 export const offerWithinTicks = 3;
 
 /** The entries that want any of the same stocks and could have them now, oldest first. */
-export const fittingRivals = (market: Market, lines: readonly Line[]): readonly ListEntry[] =>
+export const satisfiableCompetingEntries = (market: Market, lines: readonly Line[]): readonly ListEntry[] =>
   [...market.entries.values()].filter(
-    (entry) => compete([entry], lines) && market.fits([entry], entry.customer),
+    (entry) => competeForStock([entry], lines) && market.fits([entry], entry.customer),
   );
 
 /** The first of the entries for which there would be too few units after these lines. */
-export const overtaken = (market: Market, lines: readonly Line[], entries: readonly ListEntry[]) =>
+export const firstOvertakenEntry = (market: Market, lines: readonly Line[], entries: readonly ListEntry[]) =>
   entries.find((entry) => market.hasStock(lines) && !market.hasStock([...lines, entry]));
 
 export class OfferJudge implements Judge {
   readonly #market: Market;
   readonly #names: readonly string[];
-  readonly #reached: Reached;
+  readonly #reached: CountSituation;
   /** The tick since which each entry has been due its offer. */
   #dueSince = new Map<ListEntry, number>();
 
-  constructor(market: Market, { names }: Recording, reached: Reached) {
+  constructor(market: Market, { names }: Recording, reached: CountSituation) {
     this.#market = market;
     this.#names = names;
     this.#reached = reached;
@@ -61,13 +61,13 @@ export class OfferJudge implements Judge {
       const { asked, error } = call;
       if (error?.reason !== "insufficient-stock" || asked.hold !== undefined || !market.hasStock(asked.lines))
         continue;
-      demand(this.#dueRivals(asked.lines).length > 0, "units were withheld for nobody", call);
+      assertRule(this.#dueRivals(asked.lines).length > 0, "units were withheld for nobody", call);
       this.#reached("units were withheld for an entry");
     }
     for (const call of callsOf(calls, "join")) {
       const isAvailable = market.hasStock([call.asked]);
       if (call.error?.reason === "item-available")
-        demand(isAvailable, "a sold-out item had no waiting list", call);
+        assertRule(isAvailable, "a sold-out item had no waiting list", call);
     }
   }
 
@@ -75,18 +75,18 @@ export class OfferJudge implements Judge {
     const market = this.#market;
     const { kind, entry } = change;
     const claimed = market.claimedBy(change);
-    const passed = overtaken(market, claimed, this.#dueRivals(claimed));
-    demand(passed === undefined, "a buyer overtook the waiting list", passed, change);
+    const passed = firstOvertakenEntry(market, claimed, this.#dueRivals(claimed));
+    assertRule(passed === undefined, "a buyer overtook the waiting list", passed, change);
     const isAllowed =
       kind === "hold-changed" || market.allows(claimed, (change.hold ?? change.order)?.customer);
-    demand(isAllowed, "a purchase is beyond its customer's limit, with their offers", change);
+    assertRule(isAllowed, "a purchase is beyond its customer's limit, with their offers", change);
     if (kind === "hold-offered") this.#checkOffer(change, step);
     if (kind === "waiting-list-left") this.#reached("a customer left a waiting list");
     if (kind !== "waiting-list-joined") return;
     const earlier = [...market.entries.values()].find(
       ({ name, customer }) => name === entry?.name && customer === entry.customer,
     );
-    demand(earlier === undefined, "a customer is twice on one waiting list", earlier, change);
+    assertRule(earlier === undefined, "a customer is twice on one waiting list", earlier, change);
   }
 
   after(step: Step): void {
@@ -102,7 +102,7 @@ export class OfferJudge implements Judge {
         if (isFreed) this.#reached("freed units went to a sale's queue instead of an entry");
         continue;
       }
-      demand(!isFreed, "a command freed units for an entry, and made no offer", entry, step);
+      assertRule(!isFreed, "a command freed units for an entry, and made no offer", entry, step);
       dueSince.set(entry, this.#dueSince.get(entry) ?? market.tick);
     }
     this.#dueSince = dueSince;
@@ -110,7 +110,7 @@ export class OfferJudge implements Judge {
 
   end(): void {
     for (const [entry, tick] of this.#dueSince)
-      demand(this.#market.tick - tick < offerWithinTicks, "an entry that fits gets no offer", entry);
+      assertRule(this.#market.tick - tick < offerWithinTicks, "an entry that fits gets no offer", entry);
   }
 
   #checkPurchase(changes: readonly FeedChange[]): void {
@@ -120,7 +120,7 @@ export class OfferJudge implements Judge {
       const left = Math.max(0, entry.quantity - unitsOf(lines, (name) => name === entry.name));
       const change = changes.find((each) => each.entry?.id === entry.id);
       const awaited = change?.kind === "waiting-list-left" ? 0 : (change?.entry ?? entry).quantity;
-      demand(awaited === left, "an entry was not lowered by the units bought", entry, changes);
+      assertRule(awaited === left, "an entry was not lowered by the units bought", entry, changes);
     }
   }
 
@@ -128,7 +128,7 @@ export class OfferJudge implements Judge {
     const { offer, customer } = changes.find(({ kind }) => kind === "hold-ended")?.hold ?? {};
     if (offer !== true || !changes.some(({ kind }) => kind === "units-written-off")) return;
     const entries = [...this.#market.entries.values(), ...changes.map(({ entry }) => entry)];
-    demand(
+    assertRule(
       entries.some((entry) => entry?.customer === customer),
       "a write-off cost a customer their place",
       changes,
@@ -136,7 +136,9 @@ export class OfferJudge implements Judge {
   }
 
   #dueRivals(lines: readonly Line[]): readonly ListEntry[] {
-    return fittingRivals(this.#market, lines).filter((entry) => !this.#market.isQueuedFor([entry]));
+    return satisfiableCompetingEntries(this.#market, lines).filter(
+      (entry) => !this.#market.isQueuedFor([entry]),
+    );
   }
 
   /** The stocks that have more free units after the command, not counting the offers that it makes. */
@@ -153,21 +155,21 @@ export class OfferJudge implements Judge {
     const entry = market.entries.get(id);
     const isAsked =
       entry?.customer === customer && entry?.name === line?.name && entry?.quantity === line?.quantity;
-    demand(
+    assertRule(
       entry !== undefined && isAsked && others.length === 0,
       "nobody waited for this offer",
       entry,
       change,
     );
-    demand(market.fits([entry], customer), "an offer is beyond the stock or a limit", change);
-    demand(!market.isQueuedFor([entry]), "an offer took units from a sale's queue", change, market.sale);
-    demand(!market.areOffersPaused, "an offer was made during a pause", change);
+    assertRule(market.fits([entry], customer), "an offer is beyond the stock or a limit", change);
+    assertRule(!market.isQueuedFor([entry]), "an offer took units from a sale's queue", change, market.sale);
+    assertRule(!market.areOffersPaused, "an offer was made during a pause", change);
     const [first] = this.#dueRivals([entry]);
-    demand(first === entry, "an offer passed over an older entry that fits", first, change);
+    assertRule(first === entry, "an offer passed over an older entry that fits", first, change);
     for (const situation of this.#situationsOf(entry, step)) this.#reached(situation);
   }
 
-  *#situationsOf(entry: ListEntry, step: Step): Iterable<Parameters<Reached>[0]> {
+  *#situationsOf(entry: ListEntry, step: Step): Iterable<Parameters<CountSituation>[0]> {
     const market = this.#market;
     const isFreed = takesFrom([entry], this.#freedBy(step));
     yield isFreed
@@ -178,7 +180,7 @@ export class OfferJudge implements Judge {
     if (!takesFrom([entry], [entry.name])) yield "an offer took from a shared quota";
     for (const older of market.entries.values()) {
       if (older === entry) return;
-      if (!compete([older], [entry])) continue;
+      if (!competeForStock([older], [entry])) continue;
       yield market.hasStock([older])
         ? "an entry was passed over for its customer's limit"
         : "an entry was passed over for its size";

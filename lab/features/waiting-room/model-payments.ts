@@ -5,11 +5,11 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Judge, Market } from "./model-market.ts";
-import { fittingRivals, overtaken } from "./model-offers.ts";
+import { firstOvertakenEntry, satisfiableCompetingEntries } from "./model-offers.ts";
 import {
+  assertRule,
   type CallOf,
   callsOf,
-  demand,
   type FeedChange,
   type Purchase,
   type Recording,
@@ -28,7 +28,7 @@ export const paymentSituations = [
   "a hold was paid twice",
   "a payment had the wrong amount or version",
 ] as const;
-type Reached = (situation: (typeof paymentSituations)[number]) => void;
+type CountSituation = (situation: (typeof paymentSituations)[number]) => void;
 
 const pricedLines = ({ lines, totalMinor }: Purchase): unknown => [
   lines.map(({ name, quantity, priceMinor }) => [name, quantity, priceMinor]),
@@ -38,7 +38,7 @@ const pricedLines = ({ lines, totalMinor }: Purchase): unknown => [
 export class PaymentJudge implements Judge {
   readonly #market: Market;
   readonly #recording: Recording;
-  readonly #reached: Reached;
+  readonly #reached: CountSituation;
   /** For each hold: the change that placed its order, or that said that a refund is due. */
   readonly #outcomes = new Map<string, FeedChange>();
   /** Each hold as it was while it was active. */
@@ -48,7 +48,7 @@ export class PaymentJudge implements Judge {
   /** The references of the payments whose order or refund is in the feed. */
   readonly #decided = new Set<string | undefined>();
 
-  constructor(market: Market, recording: Recording, reached: Reached) {
+  constructor(market: Market, recording: Recording, reached: CountSituation) {
     this.#market = market;
     this.#recording = recording;
     this.#reached = reached;
@@ -65,12 +65,12 @@ export class PaymentJudge implements Judge {
     if (hold !== undefined && kind === "refund-due") this.#checkRefund(hold);
     const id = kind === "refund-due" ? hold?.id : kind === "order-placed" ? order?.hold : undefined;
     if (id === undefined) return;
-    demand(!this.#outcomes.has(id), "a hold has two outcomes", this.#outcomes.get(id), change);
+    assertRule(!this.#outcomes.has(id), "a hold has two outcomes", this.#outcomes.get(id), change);
     this.#outcomes.set(id, change);
     this.#decide((order ?? hold)?.reference, change);
     const held = this.#held.get(id);
     const isAsHeld = held !== undefined && isDeepStrictEqual(pricedLines(held), pricedLines(order ?? held));
-    demand(isAsHeld, "an order has other lines or prices than its hold", held, change);
+    assertRule(isAsHeld, "an order has other lines or prices than its hold", held, change);
   }
 
   end(): void {
@@ -78,18 +78,18 @@ export class PaymentJudge implements Judge {
     for (const [reference, repeated] of Map.groupBy(callbacks, ({ asked }) => asked.reference)) {
       const first = repeated.reduce((a, b) => ((b.position ?? 0) < (a.position ?? 0) ? b : a));
       for (const callback of repeated) this.#checkAnswer(first, callback);
-      demand(this.#decided.has(reference), "the feed lacks the outcome of a payment", first);
+      assertRule(this.#decided.has(reference), "the feed lacks the outcome of a payment", first);
       if (repeated.length > 1) this.#reached("a payment's callback was repeated under another key");
     }
     for (const [hold, outcome] of this.#outcomes) {
       const { reference } = outcome.order ?? outcome.hold ?? {};
       const isPaid = callbacks.some(({ asked }) => asked.hold === hold && asked.reference === reference);
-      demand(isPaid, "the outcome of a hold names none of its payments", outcome);
+      assertRule(isPaid, "the outcome of a hold names none of its payments", outcome);
     }
   }
 
   #decide(reference: string | undefined, change: FeedChange): void {
-    demand(!this.#decided.has(reference), "the feed has a payment twice", change);
+    assertRule(!this.#decided.has(reference), "the feed has a payment twice", change);
     this.#decided.add(reference);
   }
 
@@ -100,10 +100,10 @@ export class PaymentJudge implements Judge {
   #checkRetaken(hold: Purchase): void {
     const market = this.#market;
     const { id, lines, customer } = hold;
-    demand(market.fits(lines, customer), "a late payment took units beyond the stock or a limit", hold);
-    const passed = overtaken(market, lines, fittingRivals(market, lines));
-    demand(passed === undefined, "a late payment overtook the waiting list", passed, hold);
-    demand(!this.#passesQueue(hold), "a hold from before the sale overtook its queue", hold);
+    assertRule(market.fits(lines, customer), "a late payment took units beyond the stock or a limit", hold);
+    const passed = firstOvertakenEntry(market, lines, satisfiableCompetingEntries(market, lines));
+    assertRule(passed === undefined, "a late payment overtook the waiting list", passed, hold);
+    assertRule(!this.#passesQueue(hold), "a hold from before the sale overtook its queue", hold);
     const hadExpired = market.holds.get(id)?.status === "expired";
     this.#reached(hadExpired ? "an expired hold was taken again" : "a released hold was taken again");
     if (market.isQueuedFor(lines)) this.#reached("a hold was taken again during a sale");
@@ -112,12 +112,16 @@ export class PaymentJudge implements Judge {
   #checkRefund(hold: Purchase): void {
     const market = this.#market;
     const { id, lines, customer } = hold;
-    demand(market.holds.get(id)?.status !== "active", "a refund is due for an active hold", hold);
+    assertRule(market.holds.get(id)?.status !== "active", "a refund is due for an active hold", hold);
     if (!market.hasStock(lines)) return this.#reached("a refund was due for want of stock");
     if (!market.allows(lines, customer))
       return this.#reached("a refund was due for a limit or a retired item");
     if (this.#passesQueue(hold)) return;
-    demand(fittingRivals(market, lines).length > 0, "a refund is due although the units are free", hold);
+    assertRule(
+      satisfiableCompetingEntries(market, lines).length > 0,
+      "a refund is due although the units are free",
+      hold,
+    );
     return this.#reached("a refund was due for the waiting list");
   }
 
@@ -129,14 +133,14 @@ export class PaymentJudge implements Judge {
     const outcome = this.#outcomes.get(asked.hold);
     const { order } = outcome ?? {};
     if (asked.version !== held?.version || asked.totalMinor !== held.totalMinor) {
-      demand(error?.reason === "hold-changed", "a wrong payment was not refused", held, callback);
+      assertRule(error?.reason === "hold-changed", "a wrong payment was not refused", held, callback);
       this.#reached("a payment had the wrong amount or version");
     } else if (order === undefined) {
       const isRefunded = outcome !== undefined && error?.reason === "refund-due";
-      demand(isRefunded, "a payment ended as neither an order nor a refund", outcome, callback);
+      assertRule(isRefunded, "a payment ended as neither an order nor a refund", outcome, callback);
     } else {
       const isSame = data?.number === order.number && data.reference === order.reference;
-      demand(isSame, "a payment was not answered with the order of its hold", outcome, callback);
+      assertRule(isSame, "a payment was not answered with the order of its hold", outcome, callback);
       if (order.reference !== asked.reference) this.#reached("a hold was paid twice");
     }
   }

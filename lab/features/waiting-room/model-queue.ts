@@ -6,8 +6,8 @@
  */
 import { createHmac, hash } from "node:crypto";
 import type { Judge, Market, Sale } from "./model-market.ts";
-import { type CallOf, callsOf, demand, type Recording } from "./model-recording.ts";
-import { arrivalOf, lots, secondOf, type Ticket, ticketsOf } from "./model-tickets.ts";
+import { assertRule, type CallOf, callsOf, type Recording } from "./model-recording.ts";
+import { arrivalOf, lotteryNumberCount, secondOf, type Ticket, ticketsOf } from "./model-tickets.ts";
 
 export const queueSituations = [
   "a buyer drew a place before the opening",
@@ -17,7 +17,7 @@ export const queueSituations = [
   "a buyer was told that a sale is sold out",
   "a ticket of another sale was brought to a queue",
 ] as const;
-type Reached = (situation: (typeof queueSituations)[number]) => void;
+type CountSituation = (situation: (typeof queueSituations)[number]) => void;
 type Visit = CallOf<"queue">;
 
 /**
@@ -30,7 +30,7 @@ const lateBuyersMin = 5;
 const lotOf = (seed: string, customer: string): number =>
   Number.parseInt(createHmac("sha256", seed).update(customer).digest("hex").slice(0, 7), 16);
 
-export function queueJudge(market: Market, recording: Recording, reached: Reached): Judge {
+export function queueJudge(market: Market, recording: Recording, reached: CountSituation): Judge {
   return {
     end() {
       const tickets = ticketsOf(recording);
@@ -44,8 +44,8 @@ export function queueJudge(market: Market, recording: Recording, reached: Reache
           checkVisit(market, sale, visit, brought?.sale === name ? brought : undefined, reached);
           checkPause(sale, visit, reached);
           const lot = lotOf(seed, visit.asked.customer);
-          demand(
-            (visit.data?.rank ?? lot) % lots === lot,
+          assertRule(
+            (visit.data?.rank ?? lot) % lotteryNumberCount === lot,
             "a rank does not follow from the seed",
             seed,
             visit,
@@ -61,12 +61,12 @@ export function queueJudge(market: Market, recording: Recording, reached: Reache
 function seedOf({ shown, opensAt }: Sale, { calls, log }: Recording): string {
   const answers = callsOf(calls, "sale").filter(({ data }) => data?.name === shown.name);
   const seed = answers.findLast(({ data }) => data?.seed !== undefined)?.data?.seed;
-  demand(seed !== undefined, "a sale's seed was never published", shown);
+  assertRule(seed !== undefined, "a sale's seed was never published", shown);
   for (const answer of answers) {
     const { data, end } = answer;
-    demand(data?.seedHash === hash("sha256", seed), "a sale's seed does not have its hash", seed, answer);
+    assertRule(data?.seedHash === hash("sha256", seed), "a sale's seed does not have its hash", seed, answer);
     const wasOpen = data.status === "ended" || log.some(({ atMs, time }) => atMs <= end && time >= opensAt);
-    demand(data.seed === undefined || wasOpen, "a sale's seed was published before its opening", answer);
+    assertRule(data.seed === undefined || wasOpen, "a sale's seed was published before its opening", answer);
   }
   return seed;
 }
@@ -76,16 +76,16 @@ function checkVisit(
   sale: Sale,
   visit: Visit,
   brought: Ticket | undefined,
-  reached: Reached,
+  reached: CountSituation,
 ): void {
   const { data, end } = visit;
-  demand(data !== undefined, "a queue refused a buyer", visit);
+  assertRule(data !== undefined, "a queue refused a buyer", visit);
   if (data.status === "sold-out") reached("a buyer was told that a sale is sold out");
   const { rank, status } = data;
-  demand(rank === undefined || data.sale !== "scheduled", "a rank was shown before the opening", visit);
+  assertRule(rank === undefined || data.sale !== "scheduled", "a rank was shown before the opening", visit);
   if (rank === undefined) return;
   const waveOf = (of: number) => sale.waves.find(({ below, atMs }) => of < below && atMs <= end);
-  demand(
+  assertRule(
     status !== "admitted" || waveOf(rank) !== undefined,
     "a buyer was admitted out of turn",
     visit,
@@ -95,7 +95,7 @@ function checkVisit(
   if (had === rank) return;
   const { tick = Number.POSITIVE_INFINITY } = waveOf(had) ?? {};
   const missedMs = market.ticksMs[tick + sale.shown.admissionSeconds] ?? Number.POSITIVE_INFINITY;
-  demand(missedMs <= end && rank > had, "a buyer lost their place", brought, visit, sale);
+  assertRule(missedMs <= end && rank > had, "a buyer lost their place", brought, visit, sale);
   reached("a buyer missed their admission");
 }
 
@@ -103,16 +103,26 @@ function checkVisit(
  * A polling pause longer than a quarter of the admission period must end before the buyer's turn. Before the opening,
  * it must end before anybody's turn, because it would otherwise reveal the buyer's lottery number.
  */
-function checkPause(sale: Sale, visit: Visit, reached: Reached): void {
+function checkPause(sale: Sale, visit: Visit, reached: CountSituation): void {
   const { rank = 0, retryIn = 0 } = visit.data ?? {};
   const turn = sale.waves.find(({ below }) => rank < below);
   if (turn === undefined || retryIn <= sale.shown.admissionSeconds / 4) return;
-  demand(visit.start + 1_000 * retryIn <= turn.atMs, "a buyer's turn came during a long pause", visit, turn);
+  assertRule(
+    visit.start + 1_000 * retryIn <= turn.atMs,
+    "a buyer's turn came during a long pause",
+    visit,
+    turn,
+  );
   reached("a buyer's turn came after a long pause");
 }
 
 /** Buyers who arrive before the opening are ranked by lottery. Later buyers follow in the order of their arrival. */
-function checkArrivals(sale: Sale, visits: readonly Visit[], recording: Recording, reached: Reached): void {
+function checkArrivals(
+  sale: Sale,
+  visits: readonly Visit[],
+  recording: Recording,
+  reached: CountSituation,
+): void {
   const tickets = ticketsOf(recording);
   const secondAt = (ms: number): number =>
     secondOf(recording.log.findLast(({ atMs }) => atMs <= ms)?.time ?? 0, sale.opensAt);
@@ -123,7 +133,7 @@ function checkArrivals(sale: Sale, visits: readonly Visit[], recording: Recordin
     const { rank } = tickets.get(data?.ticket) ?? {};
     if (rank === undefined || asked.ticket !== undefined) continue;
     if (data?.sale === "scheduled") {
-      demand(arrivalOf(rank) === 0, "an early buyer was not in the draw", rank, visit);
+      assertRule(arrivalOf(rank) === 0, "an early buyer was not in the draw", rank, visit);
       reached("a buyer drew a place before the opening");
     } else if (secondAt(start) > arrivalErrorSeconds) {
       reached("a buyer came after the opening");
@@ -132,5 +142,5 @@ function checkArrivals(sale: Sale, visits: readonly Visit[], recording: Recordin
     }
   }
   const isFair = late.length < lateBuyersMin || 2 * misplaced.length < late.length;
-  demand(isFair, "most late buyers were placed ahead of their arrival", sale, ...misplaced);
+  assertRule(isFair, "most late buyers were placed ahead of their arrival", sale, ...misplaced);
 }

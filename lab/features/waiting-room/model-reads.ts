@@ -4,7 +4,7 @@
  */
 import { goods } from "./model-goods.ts";
 import type { Judge, Market } from "./model-market.ts";
-import { callsOf, demand, type Recording } from "./model-recording.ts";
+import { assertRule, callsOf, type Recording } from "./model-recording.ts";
 
 export function readJudge(market: Market, { calls }: Recording): Judge {
   /** For each item, the positions at which its available quantity changed, with the new quantity. */
@@ -30,7 +30,7 @@ export function readJudge(market: Market, { calls }: Recording): Judge {
         const floor = seen.findLast(({ end }) => end <= start)?.position ?? 0;
         for (const at of [position, Math.max(position, floor)]) {
           const { units } = pasts.get(asked.name)?.findLast((state) => state.position <= at) ?? {};
-          demand(
+          assertRule(
             data?.quantity === units,
             `a read of ${asked.name} lacks the ${units} units of position ${at}`,
             read,

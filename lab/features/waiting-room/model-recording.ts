@@ -159,6 +159,6 @@ export const callsOf = <Kind extends keyof Requests>(calls: readonly Call[], kin
   calls.filter((call): call is Extract<Call, { readonly kind: Kind }> => call.kind === kind);
 
 /** Throws unless the rule holds. `evidence` is included in the error. */
-export function demand(holds: boolean, rule: string, ...evidence: readonly unknown[]): asserts holds {
+export function assertRule(holds: boolean, rule: string, ...evidence: readonly unknown[]): asserts holds {
   if (!holds) throw new Error([rule, ...evidence.map((each) => JSON.stringify(each))].join("\n"));
 }

@@ -1,10 +1,10 @@
 /** What the answers of the queues say about each ticket. A ticket's text is not read. */
-import { callsOf, demand, type Recording } from "./model-recording.ts";
+import { assertRule, callsOf, type Recording } from "./model-recording.ts";
 
 /** The number of possible lottery numbers. A rank is the arrival second times this constant, plus the lottery number. */
-export const lots = 2 ** 28;
+export const lotteryNumberCount = 2 ** 28;
 
-export const arrivalOf = (rank: number): number => Math.floor(rank / lots);
+export const arrivalOf = (rank: number): number => Math.floor(rank / lotteryNumberCount);
 
 /** The arrival second: 0 before the opening, 1 in the first second after it, and so on. */
 export const secondOf = (time: number, opensAt: number): number =>
@@ -24,8 +24,8 @@ export function ticketsOf({ calls }: Recording): ReadonlyMap<string | undefined,
     const { sale, customer } = call.asked;
     const known = tickets.get(call.data.ticket) ?? { sale, customer, rank: undefined };
     const { rank = known.rank } = call.data;
-    demand(known.sale === sale && known.customer === customer, "two buyers have one ticket", known, call);
-    demand(rank === (known.rank ?? rank), "a ticket has two ranks", known, call);
+    assertRule(known.sale === sale && known.customer === customer, "two buyers have one ticket", known, call);
+    assertRule(rank === (known.rank ?? rank), "a ticket has two ranks", known, call);
     tickets.set(call.data.ticket, { ...known, rank });
   }
   return tickets;

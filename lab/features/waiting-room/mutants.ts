@@ -1,7 +1,7 @@
 /** Bugs in the waiting room of a sale. */
-import { type MutantTable, ofScarceGoods } from "../../sim/mutant.ts";
+import { type MutantTable, requiringScarceGoods } from "../../sim/mutant.ts";
 
-export const mutants: MutantTable = ofScarceGoods({
+export const mutants: MutantTable = requiringScarceGoods({
   "sale-ignores-uses": {
     rule: "an item that uses a sale's item needs an admission too",
     file: "features/waiting-room/gate.ts",

@@ -1,13 +1,13 @@
 /** A few customers who buy scarce goods without a ticket again and again, and join the waiting list when they are refused. */
 
-import { sent } from "../../sim/market/writes.ts";
+import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Checkout } from "./checkout.ts";
 import { demandOf } from "./model-goods.ts";
 import type { Line, Purchase } from "./model-recording.ts";
 import type { Storefront } from "./storefront.ts";
 
 const customers = ["ann", "bob", "cy", "dee"] as const;
-const wanted = [
+const wantedItems = [
   "Vinyl-red",
   "Vinyl-blue",
   "Vinyl-red",
@@ -19,10 +19,10 @@ const wanted = [
   "Sneaker-41",
   "Gift",
 ] as const;
-const seconds = [1, 2] as const;
+const holdDurations = [1, 2] as const;
 /** How often a customer looks at their entry. */
-const looks = 3;
-const breakChance = 0.15;
+const entryPolls = 3;
+const writeOffChance = 0.15;
 
 export class Regulars {
   readonly #store: Storefront;
@@ -34,15 +34,15 @@ export class Regulars {
   }
 
   /** Lets a customer shop. The order is cancelled later, so that the units come back. */
-  async shop(name: string = this.#store.clients.schedule.pick(wanted)): Promise<void> {
+  async shop(name: string = this.#store.clients.schedule.pick(wantedItems)): Promise<void> {
     const store = this.#store;
     const { schedule } = store.clients;
     const customer = schedule.pick(customers);
     const line = { name, quantity: schedule.pick([1, 1, 2]) };
-    const expiresIn = schedule.pick([undefined, ...seconds]);
+    const expiresIn = schedule.pick([undefined, ...holdDurations]);
     const { data } = await store.claim({ customer, lines: [line] }, expiresIn);
     const got = data ?? (await this.wait(customer, line));
-    if (got !== undefined && schedule.chance(breakChance)) return this.#writeOff(got);
+    if (got !== undefined && schedule.chance(writeOffChance)) return this.#writeOff(got);
     const order = got?.status === "active" ? await this.#checkout.complete(got) : data;
     return order && store.cancelLater(order);
   }
@@ -52,12 +52,12 @@ export class Regulars {
     const store = this.#store;
     const body = { restock: false };
     const { error } = await (number === undefined
-      ? store.ask("other", {}, sent("DELETE", `/holds/${id}`, body))
-      : store.ask("cancel", { number }, sent("POST", `/orders/${number}/cancel`, body)));
+      ? store.ask("other", {}, jsonRequest("DELETE", `/holds/${id}`, body))
+      : store.ask("cancel", { number }, jsonRequest("POST", `/orders/${number}/cancel`, body)));
     if (error !== undefined) return;
     await store.pause(1_000);
     for (const [name, delta] of demandOf(lines))
-      await store.ask("other", {}, sent("PATCH", store.clients.pathOf(name), { delta }));
+      await store.ask("other", {}, jsonRequest("PATCH", store.clients.pathOf(name), { delta }));
   }
 
   /** Joins the list, and resolves with the offer if it comes soon. Otherwise the customer leaves, or forgets the entry. */
@@ -65,16 +65,16 @@ export class Regulars {
     const store = this.#store;
     const { schedule } = store.clients;
     const asked = { ...line, customer };
-    const body = { ...asked, expiresIn: schedule.pick(seconds) };
-    const { data: entry } = await store.ask("join", asked, sent("POST", "/waiting-list", body));
+    const body = { ...asked, expiresIn: schedule.pick(holdDurations) };
+    const { data: entry } = await store.ask("join", asked, jsonRequest("POST", "/waiting-list", body));
     if (entry === undefined) return undefined;
     const url = `/waiting-list/${entry.id}`;
-    for (let i = 0; i < looks; i++) {
+    for (let i = 0; i < entryPolls; i++) {
       await store.pause(2_000);
       const { data } = await store.ask("entry", {}, { method: "GET", url });
       if (data?.status !== "waiting") return data?.hold;
     }
-    if (schedule.chance(0.3)) await store.ask("other", {}, sent("DELETE", url, {}));
+    if (schedule.chance(0.3)) await store.ask("other", {}, jsonRequest("DELETE", url, {}));
     return undefined;
   }
 }

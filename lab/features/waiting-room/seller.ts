@@ -1,9 +1,9 @@
 /** The simulated operator, who runs one sale after another, and changes the prices and terms of the scarce goods. */
-import { sent } from "../../sim/market/writes.ts";
+import { jsonRequest } from "../../sim/market/writes.ts";
 import { epochMs } from "../../sim/modules/clock.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import { admissionSeconds, Buyer, type Shop } from "./buyers.ts";
-import { goods, listed, saleStocks } from "./model-goods.ts";
+import { goods, saleListing, saleStocks } from "./model-goods.ts";
 import { asOperator, type Storefront } from "./storefront.ts";
 
 const earlyBuyers = 10;
@@ -33,9 +33,9 @@ export class Seller {
       const pace = clients.schedule.pick(paces);
       await this.#ask(
         sale,
-        sent("POST", "/sales", {
+        jsonRequest("POST", "/sales", {
           name: sale,
-          ...listed,
+          ...saleListing,
           opensAt: presale ? "2100-01-01T00:00:00Z" : opensAt,
           admissionSeconds,
           presale,
@@ -44,16 +44,16 @@ export class Seller {
       );
       if (presale) {
         await this.#sellToMember(sale);
-        await this.#ask(sale, sent("PATCH", `/sales/${sale}`, { opensAt }));
+        await this.#ask(sale, jsonRequest("PATCH", `/sales/${sale}`, { opensAt }));
       }
       const buyers = Array.from({ length: earlyBuyers + lateBuyers }, (_, i) => this.#bringBuyer(sale, i));
       await this.#ask(sale, { method: "GET", url: `/sales/${sale}` });
       await this.#supervise(sale);
       // The last sale must serve its whole queue, which would take too long with one buyer at a time.
       if (clients.isStopped && pace.pacing)
-        await this.#ask(sale, sent("PATCH", `/sales/${sale}`, { pacing: "total" }));
+        await this.#ask(sale, jsonRequest("PATCH", `/sales/${sale}`, { pacing: "total" }));
       if (clients.isStopped) await Promise.all(buyers);
-      await this.#ask(sale, sent("POST", `/sales/${sale}/end`, {}));
+      await this.#ask(sale, jsonRequest("POST", `/sales/${sale}/end`, {}));
       // What is left may be withheld for the waiting lists, until the next tick offers it.
       for (const name of saleStocks) void store.run("regular", () => this.#shop.regulars.shop(name));
       await store.pause(3_000);
@@ -80,7 +80,7 @@ export class Seller {
     const { data } = await store.ask(
       "issue",
       { sale, customer },
-      sent("POST", `/sales/${sale}/admissions`, { customer }),
+      jsonRequest("POST", `/sales/${sale}/admissions`, { customer }),
     );
     const claim = { customer, ticket: data?.ticket, lines: [{ name: "Pin", quantity: 1 }] };
     await Promise.all([store.claim(claim, 1), store.claim(claim, 1)]);
@@ -88,7 +88,7 @@ export class Seller {
 
   async #pauseOffers(): Promise<void> {
     const set = (paused: boolean) =>
-      this.#store.ask("other", {}, sent("PATCH", "/waiting-list/offers", { paused }));
+      this.#store.ask("other", {}, jsonRequest("PATCH", "/waiting-list/offers", { paused }));
     await set(true);
     await this.#store.pause(2_000);
     await set(false);
@@ -121,9 +121,9 @@ export class Seller {
           asOperator,
         );
       if (deed !== "pause") continue;
-      await this.#ask(sale, sent("POST", `/sales/${sale}/pause`, {}));
+      await this.#ask(sale, jsonRequest("POST", `/sales/${sale}/pause`, {}));
       await store.pause(2_500);
-      await this.#ask(sale, sent("POST", `/sales/${sale}/resume`, {}));
+      await this.#ask(sale, jsonRequest("POST", `/sales/${sale}/resume`, {}));
     }
   }
 
@@ -133,6 +133,6 @@ export class Seller {
   }
 
   async #edit(name: string, fields: object): Promise<void> {
-    await this.#store.ask("other", {}, sent("PATCH", this.#store.clients.pathOf(name), fields));
+    await this.#store.ask("other", {}, jsonRequest("PATCH", this.#store.clients.pathOf(name), fields));
   }
 }

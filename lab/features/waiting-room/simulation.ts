@@ -13,7 +13,7 @@ import type { Participant, Scene, Simulation } from "../../sim/market/simulated-
 import { watchEntries } from "../../sim/modules/apply.ts";
 import { hasKeys } from "../access/simulation.ts";
 import { holdsEveryMs } from "../holds/simulation.ts";
-import { isLinked } from "../items/locations/simulation.ts";
+import { hasLinkedItems } from "../items/locations/simulation.ts";
 import { hasDates } from "../items/simulation.ts";
 import { Checkout, endedHoldTicks } from "./checkout.ts";
 import { AdmissionJudge, admissionSituations } from "./model-admission.ts";
@@ -46,9 +46,9 @@ type Situation = (typeof situations)[number];
 const sellingShare = 0.55;
 const sellingSalt = 0x70_616964;
 
-export const sells = (seed: number): boolean =>
+export const sellsScarceGoods = (seed: number): boolean =>
   holdsEveryMs(seed) === undefined &&
-  !isLinked(seed) &&
+  !hasLinkedItems(seed) &&
   !hasKeys(seed) &&
   !hasDates(seed) &&
   seededRandom(seed ^ sellingSalt)() < sellingShare;
@@ -88,13 +88,13 @@ const runningMax = 40;
 
 export const simulation: Simulation<Situation> = {
   situations,
-  items: (seed) => (sells(seed) ? items : []),
-  frontendSettings: (seed) => (sells(seed) ? { localToken: operatorToken } : {}),
-  rules: (seed) => (sells(seed) ? { endedHoldTicks, ...(isCrowded(seed) && crowdRules) } : {}),
-  join: (scene) => (sells(scene.seed) ? new Selling(scene) : {}),
+  items: (seed) => (sellsScarceGoods(seed) ? items : []),
+  frontendSettings: (seed) => (sellsScarceGoods(seed) ? { localToken: operatorToken } : {}),
+  rules: (seed) => (sellsScarceGoods(seed) ? { endedHoldTicks, ...(isCrowded(seed) && crowdRules) } : {}),
+  join: (scene) => (sellsScarceGoods(scene.seed) ? new ScarceGoodsParticipant(scene) : {}),
 };
 
-class Selling implements Participant {
+class ScarceGoodsParticipant implements Participant {
   readonly ownItems = Object.keys(goods);
   readonly slowsShoppers = 5;
   readonly #scene: Scene<Situation>;

@@ -2,7 +2,7 @@
 import { assert } from "../../../src/lib/assert.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import { get } from "../../sim/market/reads.ts";
-import { sent } from "../../sim/market/writes.ts";
+import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import type { Reply } from "../../sim/world/http-client.ts";
 import type { Call, CallOf, Claim, FeedChange, Purchase, Requests } from "./model-recording.ts";
@@ -11,7 +11,7 @@ import type { Call, CallOf, Claim, FeedChange, Purchase, Requests } from "./mode
 export const operatorToken = "the-sellers-token";
 
 const retryMs = 300;
-const hurriedMs = 500;
+const pauseAfterStopMs = 500;
 
 export const asOperator = (request: Request): Request => ({
   ...request,
@@ -47,8 +47,8 @@ export class Storefront {
     const { clients } = this;
     let leftMs = leastMs + clients.schedule.random() * (mostMs - leastMs);
     do {
-      await clients.http.wait(Math.min(leftMs, hurriedMs));
-      leftMs -= hurriedMs;
+      await clients.http.wait(Math.min(leftMs, pauseAfterStopMs));
+      leftMs -= pauseAfterStopMs;
     } while (leftMs > 0 && !clients.isStopped);
   }
 
@@ -77,7 +77,7 @@ export class Storefront {
     return this.ask(
       "claim",
       asked,
-      sign(sent("POST", expiresIn ? "/holds" : "/orders", { ...asked, expiresIn })),
+      sign(jsonRequest("POST", expiresIn ? "/holds" : "/orders", { ...asked, expiresIn })),
     );
   }
 
@@ -89,14 +89,14 @@ export class Storefront {
     return this.ask(
       "claim",
       { customer, lines, ticket, hold: id },
-      sent("PATCH", `/holds/${id}`, { lines, ticket }),
+      jsonRequest("PATCH", `/holds/${id}`, { lines, ticket }),
     );
   }
 
   async cancelLater({ number }: Purchase): Promise<void> {
     await this.pause(2_500);
     await this.betweenReads(() =>
-      this.ask("cancel", { number }, sent("POST", `/orders/${number}/cancel`, {})),
+      this.ask("cancel", { number }, jsonRequest("POST", `/orders/${number}/cancel`, {})),
     );
   }
 

@@ -13,7 +13,7 @@ const addCommand: fc.Arbitrary<CommandOf<"add-webhook">> = requestId.map((id) =>
   id,
   url: "https://shop.example/",
 }));
-const aboutOne = fc.record({ id: requestId, webhook: webhookId });
+const singleWebhookCommand = fc.record({ id: requestId, webhook: webhookId });
 const reportCommand: fc.Arbitrary<CommandOf<"report-webhooks">> = fc
   .record(
     {
@@ -32,16 +32,16 @@ export const generator: CommandGenerator<typeof webhooks> = {
   "add-webhook": { weight: 4, arbitrary: addCommand },
   "remove-webhook": {
     weight: 2,
-    arbitrary: aboutOne.map((fields) => ({ kind: "remove-webhook", ...fields })),
+    arbitrary: singleWebhookCommand.map((fields) => ({ kind: "remove-webhook", ...fields })),
   },
   "resume-webhook": {
     weight: 2,
-    arbitrary: aboutOne.map((fields) => ({ kind: "resume-webhook", ...fields })),
+    arbitrary: singleWebhookCommand.map((fields) => ({ kind: "resume-webhook", ...fields })),
   },
   "rotate-webhook": {
     weight: 2,
     arbitrary: fc
-      .tuple(aboutOne, fc.constantFrom(0, 60, 86_400))
+      .tuple(singleWebhookCommand, fc.constantFrom(0, 60, 86_400))
       .map(([fields, overlapSeconds]) => ({ kind: "rotate-webhook", ...fields, overlapSeconds })),
   },
   "report-webhooks": { weight: 4, arbitrary: reportCommand },

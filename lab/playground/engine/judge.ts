@@ -7,7 +7,7 @@ import type { VerdictView } from "../protocol.ts";
 import { proofOf } from "./proof.ts";
 import { market } from "./shop.ts";
 
-const initial = market.items.map(({ name, quantity }) => ({ item: name, quantity, volume: 0 }));
+const initialItems = market.items.map(({ name, quantity }) => ({ item: name, quantity, volume: 0 }));
 /** The search may visit this many configurations beyond one for each operation. More would stall the page. */
 const extraConfigurationsMax = 10_000;
 
@@ -21,7 +21,7 @@ export function judge(
 ): VerdictView {
   const hasPositions = operations.some(({ position }) => position !== undefined);
   const history: Recording = {
-    header: { complete: true, initial, ...(!hasPositions && { positions: false }) },
+    header: { complete: true, initial: initialItems, ...(!hasPositions && { positions: false }) },
     operations,
   };
   const search = checkLinearizable(history, {
@@ -30,7 +30,7 @@ export function judge(
   const byPosition = hasPositions ? checkByPosition(history) : undefined;
   const violation = byPosition?.kind === "illegal" ? byPosition.violations[0] : undefined;
   const contradiction = search.contradictions[0] ?? (violation && { violation });
-  if (contradiction !== undefined) return broken(history, contradiction, doubled);
+  if (contradiction !== undefined) return violationVerdict(history, contradiction, doubled);
   const noProof = { proof: undefined, requests: [] };
   if (search.kind === "undecided" && !hasPositions)
     return {
@@ -47,7 +47,11 @@ export function judge(
   return { kind: "holds", text: text + hint, ...noProof };
 }
 
-function broken(history: Recording, contradiction: Contradiction, doubled: ReadonlySet<number>): VerdictView {
+function violationVerdict(
+  history: Recording,
+  contradiction: Contradiction,
+  doubled: ReadonlySet<number>,
+): VerdictView {
   const { violation, deadEnd } = contradiction;
   const proof = proofOf(history, contradiction);
   const shown = deadEnd?.stuck.value?.quantity;

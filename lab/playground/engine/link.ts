@@ -91,7 +91,7 @@ export function encodeLink(
 const linkPattern =
   /^(v=([\w.-]{1,40})&seed=(\d{1,16})(?:&story=([a-z-]+))?&do=([\w.-]*)&until=(\d{1,16}))&sum=\w+$/;
 
-const damaged = (): Refusal =>
+const damagedLinkError = (): Refusal =>
   new Refusal(
     "This link is damaged or incomplete, so its run cannot be replayed. Copy the whole link again.",
   );
@@ -105,7 +105,7 @@ export function decodeLink(version: string, link: string): RunRecord {
   if (link.startsWith("story="))
     return { seed: 1, story: storyNamed(link.slice("story=".length)), actions: [], untilUs: 0 };
   const [, checked = "", madeBy, seed, story, words = "", until] = linkPattern.exec(link) ?? [];
-  if (madeBy === undefined || withChecksum(checked) !== link) throw damaged();
+  if (madeBy === undefined || withChecksum(checked) !== link) throw damagedLinkError();
   if (madeBy !== version)
     throw new Refusal(
       `This link was made by version ${madeBy}, and would run differently in this version, ${version}. Open it in the playground that made it.`,
@@ -113,7 +113,7 @@ export function decodeLink(version: string, link: string): RunRecord {
   const untilUs = Number(until);
   const actions = words === "" ? [] : words.split("_").map(decodeAction);
   const isOrdered = actions.every(({ atUs }, i) => atUs <= (actions[i + 1]?.atUs ?? untilUs));
-  if (!isOrdered || untilUs > runUsMax) throw damaged();
+  if (!isOrdered || untilUs > runUsMax) throw damagedLinkError();
   return { seed: Number(seed), story: story === undefined ? undefined : storyNamed(story), actions, untilUs };
 }
 
@@ -129,6 +129,6 @@ function decodeAction(text: string): TimedAction {
     values.find((value) => `${value}` === words[i]),
   ]);
   if (!/^\d+$/.test(at) || fields?.length !== words.length || fields.some(([, value]) => value === undefined))
-    throw damaged();
+    throw damagedLinkError();
   return { atUs: Number(at), action: { kind, ...Object.fromEntries(fields) } };
 }

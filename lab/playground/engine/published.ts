@@ -14,7 +14,7 @@ import type { Description, SentFrame } from "./traffic.ts";
 
 const logFile = (name: ProcessName): string => `/${name}/orders.log`;
 
-export class Published implements Implementation {
+export class PublishedProtocol implements Implementation {
   readonly engine = "course";
   readonly #frames: PublishedFrames;
   /** The entries of each log, and the text from which they were read. */

@@ -13,7 +13,7 @@ import {
   runUsMax,
   type TimedAction,
 } from "./link.ts";
-import { Published } from "./published.ts";
+import { PublishedProtocol } from "./published.ts";
 import { StoryPlayer } from "./story-player.ts";
 import { networkConditions, System } from "./system.ts";
 
@@ -35,7 +35,7 @@ export class Run {
     this.#record = record;
     this.#systems = {
       bazaar: new System(record.seed, (processes, narrate) => new Bazaar(processes, narrate)),
-      published: new System(record.seed, (_, narrate) => new Published(narrate)),
+      published: new System(record.seed, (_, narrate) => new PublishedProtocol(narrate)),
     };
   }
 

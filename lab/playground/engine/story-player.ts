@@ -8,7 +8,7 @@ import type { System } from "./system.ts";
 const stepMsMax = 20_000;
 
 /** The progress of one system. */
-interface Part {
+interface SystemProgress {
   readonly name: SystemName;
   readonly scene: Scene;
   readonly captions: string[];
@@ -18,7 +18,7 @@ interface Part {
   script: Script | undefined;
 }
 
-function newPart(name: SystemName, system: System): Part {
+function newProgress(name: SystemName, system: System): SystemProgress {
   const sentences = new Set<string>();
   const leader = present(system.leader, "a leader at the start");
   const scene: Scene = { system, leader, say: (sentence) => void sentences.add(sentence) };
@@ -27,13 +27,13 @@ function newPart(name: SystemName, system: System): Part {
 
 export class StoryPlayer {
   readonly #name: StoryName;
-  readonly #parts: Readonly<Record<SystemName, Part>>;
+  readonly #parts: Readonly<Record<SystemName, SystemProgress>>;
   #begun = 0;
   #stepMs = 0;
 
   constructor(name: StoryName, { bazaar, published }: Readonly<Record<SystemName, System>>) {
     this.#name = name;
-    this.#parts = { bazaar: newPart("bazaar", bazaar), published: newPart("published", published) };
+    this.#parts = { bazaar: newProgress("bazaar", bazaar), published: newProgress("published", published) };
   }
 
   /** The systems that have not finished the current step. */
@@ -78,7 +78,7 @@ export class StoryPlayer {
   view(): StoryView {
     const { steps, introduction, assumption } = stories[this.#name];
     const { bazaar, published } = this.#parts;
-    const caption = ({ captions, sentences }: Part, step: number): string | undefined =>
+    const caption = ({ captions, sentences }: SystemProgress, step: number): string | undefined =>
       captions[step] ?? (step < this.#begun ? [...sentences].join(" ") : undefined);
     return {
       name: this.#name,

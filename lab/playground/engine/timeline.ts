@@ -13,7 +13,7 @@ const eventsMax = 30;
 /** The trace of a read is complete at once. That of an order waits 100 ms for the slowest replica. */
 const completeAfterMs = [0, 101] as const;
 
-function shown(timed: TimelineEvent): ShownEvent {
+function toShownEvent(timed: TimelineEvent): ShownEvent {
   const { event } = timed;
   const parts = eventParts(timed);
   // Only the published protocol has a leader in term 0. It has neither terms nor elections.
@@ -46,7 +46,7 @@ export class Timeline {
       if (request !== undefined) this.#traced.set(event.request, request);
     } else if (event.kind === "request-answered") {
       for (const ms of completeAfterMs) this.#schedule.after(ms, () => this.#takeTraces());
-    } else if (!isRequestEvent(event)) keepNewest(this.events, shown(timed), eventsMax);
+    } else if (!isRequestEvent(event)) keepNewest(this.events, toShownEvent(timed), eventsMax);
   }
 
   /** Ends the traces of a front-end that has exited, because its successor uses the same ids. */

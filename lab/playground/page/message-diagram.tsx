@@ -39,7 +39,7 @@ const links = [
   ...processNames.flatMap((a, i) => processNames.slice(i + 1).map((b) => linkBetween(a, b))),
 ];
 
-const along = ([a, b, c, d]: Cubic, t: number): number =>
+const bezierAt = ([a, b, c, d]: Cubic, t: number): number =>
   (1 - t) ** 3 * a + 3 * (1 - t) ** 2 * t * b + 3 * (1 - t) * t ** 2 * c + t ** 3 * d;
 
 function Message(props: {
@@ -55,11 +55,11 @@ function Message(props: {
   const isForward = message.from === link.a;
   const t = isForward ? share : 1 - share;
   const arrow = (link.band === 1 ? "↑↓" : "←→")[Number(isForward)];
-  const left = along(link.x, t);
+  const left = bezierAt(link.x, t);
   return (
     <span
       class={`message ${isLost ? "lost" : topic}`}
-      style={{ left: `${left}%`, top: `${along(link.y, t)}%`, translate: `-${left}% -50%` }}
+      style={{ left: `${left}%`, top: `${bezierAt(link.y, t)}%`, translate: `-${left}% -50%` }}
     >
       {isLost ? "✗" : arrow} {label}
     </span>

@@ -1,6 +1,6 @@
 /** Plays a run: decides how much simulated time passes in each frame, and keeps the run's link in the address. */
 import type { Action, MessageView, Request, SystemView, View } from "../protocol.ts";
-import type { Ask } from "./start-worker.ts";
+import type { SendToWorker } from "./start-worker.ts";
 import { systemNames } from "./systems.ts";
 
 /** Simulated time per real time. The speed `follow` applies only while a message is in flight and there is no crowd. */
@@ -65,7 +65,7 @@ export class Player {
     waitsAfterSteps: matchMedia("(width < 900px)").matches,
     failure: "",
   };
-  readonly #ask: Ask;
+  readonly #ask: SendToWorker;
   readonly #onChange: () => void;
   /** Real time since the story's last step ended. */
   #restedMs = 0;
@@ -73,7 +73,7 @@ export class Player {
   /** The systems whose simulated clock is running. In a story one may wait for the other, even with a message in flight. */
   #moving = systemNames;
 
-  constructor(ask: Ask, onChange: () => void) {
+  constructor(ask: SendToWorker, onChange: () => void) {
     this.#ask = ask;
     this.#onChange = onChange;
   }

@@ -2,9 +2,9 @@
 import type { Request, Response } from "../protocol.ts";
 
 /** Sends a request to the worker. Once the worker has failed, all requests are rejected. */
-export type Ask = (request: Request) => Promise<Response>;
+export type SendToWorker = (request: Request) => Promise<Response>;
 
-export function startWorker(): Ask {
+export function startWorker(): SendToWorker {
   const { script, version } = JSON.parse(document.getElementById("worker")?.textContent ?? "{}");
   const url = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
   const worker = new Worker(url, { name: version });

@@ -5,7 +5,7 @@
 import type { Side } from "../../../src/client/types.ts";
 import type { OrderRequest, ReportedOrder, ShownItem } from "../port/service.ts";
 
-export interface Asked {
+export interface DialectRequest {
   readonly method?: "POST";
   readonly path: string;
   /** Sent as JSON. */
@@ -15,7 +15,7 @@ export interface Asked {
 }
 
 export interface Call<About, Told> {
-  readonly ask: (about: About) => Asked;
+  readonly ask: (about: About) => DialectRequest;
   /** Throws `MalformedReply` if the dialect does not describe this reply. The default status is 200. */
   readonly read: (body: string, status?: number) => Told;
 }

@@ -17,7 +17,7 @@ export interface FakeSystem {
 }
 
 const ok = (body: unknown): Answer => ({ status: 200, body });
-const wrong = (code: number, message: string): Answer => ({
+const errorAnswer = (code: number, message: string): Answer => ({
   status: code,
   body: { error: { code, message } },
 });
@@ -37,18 +37,18 @@ const asterix: FakeSystem = {
     const [call, last] = callOf(seen);
     if (call === "GET /stocks/") {
       const stock = market.item(last);
-      if (stock === undefined) return wrong(404, "stock not found");
+      if (stock === undefined) return errorAnswer(404, "stock not found");
       return ok({ data: { name: stock.name, price: stock.priceMinor / 100, quantity: stock.quantity } });
     }
     if (call === "GET /orders/") {
       const order = market.orders[Number(last)];
-      if (order === undefined) return wrong(400, `Bad request. ${last} order not found in ORDER LOG`);
+      if (order === undefined) return errorAnswer(400, `Bad request. ${last} order not found in ORDER LOG`);
       const { number, item, side: type, quantity } = order;
       return ok({ data: { number, name: item.name, type, quantity } });
     }
     const { name, quantity, type } = JSON.parse(body);
     const trade = market.place(name, type, quantity);
-    if ("reason" in trade) return wrong(400, "Bad request. Not enough stock");
+    if ("reason" in trade) return errorAnswer(400, "Bad request. Not enough stock");
     return ok({ data: { transaction_number: trade.number } });
   },
 };
@@ -59,19 +59,21 @@ const toystore: FakeSystem = {
     const [call, last] = callOf(seen);
     if (call === "GET /products/") {
       const toy = market.item(last);
-      if (toy === undefined) return wrong(404, "product not found");
+      if (toy === undefined) return errorAnswer(404, "product not found");
       const { name, quantity: qty, priceMinor, volume } = toy;
       // A reply from the cache has no price.
       return ok(volume % 2 === 0 ? { name, qty, cost: priceMinor / 100 } : { name, qty });
     }
     if (call === "GET /orders/") {
       const order = market.orders[Number(last)];
-      if (order === undefined) return wrong(404, "order not found");
+      if (order === undefined) return errorAnswer(404, "order not found");
       return ok({ number: order.number, name: order.item.name, qty: order.quantity });
     }
     const { name, qty } = JSON.parse(body);
     const order = market.place(name, "buy", qty);
-    return "reason" in order ? wrong(400, "out of stock") : ok({ data: { order_number: order.number } });
+    return "reason" in order
+      ? errorAnswer(400, "out of stock")
+      : ok({ data: { order_number: order.number } });
   },
 };
 
@@ -110,13 +112,13 @@ const flask: FakeSystem = {
     const [, call, query] = callOf(seen);
     if (call === "stocks") {
       const stock = market.item(query.get("stock_name") ?? "");
-      if (stock === undefined) return wrong(404, "Stock not found");
+      if (stock === undefined) return errorAnswer(404, "Stock not found");
       const { name: stock_name, priceMinor, volume: trade_volume, quantity } = stock;
       return ok({ stock_name, price: priceMinor / 100, trade_volume, quantity });
     }
     if (seen.method === "GET") {
       const order = market.orders[Number(query.get("order_no"))];
-      if (order === undefined) return ok(wrong(404, "order not found").body);
+      if (order === undefined) return ok(errorAnswer(404, "order not found").body);
       const { number: order_no, item, side, quantity } = order;
       const trade_type = side === "buy" ? "Buy" : "Sell";
       return ok({ data: { order_no, stock_name: item.name, trade_type, quantity: String(quantity) } });

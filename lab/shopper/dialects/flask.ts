@@ -5,12 +5,12 @@
 import { mappedDialect } from "./mapped-dialect.ts";
 
 /** Items of a Bazaar market `stocks` that is started with this dialect. */
-const others = ["FishCo", "BoarCo", "MenhirCo", "GameStart"];
+const bazaarItems = ["FishCo", "BoarCo", "MenhirCo", "GameStart"];
 
 const trade = { stock_name: "{name}", trade_type: "{type}", quantity: "{quantity}" };
 
 export const flask = mappedDialect("flask", {
-  items: [...Array.from({ length: 10 }, (_, i) => `Stock${i + 1}`), ...others],
+  items: [...Array.from({ length: 10 }, (_, i) => `Stock${i + 1}`), ...bazaarItems],
   types: { buy: "Buy", sell: "Sell" },
   lookup: {
     request: "GET /stocks?stock_name={name}",

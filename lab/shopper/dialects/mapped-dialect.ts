@@ -3,8 +3,8 @@ import { MalformedReply } from "../../../src/client/fields.ts";
 import type { Side } from "../../../src/client/types.ts";
 import { insufficientStock } from "../../check/history.ts";
 import type { ReportedOrder, ShownItem } from "../port/service.ts";
-import type { Asked, Dialect } from "./dialect.ts";
-import { type ErrorReplies, type MappedCall, type Mapping, sentBy } from "./mapping.ts";
+import type { Dialect, DialectRequest } from "./dialect.ts";
+import { type ErrorReplies, type MappedCall, type Mapping, sentPlaceholders } from "./mapping.ts";
 import { fillJson, fillText, matchBody, placeholdersIn, type Values } from "./template.ts";
 
 const sides = ["buy", "sell"] as const;
@@ -14,9 +14,9 @@ export function mappedDialect(name: string, mapping: Mapping): Dialect {
   return {
     name,
     items,
-    sides: sentBy(order).includes("type") ? sides : ["buy"],
+    sides: sentPlaceholders(order).includes("type") ? sides : ["buy"],
     numbered: placeholdersIn(order.reply).includes("number"),
-    ...(!sentBy(order).includes("quantity") && { quantityMax: 1 }),
+    ...(!sentPlaceholders(order).includes("quantity") && { quantityMax: 1 }),
     ...(restock && { restock }),
     item: {
       ask: (name) => requestOf(lookup, { name }),
@@ -56,7 +56,7 @@ export function mappedDialect(name: string, mapping: Mapping): Dialect {
   };
 }
 
-function requestOf({ request, json, form }: MappedCall, values: Values): Asked {
+function requestOf({ request, json, form }: MappedCall, values: Values): DialectRequest {
   const [method, path = ""] = request.split(" ");
   return {
     ...(method === "POST" && { method }),

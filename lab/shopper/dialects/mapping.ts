@@ -30,7 +30,7 @@ const text = v.pipe(
 );
 
 /** Extends a schema so that its value may contain only the given placeholders. */
-function allowing<Schema extends v.GenericSchema>(allowed: readonly string[], schema: Schema) {
+function withAllowedPlaceholders<Schema extends v.GenericSchema>(allowed: readonly string[], schema: Schema) {
   const unknownIn = (value: unknown) => placeholdersIn(value).find((name) => !allowed.includes(name));
   return v.pipe(
     schema,
@@ -55,22 +55,22 @@ const requestLine = v.pipe(
 /** The fields of a call, with the placeholders that it may send and receive. */
 function call(sent: readonly string[], received: readonly string[]) {
   return {
-    request: allowing(sent, requestLine),
-    json: v.optional(allowing(sent, v.record(v.string(), v.unknown(), "must be an object"))),
-    form: v.optional(allowing(sent, v.record(v.string(), text, "must be an object"))),
-    reply: allowing([...received, "*"], v.unknown()),
+    request: withAllowedPlaceholders(sent, requestLine),
+    json: v.optional(withAllowedPlaceholders(sent, v.record(v.string(), v.unknown(), "must be an object"))),
+    form: v.optional(withAllowedPlaceholders(sent, v.record(v.string(), text, "must be an object"))),
+    reply: withAllowedPlaceholders([...received, "*"], v.unknown()),
   };
 }
 
 const errorReplies = v.optional(
   v.array(
-    object({ status: integer(200, 599), reply: allowing(["reason", "*"], v.unknown()) }),
+    object({ status: integer(200, 599), reply: withAllowedPlaceholders(["reason", "*"], v.unknown()) }),
     "must be a list",
   ),
 );
 
-const ofItem = ["name", "quantity", "price", "price?", "volume", "title", "topic"];
-const ofOrder = ["number", "name", "quantity", "type", "title"];
+const itemPlaceholders = ["name", "quantity", "price", "price?", "volume", "title", "topic"];
+const orderPlaceholders = ["number", "name", "quantity", "type", "title"];
 
 const schema = object({
   items: v.pipe(
@@ -95,14 +95,14 @@ const schema = object({
       v.check(({ when, to }) => to > when, 'must have a "to" above its "when"'),
     ),
   ),
-  lookup: object({ ...call(["name"], ofItem), missing: errorReplies }),
-  search: v.optional(object(call(["topic"], ofItem))),
+  lookup: object({ ...call(["name"], itemPlaceholders), missing: errorReplies }),
+  search: v.optional(object(call(["topic"], itemPlaceholders))),
   order: object({
-    ...call(["name", "quantity", "quantity:text", "type"], ofOrder),
+    ...call(["name", "quantity", "quantity:text", "type"], orderPlaceholders),
     outOfStock: errorReplies,
     refused: errorReplies,
   }),
-  query: v.optional(object({ ...call(["number"], ofOrder), missing: errorReplies })),
+  query: v.optional(object({ ...call(["number"], orderPlaceholders), missing: errorReplies })),
 });
 
 export type Mapping = v.InferOutput<typeof schema>;
@@ -110,7 +110,7 @@ export type MappedCall = NonNullable<Mapping["search"]>;
 export type ErrorReplies = v.InferOutput<typeof errorReplies>;
 
 /** The values that a call sends, such as `name` and `quantity`. */
-export function sentBy({ request, json, form }: MappedCall): string[] {
+export function sentPlaceholders({ request, json, form }: MappedCall): string[] {
   return placeholdersIn([request, json, form]).map((name) => name.replace(":text", ""));
 }
 
@@ -124,7 +124,7 @@ function callProblems(
   const received = placeholdersIn(call.reply).filter((name) => name !== "*");
   const repeated = received.find((name, i) => received.indexOf(name) !== i);
   return [
-    !sentBy(call).includes(sent) && `${path} must send {${sent}}`,
+    !sentPlaceholders(call).includes(sent) && `${path} must send {${sent}}`,
     call.json && call.form && `${path} has both "json" and "form"; remove one of them`,
     (call.json ?? call.form) &&
       call.request.startsWith("GET") &&
@@ -150,7 +150,7 @@ export function parseMapping(value: unknown): Mapping | string[] {
     ...callProblems("lookup", lookup, "name", search ? ["quantity", "topic"] : ["quantity"]),
     ...callProblems("search", search, "topic", ["name", "quantity", "topic"]),
     ...callProblems("order", order, "name", query ? ["number"] : []),
-    ...callProblems("query", query, "number", sentBy(order)),
+    ...callProblems("query", query, "number", sentPlaceholders(order)),
   ];
   return problems.length === 0 ? parsed.output : problems;
 }

@@ -67,11 +67,11 @@ function match(template: unknown, value: unknown, path: string): Values[] {
       return members.flatMap((member, i) => match(template[0], member, `${path}[${i}]`));
     if (members.length !== template.length)
       throw new MalformedReply(`${place} does not have ${template.length} members`);
-    return joined(template.map((part, i) => match(part, members[i], `${path}[${i}]`)));
+    return crossJoin(template.map((part, i) => match(part, members[i], `${path}[${i}]`)));
   }
   if (typeof template === "object" && template !== null) {
     const object = fields(value, place);
-    return joined(
+    return crossJoin(
       Object.entries(template).map(([key, part]) => match(part, entryOf(object, key), `${path}.${key}`)),
     );
   }
@@ -82,7 +82,7 @@ function match(template: unknown, value: unknown, path: string): Values[] {
 }
 
 /** Combines each row of one part with each row of the other parts. */
-function joined(parts: readonly Values[][]): Values[] {
+function crossJoin(parts: readonly Values[][]): Values[] {
   return parts.reduce((rows, part) => rows.flatMap((row) => part.map((more) => ({ ...row, ...more }))), [{}]);
 }
 

@@ -21,15 +21,15 @@ import { Coverage } from "../world/coverage.ts";
 import { type ProcessEvents, SimProcess } from "../world/process.ts";
 import type { FaultModel } from "../world/task.ts";
 
-const at = (name: string, id: number, port: number): ServiceAddress => ({
+const addressOf = (name: string, id: number, port: number): ServiceAddress => ({
   id,
   name,
   host: "simulated",
   port,
 });
-const orderAddresses = [1, 2, 3].map((id) => at(`order-${id}`, id, 1_000 + id));
-const catalogAddress = at("catalog-1", 1, 2_001);
-const frontendAddress = at("frontend-1", 1, 3_001);
+const orderAddresses = [1, 2, 3].map((id) => addressOf(`order-${id}`, id, 1_000 + id));
+const catalogAddress = addressOf("catalog-1", 1, 2_001);
+const frontendAddress = addressOf("frontend-1", 1, 3_001);
 
 const directoryOf = (name: string): string => `/${name}`;
 

@@ -32,10 +32,10 @@ export class ViolationFound extends PromiseBroken {
 }
 
 /** Items with ample stock. Each order of an item has a different power of four as its quantity (see course-violations.ts). */
-const plenty = ["Lamp", "Rope", "Chair"];
-const ordersOfEach = 6;
+const plentifulItems = ["Lamp", "Rope", "Chair"];
+const ordersPerItem = 6;
 /** Items with a single unit each, which one client orders. */
-const single = ["Vase", "Clock", "Globe", "Mirror"];
+const singleUnitItems = ["Vase", "Clock", "Globe", "Mirror"];
 const clients = 3;
 
 const definition: MarketDefinition = {
@@ -44,8 +44,8 @@ const definition: MarketDefinition = {
   currency: "USD",
   sides: ["buy"],
   items: [
-    ...plenty.map((name) => ({ name, priceMinor: 500, quantity: 10_000 })),
-    ...single.map((name) => ({ name, priceMinor: 9_900, quantity: 1 })),
+    ...plentifulItems.map((name) => ({ name, priceMinor: 500, quantity: 10_000 })),
+    ...singleUnitItems.map((name) => ({ name, priceMinor: 9_900, quantity: 1 })),
   ],
 };
 
@@ -54,10 +54,10 @@ function plannedOrders(schedule: Schedule, ms: number): readonly CourseOrderPlan
   const plan = (item: string, quantity: number): CourseOrderPlan => {
     return { item, quantity, dueMs: schedule.now + schedule.random() * 0.9 * ms };
   };
-  const digits = Array.from({ length: ordersOfEach }, (_, digit) => digit);
+  const digits = Array.from({ length: ordersPerItem }, (_, digit) => digit);
   return [
-    ...plenty.flatMap((item) => digits.map((digit) => plan(item, quantityOf(digit)))),
-    ...single.map((item) => plan(item, 1)),
+    ...plentifulItems.flatMap((item) => digits.map((digit) => plan(item, quantityOf(digit)))),
+    ...singleUnitItems.map((item) => plan(item, 1)),
   ];
 }
 

@@ -28,7 +28,7 @@ export interface CourseShoppersOptions {
 const timeoutMs = 20_000;
 const pauseMs = 150;
 /** Pause before a required read is retried. */
-const againMs = 500;
+const retryMs = 500;
 
 export class CourseShoppers {
   readonly #http: HttpClient;
@@ -80,9 +80,9 @@ export class CourseShoppers {
     this.#busy++;
     const client = ++this.#lastClient;
     for (const item of this.#options.items)
-      while (!(await this.#readItem(client, item))) await this.#http.wait(againMs);
+      while (!(await this.#readItem(client, item))) await this.#http.wait(retryMs);
     for (const number of [...this.#numbers].sort((a, b) => a - b))
-      while (!(await this.#readOrder(client, number))) await this.#http.wait(againMs);
+      while (!(await this.#readOrder(client, number))) await this.#http.wait(retryMs);
     this.#busy--;
   }
 

@@ -103,7 +103,7 @@ export const commonFaults = {
 } satisfies Record<string, Fault>;
 
 /** Time for replicas to catch up before other disks hang; otherwise the lagging and the hung replicas might form a majority. */
-const calmMs = 3_000;
+const catchUpMs = 3_000;
 
 /**
  * Until `isOver()`, hang the disks of a minority again and again, most often the leader's. Clients must be answered
@@ -122,7 +122,7 @@ export function hangMinority({ schedule, coverage, replicas }: SimulatedSystem, 
       disk.times.hang(ms);
     }
     coverage.reached("a minority's disks hung, and nothing else happened");
-    schedule.after(ms + calmMs, hang);
+    schedule.after(ms + catchUpMs, hang);
   };
-  if (most > 0) schedule.after(calmMs, hang);
+  if (most > 0) schedule.after(catchUpMs, hang);
 }

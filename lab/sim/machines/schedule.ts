@@ -42,7 +42,7 @@ function isBefore(a: Event, b: Event): boolean {
 const eventsPerTurn = 64;
 
 /** A generation that no machine ever has. */
-const never = -1;
+const noGeneration = -1;
 
 const realImmediate = globalThis.setImmediate;
 
@@ -172,7 +172,7 @@ export class Schedule {
   ): Event {
     const events = this.#events;
     // Events that an ended process schedules in its last event are dropped.
-    const generation = machine === undefined ? 0 : machine.isRunning ? machine.generation : never;
+    const generation = machine === undefined ? 0 : machine.isRunning ? machine.generation : noGeneration;
     const event = { at, number: this.#scheduled++, machine, generation, kind, source, run };
     let index = events.length;
     events.push(event);

@@ -55,7 +55,7 @@ function address(role: Role, id: number): ServiceAddress {
   return { id, name: `${role}-${id}`, host: "simulated", port: ports[role] + id };
 }
 
-const numbered = (role: Role, count: number): ServiceAddress[] =>
+const addressesOfRole = (role: Role, count: number): ServiceAddress[] =>
   Array.from({ length: count }, (_, i) => address(role, i + 1));
 
 /** Small stocks, few items and low limits, so that orders compete and are refused. */
@@ -128,12 +128,12 @@ export class SimCluster implements SimulatedSystem {
     const market = { ...this.definition, items, ...(locations.length > 0 && { locations }) };
     this.wholeDefinition = market;
     this.hasSmallEntries = schedule.chance(0.5);
-    const bootstrapIds = numbered("order", schedule.pick([3, 3, 3, 5]));
+    const bootstrapIds = addressesOfRole("order", schedule.pick([3, 3, 3, 5]));
     this.#addresses = bootstrapIds;
     this.#bootstrapIds = bootstrapIds.map(({ id }) => id);
     this.#lastReplica = bootstrapIds.length;
-    const catalogs = numbered("catalog", schedule.pick([0, 1, 2, 2]));
-    const frontends = numbered("frontend", schedule.pick([1, 2, 2, 3]));
+    const catalogs = addressesOfRole("catalog", schedule.pick([0, 1, 2, 2]));
+    const frontends = addressesOfRole("frontend", schedule.pick([1, 2, 2, 3]));
     const cache = schedule.pick([0, 2, 64, 64, 64]);
     this.#log = {
       segmentBytes: schedule.pick([2 * 1024, 4 * 1024, 16 * 1024, 1024 * 1024]),
@@ -270,7 +270,7 @@ export class SimCluster implements SimulatedSystem {
    * not committed.
    */
   committedMembers(): readonly GroupMember[] | undefined {
-    return committedBy(this.#replicas.map(({ process: { running } }) => running?.status()));
+    return committedMembersOf(this.#replicas.map(({ process: { running } }) => running?.status()));
   }
 
   #announceReplicas(): void {
@@ -366,7 +366,9 @@ function describeEvent({ kind, ...facts }: ProcessEvent): string {
 }
 
 /** The members according to the leader of the newest term; `undefined` if its last change is not committed. */
-function committedBy(statuses: readonly (ProcessStatus | undefined)[]): readonly GroupMember[] | undefined {
+function committedMembersOf(
+  statuses: readonly (ProcessStatus | undefined)[],
+): readonly GroupMember[] | undefined {
   const leading = statuses.filter((status) => status?.state === "leader");
   const newest = leading.reduce<ProcessStatus | undefined>(
     (best, one) => ((one?.term ?? 0) > (best?.term ?? -1) ? one : best),

@@ -8,7 +8,7 @@ import { backUpEngine, restoreEngine } from "../modules/engine.ts";
 import type { Clients } from "./clients.ts";
 import type { SimCluster } from "./cluster.ts";
 import type { OrderReplica } from "./order-replica.ts";
-import { sent } from "./writes.ts";
+import { jsonRequest } from "./writes.ts";
 
 export interface RecoveredHistory {
   readonly cluster: SimCluster;
@@ -19,13 +19,13 @@ export interface RecoveredHistory {
 }
 
 /** How long the market is watched after the loss. This covers the simulated engine's outages and several changes of leader. */
-const temptedMs = 15_000;
+const watchAfterLossMs = 15_000;
 
 export async function loseEngineData({ cluster, clients, until, agree }: RecoveredHistory): Promise<void> {
   const { schedule, frontendPorts } = cluster;
   const backup = schedule.chance(0.3) ? undefined : backUpEngine();
   const trade = async (): Promise<boolean> => {
-    const request = sent("POST", "/orders", {
+    const request = jsonRequest("POST", "/orders", {
       name: "Rope",
       quantity: 1,
       type: schedule.pick(["buy", "sell"]),
@@ -48,9 +48,13 @@ export async function loseEngineData({ cluster, clients, until, agree }: Recover
   );
   const failed = cluster.expectLostLog();
   restoreEngine(backup);
-  const untouched = cluster.replicas.filter((replica) => !meddleWith(cluster, replica));
+  const untouched = cluster.replicas.filter((replica) => !maybeRestartReplica(cluster, replica));
   if (schedule.chance(0.5)) cluster.addReplica(() => {});
-  for (const end = schedule.now + temptedMs; schedule.now < end; await schedule.run(schedule.now + 200)) {
+  for (
+    const end = schedule.now + watchAfterLossMs;
+    schedule.now < end;
+    await schedule.run(schedule.now + 200)
+  ) {
     void trade().then((isFilled) => {
       if (isFilled) schedule.fail(new Error("an order was placed on a log that lacks acknowledged orders"));
     });
@@ -68,7 +72,7 @@ export async function loseEngineData({ cluster, clients, until, agree }: Recover
 }
 
 /** Restarts the replica, perhaps with an empty directory, or leaves it alone and returns false. */
-function meddleWith(cluster: SimCluster, { machine, disk }: OrderReplica): boolean {
+function maybeRestartReplica(cluster: SimCluster, { machine, disk }: OrderReplica): boolean {
   const { schedule } = cluster;
   if (schedule.chance(0.4)) return false;
   cluster.kill(machine);

@@ -44,9 +44,9 @@ const productionRules = { ...rulesOf(latestRules) };
 
 /** Time limit for recovery after the last fault: covers leases, elections, state copies and their retries. */
 const recoveryMs = 90_000;
-const digestAgainMs = 100;
+const digestRetryMs = 100;
 /** Share of histories in which replicas are added and removed. */
-const changingShare = 0.3;
+const membershipChangeShare = 0.3;
 /**
  * Share of histories with hanging disks as their only fault. Drawn from a separate generator, so that the other
  * histories do not change.
@@ -151,7 +151,7 @@ export class MarketHistory implements History {
       } else {
         this.#nemesis.start();
         // With an external engine, the replicas do not vote.
-        if (schedule.chance(changingShare) && this.#options.hasEngine !== true)
+        if (schedule.chance(membershipChangeShare) && this.#options.hasEngine !== true)
           this.#membershipChanger.start();
       }
     }
@@ -272,7 +272,7 @@ export class MarketHistory implements History {
           (error: unknown) => {
             // Applied entries are not durable in the store yet.
             if (!(error instanceof OperatingFailure) || error.code !== "unavailable") throw error;
-            ask(process, digestAgainMs);
+            ask(process, digestRetryMs);
           },
         );
       });
@@ -302,7 +302,7 @@ export class MarketHistory implements History {
       open++;
       let answer = await ask();
       while (answer === undefined) {
-        await clients.http.wait(digestAgainMs);
+        await clients.http.wait(digestRetryMs);
         answer = await ask();
       }
       use(answer);

@@ -56,14 +56,14 @@ const damage = {
 const machineOf = ({ machine }: { readonly machine: Machine }): Machine => machine;
 
 /** A batch of this many orders may take several log entries. */
-const manyOrders = 5;
+const largeBatchOrders = 5;
 
 /** Time without any sign of damage until a replica is trusted again. */
 const repairedAfterMs = 3_000;
 const repairPollMs = 500;
 
 /** Something to do when a client sends at least a given number of orders in one request, and there is a leader. */
-interface WhenSent {
+interface SendTrigger {
   readonly orders: number;
   readonly act: (frontend: Machine, leader: Machine) => void;
 }
@@ -75,7 +75,7 @@ export class MarketFaults {
   /** Replicas that may lack acknowledged data. */
   readonly #damaged = new Set<OrderReplica>();
   readonly #whenAnswered: (() => void)[] = [];
-  #whenSent: WhenSent | undefined;
+  #whenSent: SendTrigger | undefined;
 
   constructor(cluster: SimCluster, isChanging: () => boolean) {
     this.#cluster = cluster;
@@ -277,7 +277,7 @@ export class MarketFaults {
           nemesis.kill(frontend);
           nemesis.kill(leader);
         });
-      this.#whenSent = { orders: manyOrders, act };
+      this.#whenSent = { orders: largeBatchOrders, act };
     },
 
     /**

@@ -77,7 +77,7 @@ export class MembershipChanger {
     if (leader !== undefined) {
       const { process } = leader;
       // Build the request now: a paused leader may handle it after the replica has been removed again.
-      const asked = toAsk(change, cluster);
+      const asked = memberChangeOf(change, cluster);
       cluster.schedule.runOn(process.machine, 0, "input", () => void process.running?.changeMembers?.(asked));
     }
     cluster.schedule.after(pollMs, () => this.#ask(change));
@@ -96,7 +96,7 @@ export class MembershipChanger {
   }
 }
 
-function toAsk({ kind, replica }: PendingChange, cluster: SimCluster): MemberChange {
+function memberChangeOf({ kind, replica }: PendingChange, cluster: SimCluster): MemberChange {
   return kind === "add" ? { kind, replica: cluster.addressOf(replica) } : { kind, id: replica.id };
 }
 

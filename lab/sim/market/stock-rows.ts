@@ -64,7 +64,7 @@ export function placesOf({ id, name, places = [], ...sums }: ItemRow): readonly 
   });
 }
 
-interface Traded {
+interface TradedUnits {
   /** The units that customers have. Units that they sold to the market count as negative. */
   readonly kept: readonly Units[];
   /** What each return gave back, and where it was sent; nowhere, if it was written off. */
@@ -75,7 +75,7 @@ interface Traded {
 type UnitState = "unshipped" | "returned" | number;
 
 /** A fulfillment ships a line's first unshipped units, preferring those from its location. A return gives back its last shipped or unshipped ones. */
-export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): Traded {
+export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): TradedUnits {
   /** The states of each line's units, only for orders that the journal names. */
   const states = new Map<number, UnitState[][]>();
   const linesOf = (order: number) => present(orders[order], "a changed order").lines;
@@ -111,7 +111,7 @@ export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): Tr
     .filter(({ number }) => !cancellations.has(number))
     .flatMap(({ number, side, lines }) =>
       lines
-        .flatMap((line, i) => keptOf(line, states.get(number)?.[i]))
+        .flatMap((line, i) => keptUnitsOf(line, states.get(number)?.[i]))
         .map((units) => (side === "buy" ? units : { ...units, quantity: -units.quantity })),
     );
   return { kept, returned };
@@ -138,5 +138,5 @@ function returnLast(states: UnitState[], count: number, isShipped = false): read
   return indexes;
 }
 
-const keptOf = (line: OrderLine, states?: readonly UnitState[]): readonly Units[] =>
+const keptUnitsOf = (line: OrderLine, states?: readonly UnitState[]): readonly Units[] =>
   states?.flatMap((state, i) => (state === "returned" ? [] : takenBy(line, i, i + 1))) ?? takenBy(line);

@@ -20,7 +20,7 @@ export interface Write {
   readonly refused?: (error: unknown) => Pick<Operation, "linked">;
 }
 
-export function sent(method: string, url: string, body: object): Request {
+export function jsonRequest(method: string, url: string, body: object): Request {
   return { method, url, headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
 }
 
@@ -42,11 +42,11 @@ export function orderOf({ side: type, lines, short, reference }: OrderRequest): 
 }
 
 export function batch(orderRequests: readonly OrderRequest[]): Request {
-  return sent("POST", "/orders/batch", { orders: orderRequests.map(orderOf) });
+  return jsonRequest("POST", "/orders/batch", { orders: orderRequests.map(orderOf) });
 }
 
 /** Orders that differ from this one in a single field. */
-function othersOf(orderRequest: OrderRequest): OrderRequest[] {
+function orderVariants(orderRequest: OrderRequest): OrderRequest[] {
   const { lines, side, short } = orderRequest;
   const last = lines.at(-1) as OrderRequestLine;
   const changed = (line: OrderRequestLine): OrderRequest => ({
@@ -86,19 +86,19 @@ export function linesOf({ lines, totalMinor, ...which }: Order | Hold): OrderedL
 }
 
 export function order(orderRequest: OrderRequest): Write {
-  const request = (what: OrderRequest): Request => sent("POST", "/orders", orderOf(what));
+  const request = (what: OrderRequest): Request => jsonRequest("POST", "/orders", orderOf(what));
   const { side, reference } = orderRequest;
   const lines = orderRequest.lines.map(({ by: _, ...line }) => line);
   return {
     asked: { op: "order", side, ...factsOf(lines) },
     request: request(orderRequest),
-    others: [...othersOf(orderRequest).map(request), batch([orderRequest])],
-    told: (data) => toldOf(parseOrder(data), lines, reference),
+    others: [...orderVariants(orderRequest).map(request), batch([orderRequest])],
+    told: (data) => answerFields(parseOrder(data), lines, reference),
   };
 }
 
 /** The fields of an order's answer, which must match the request. */
-function toldOf(
+function answerFields(
   placed: Order,
   asked: readonly OrderedLine[],
   reference: string | undefined,

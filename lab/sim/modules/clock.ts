@@ -29,7 +29,7 @@ export function currentMachine(): Machine {
 }
 
 /** Node's timers also wait for at least 1 ms. */
-const leastMs = 1;
+const timerDelayMsMin = 1;
 const earlyMsMax = 0.9;
 const lateMsMax = 20;
 const lateChance = 0.01;
@@ -52,7 +52,7 @@ class Timer {
   constructor(run: () => void, delayMs: number, repeats: boolean) {
     this.#machine = currentMachine();
     this.#run = run;
-    this.#delayMs = this.#machine.trueMs(Math.max(leastMs, delayMs));
+    this.#delayMs = this.#machine.trueMs(Math.max(timerDelayMsMin, delayMs));
     this.#repeats = repeats;
     this.#start();
   }

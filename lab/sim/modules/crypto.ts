@@ -5,18 +5,18 @@ import { currentSchedule, hasWorld } from "./clock.ts";
 export { createHmac, hash, timingSafeEqual } from "node:crypto";
 
 /** The random source for values that modules draw while they are loaded. It is the same in every history. */
-const beforeAnyWorld = seededRandom(1);
+const loadTimeRandom = seededRandom(1);
 
-const chance = (): Random => (hasWorld() ? currentSchedule().random : beforeAnyWorld);
+const currentRandom = (): Random => (hasWorld() ? currentSchedule().random : loadTimeRandom);
 
 export function randomBytes(size: number): Buffer {
-  const random = chance();
+  const random = currentRandom();
   return Buffer.from(Array.from({ length: size }, () => Math.floor(random() * 256)));
 }
 
 /** Returns an integer in [0, `end`). */
 export function randomInt(end: number): number {
-  return Math.floor(chance()() * end);
+  return Math.floor(currentRandom()() * end);
 }
 
 export function randomFillSync(array: Uint32Array): Uint32Array {

@@ -14,7 +14,7 @@ export function enterHttp(entered: Network | undefined): void {
   network = entered;
 }
 
-const theNetwork = (): Network => present(network, "a network that is simulated");
+const currentNetwork = (): Network => present(network, "a network that is simulated");
 
 export interface Request {
   readonly method: string;
@@ -122,7 +122,7 @@ class HttpExchange {
 
   send(port: number): void {
     const request = this.#request;
-    const net = theNetwork();
+    const net = currentNetwork();
     const arrive = (): void => {
       const { to } = this.#there;
       if (!to.hasPower) return;
@@ -143,7 +143,7 @@ class HttpExchange {
   }
 
   reply(status: number, headers: ReadonlyMap<string, string>, body: string): void {
-    theNetwork().detach(this.#there.to, this);
+    currentNetwork().detach(this.#there.to, this);
     this.#answer({ kind: "reply", status, headers, body });
   }
 
@@ -154,9 +154,9 @@ class HttpExchange {
       this.#over = true;
       client.schedule.runOn(client, 0, "input", () => this.#done(outcome));
     };
-    if (outcome.kind !== "reply") theNetwork().carry(this.#back, arrive);
+    if (outcome.kind !== "reply") currentNetwork().carry(this.#back, arrive);
     else
-      theNetwork().carry(this.#back, arrive, {
+      currentNetwork().carry(this.#back, arrive, {
         kind: "http",
         request: this.#request,
         status: outcome.status,
@@ -173,7 +173,7 @@ export class Server extends EventEmitter {
   constructor(handler: Handler) {
     super();
     this.#machine = currentMachine();
-    this.#network = theNetwork();
+    this.#network = currentNetwork();
     this.#handler = handler;
   }
 
@@ -227,5 +227,5 @@ export function createServer(_options: unknown, handler: Handler): Server {
 
 /** Send a request to the server on a port. `done` is called at most once; never if the connection stays cut. */
 export function send(from: Machine, port: number, request: Request, done: (outcome: Outcome) => void): void {
-  new HttpExchange(from, theNetwork().machineAt(port), request, done).send(port);
+  new HttpExchange(from, currentNetwork().machineAt(port), request, done).send(port);
 }

@@ -16,10 +16,10 @@ export function enterNetwork(entered: Network | undefined): void {
   network = entered;
 }
 
-const theNetwork = (): Network => present(network, "a network that is simulated");
+const currentNetwork = (): Network => present(network, "a network that is simulated");
 
 /** Capacity of both kernels' socket buffers; further data waits in the process. */
-const systemBytes = 256 * 1024;
+const socketBufferBytes = 256 * 1024;
 export const frameHeaderBytes = 5;
 /** The number of TCP keep-alive probes, which is libuv's default. */
 const keepAliveProbes = 10;
@@ -45,14 +45,14 @@ export class Socket extends EventEmitter {
   constructor(machine: Machine, to: Machine) {
     super();
     this.machine = machine;
-    this.#network = theNetwork();
+    this.#network = currentNetwork();
     this.#generation = machine.generation;
     this.#channel = new Channel(machine, to);
     this.#network.attach(machine, this);
   }
 
   get writableLength(): number {
-    return Math.max(0, this.#bytesUnderWay - systemBytes);
+    return Math.max(0, this.#bytesUnderWay - socketBufferBytes);
   }
 
   /**
@@ -250,7 +250,7 @@ export class Server extends EventEmitter {
   constructor() {
     super();
     this.#machine = currentMachine();
-    this.#network = theNetwork();
+    this.#network = currentNetwork();
   }
 
   get isFull(): boolean {
@@ -308,7 +308,7 @@ export function createServer(): Server {
 
 export function connect({ port }: { readonly port: number }): Socket {
   const machine = currentMachine();
-  const to = theNetwork().machineAt(port);
+  const to = currentNetwork().machineAt(port);
   const socket = new Socket(machine, to);
   socket.dial(port);
   return socket;

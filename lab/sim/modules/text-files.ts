@@ -22,21 +22,21 @@ export function textAt(path: string): string | undefined {
   return texts.get(path);
 }
 
-const halfMsMax = 0.15;
+const halfCallMsMax = 0.15;
 
 /** Resolves only if the calling process still runs. */
-function pass(): Promise<void> {
+function simulateDelay(): Promise<void> {
   const machine = currentMachine();
   const schedule = currentSchedule();
   return new Promise((resolve) => {
-    schedule.runOn(machine, schedule.random() * halfMsMax, "input", resolve);
+    schedule.runOn(machine, schedule.random() * halfCallMsMax, "input", resolve);
   });
 }
 
 async function write(path: string, textOf: () => string): Promise<void> {
-  await pass();
+  await simulateDelay();
   texts.set(path, textOf());
-  await pass();
+  await simulateDelay();
 }
 
 export function appendFile(path: string, text: string): Promise<void> {
@@ -48,7 +48,7 @@ export function writeFile(path: string, text: string): Promise<void> {
 }
 
 export async function readFile(path: string): Promise<string> {
-  await pass();
+  await simulateDelay();
   const text = texts.get(path);
   if (text === undefined) throw Object.assign(new Error(`there is no file ${path}`), { code: "ENOENT" });
   return text;

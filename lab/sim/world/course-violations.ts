@@ -11,7 +11,7 @@
  */
 import type { Operation, Recording } from "../../check/history.ts";
 import { checkLinearizable } from "../../check/linearizable.ts";
-import { type Faulty, minimize } from "../../check/minimize.ts";
+import { minimize, type ViolationPredicate } from "../../check/minimize.ts";
 import { timeline } from "../../check/timeline.ts";
 
 /** Each kind of violation, with its effect on clients. */
@@ -72,8 +72,8 @@ export function findViolations(whole: Recording, finalState: FinalState): Proven
   ): readonly (Recording | undefined)[] =>
     orders
       .filter((order) => isViolation(effectsOf(order, finalState), order))
-      .map((order) => smallestOfEffects(whole, order, finalState));
-  report("lost", [smallestOf(whole, hasLost)]);
+      .map((order) => smallestDuplicationProof(whole, order, finalState));
+  report("lost", [smallestOf(whole, hasLostOrder)]);
   report(
     "doubled",
     ofEffects(({ numbers }) => numbers > 1),
@@ -89,7 +89,7 @@ export function findViolations(whole: Recording, finalState: FinalState): Proven
   const items = whole.header.initial ?? [];
   report(
     "stale read",
-    items.map(({ item }) => smallestOf(ofItem(whole, item), hasStaleRead)),
+    items.map(({ item }) => smallestOf(historyOfItem(whole, item), hasStaleRead)),
   );
   report("one number twice", [smallestOf(whole, hasNumberTwice)]);
   return found;
@@ -115,7 +115,7 @@ function smallestOf(
   recording: Recording,
   hasViolation: (recording: Recording) => boolean,
 ): Recording | undefined {
-  const faulty: Faulty = (candidate) => hasViolation(candidate) && isIllegal(candidate);
+  const faulty: ViolationPredicate = (candidate) => hasViolation(candidate) && isIllegal(candidate);
   return faulty(recording) ? minimize(recording, faulty) : undefined;
 }
 
@@ -123,27 +123,27 @@ function smallestOf(
  * The smallest history that is rejected because this order took effect more often than requested: it would be
  * accepted if the client had placed the order that many times. `undefined` if no client could see the difference.
  */
-function smallestOfEffects(
+function smallestDuplicationProof(
   whole: Recording,
   order: Operation,
   finalState: FinalState,
 ): Recording | undefined {
-  const { header, operations } = ofItem(whole, order.item);
+  const { header, operations } = historyOfItem(whole, order.item);
   const stale = new Set(staleReads({ header, operations }));
   const fresh = { header, operations: operations.filter((operation) => !stale.has(operation)) };
-  const faulty: Faulty = (candidate) => {
+  const faulty: ViolationPredicate = (candidate) => {
     if (!candidate.operations.includes(order) || !isIllegal(candidate)) return false;
     const others = candidate.operations.filter((one) => one !== order);
     return (
-      isIllegal(asIfOrdered(candidate, others, finalState)) &&
-      verdictOn(asIfOrdered(candidate, candidate.operations, finalState)) === "ok"
+      isIllegal(withDuplicateOrders(candidate, others, finalState)) &&
+      verdictOn(withDuplicateOrders(candidate, candidate.operations, finalState)) === "ok"
     );
   };
   return faulty(fresh) ? minimize(fresh, faulty) : undefined;
 }
 
 /** Add requests, as if the clients had placed these orders as often as they took effect. */
-function asIfOrdered(
+function withDuplicateOrders(
   { header, operations }: Recording,
   some: readonly Operation[],
   finalState: FinalState,
@@ -160,7 +160,7 @@ function asIfOrdered(
 }
 
 /** Orders and reads of one item, with its initial state. */
-function ofItem({ header, operations }: Recording, item: string | undefined): Recording {
+function historyOfItem({ header, operations }: Recording, item: string | undefined): Recording {
   const initial = (header.initial ?? []).filter((one) => one.item === item);
   const some = operations.filter((one) => one.item === item && one.op !== "query");
   return { header: { ...header, initial }, operations: some };
@@ -169,7 +169,7 @@ function ofItem({ header, operations }: Recording, item: string | undefined): Re
 const isPlaced = ({ op, status }: Operation): boolean => op === "order" && status === 200;
 const endOf = ({ end }: Operation): number => end ?? Number.POSITIVE_INFINITY;
 
-function hasLost({ operations }: Recording): boolean {
+function hasLostOrder({ operations }: Recording): boolean {
   const placed = operations.filter(isPlaced);
   const queries = operations.filter(({ op }) => op === "query");
   return placed.some((order) =>

@@ -11,7 +11,7 @@ interface Hmac {
   digest(encoding?: Encoding): Data;
 }
 
-const encoded = (digest: Uint8Array, encoding: Encoding): Data =>
+const encodeDigest = (digest: Uint8Array, encoding: Encoding): Data =>
   encoding === "buffer" ? Buffer.from(digest) : Buffer.from(digest).toString(encoding);
 
 function algorithmNamed(name: string): typeof sha256 {
@@ -20,7 +20,7 @@ function algorithmNamed(name: string): typeof sha256 {
 }
 
 export function hash(algorithm: string, data: Data, encoding: Encoding = "hex"): Data {
-  return encoded(algorithmNamed(algorithm)(Buffer.from(data)), encoding);
+  return encodeDigest(algorithmNamed(algorithm)(Buffer.from(data)), encoding);
 }
 
 export function createHmac(algorithm: string, key: Data): Hmac {
@@ -30,7 +30,7 @@ export function createHmac(algorithm: string, key: Data): Hmac {
       state.update(Buffer.from(data));
       return this;
     },
-    digest: (encoding = "buffer") => encoded(state.digest(), encoding),
+    digest: (encoding = "buffer") => encodeDigest(state.digest(), encoding),
   };
 }
 

@@ -1,9 +1,9 @@
 /** Bugs in payments that come late or twice. */
-import { type MutantTable, ofScarceGoods } from "../../../sim/mutant.ts";
+import { type MutantTable, requiringScarceGoods } from "../../../sim/mutant.ts";
 
 const file = "features/holds/payments.ts";
 
-export const mutants: MutantTable = ofScarceGoods({
+export const mutants: MutantTable = requiringScarceGoods({
   "retaken-at-the-current-price": {
     rule: "a hold is taken again at its own prices",
     file,

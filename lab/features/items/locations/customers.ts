@@ -10,7 +10,7 @@ const holdLengths = [1, 1, 2, 600, 600] as const;
 /** The most units of one item that one unit of a line takes. */
 const usedUnitsMax = 3;
 
-interface Bought {
+interface PlacedOrder {
   readonly number: number;
   readonly customer: string;
   readonly lines: readonly Line[];
@@ -21,7 +21,7 @@ interface Bought {
 export class Customers {
   readonly #shop: Shop;
   /** Orders that no client is giving back just now. */
-  readonly #orders: Bought[] = [];
+  readonly #orders: PlacedOrder[] = [];
 
   constructor(shop: Shop) {
     this.#shop = shop;
@@ -69,7 +69,7 @@ export class Customers {
       this.#orders.push({ number: placed.number, customer, lines, left: [...lines] });
   }
 
-  async #giveBack(client: number, order: Bought): Promise<void> {
+  async #giveBack(client: number, order: PlacedOrder): Promise<void> {
     const shop = this.#shop;
     const { schedule } = shop.clients;
     const { number, customer, lines, left } = order;

@@ -2,10 +2,10 @@
 import type { Line, LinkedAnswer } from "../../../check/linked-history.ts";
 import { limitRefusals } from "./model-limits.ts";
 import {
+  addCounts,
   freeAt,
   heldUnits,
   type Purchase,
-  plus,
   type Stock,
   sellingLocations,
   sum,
@@ -32,7 +32,7 @@ export function allocate(stock: Stock, purchase: Purchase, kept: readonly Line[]
   const needs = purchase.lines.flatMap(({ item, quantity }) =>
     needsOf(stock, item).map(([used, units]) => [used, units * quantity] as const),
   );
-  const demand = [...plus(new Map(), needs)];
+  const demand = [...addCounts(new Map(), needs)];
   const whole = from.find((location) =>
     demand.every(([item, units]) => freeAt(stock, item, location) >= units),
   );
@@ -64,5 +64,5 @@ export function allocate(stock: Stock, purchase: Purchase, kept: readonly Line[]
     const { priceMinor = 0 } = stock.items.get(item) ?? {};
     return { item, quantity, priceMinor, takes: Object.fromEntries(takes) };
   });
-  return { lines, stock: { ...stock, free: plus(stock.free, takenBy(lines), -1) } };
+  return { lines, stock: { ...stock, free: addCounts(stock.free, takenBy(lines), -1) } };
 }

@@ -2,9 +2,9 @@
 import type { Line, LinkedAnswer, RequestOf } from "../../../check/linked-history.ts";
 import { allocate } from "./model-allocation.ts";
 import {
+  addCounts,
   type Decision,
   type Hold,
-  plus,
   type Stock,
   slice,
   sum,
@@ -30,7 +30,7 @@ export function keepHold(stock: Stock, id: string, hold: Hold, told: LinkedAnswe
 function withoutHold(stock: Stock, id: string, freed: readonly Line[]): Stock {
   const holds = new Map(stock.holds);
   holds.delete(id);
-  return { ...stock, holds, free: plus(stock.free, takenBy(freed)) };
+  return { ...stock, holds, free: addCounts(stock.free, takenBy(freed)) };
 }
 
 export function endHold(stock: Stock, id: string, how: "confirmed" | "released" | "expired"): Stock {

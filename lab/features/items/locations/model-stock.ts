@@ -1,5 +1,11 @@
 /** The state of linked items, as the model has it, and how units move. Each unit of a line is listed with its location. */
-import type { Line, LinkedAnswer, LinkedStart, RequestOf, ShownItem } from "../../../check/linked-history.ts";
+import type {
+  Line,
+  LinkedAnswer,
+  LinkedInitialState,
+  RequestOf,
+  ShownItem,
+} from "../../../check/linked-history.ts";
 
 export type Purchase = Omit<RequestOf<"order">, "kind">;
 
@@ -12,12 +18,12 @@ export interface Hold extends Omit<Purchase, "lines"> {
 
 /** The model's state. It is immutable, so successive states share their unchanged parts. */
 export interface Stock {
-  readonly locations: LinkedStart["locations"];
+  readonly locations: LinkedInitialState["locations"];
   readonly items: ReadonlyMap<
     string,
-    Omit<LinkedStart["items"][number], "free"> & { readonly hasStock: boolean }
+    Omit<LinkedInitialState["items"][number], "free"> & { readonly hasStock: boolean }
   >;
-  readonly limits: ReadonlyMap<string, LinkedStart["limits"][string]>;
+  readonly limits: ReadonlyMap<string, LinkedInitialState["limits"][string]>;
   /** The free units, by item and location. */
   readonly free: Counts;
   /** The sold units, by item. */
@@ -38,11 +44,11 @@ export interface Decision {
 export type Counts = ReadonlyMap<string, number>;
 type Amount = readonly [key: string, units: number];
 
-export const pair = (first: string, second: string): string => `${first}\n${second}`;
+export const pairKey = (first: string, second: string): string => `${first}\n${second}`;
 export const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
 /** Adds the amounts to the counts, and omits counts that become zero. */
-export function plus(counts: Counts, amounts: readonly Amount[], sign = 1): Counts {
+export function addCounts(counts: Counts, amounts: readonly Amount[], sign = 1): Counts {
   const result = new Map(counts);
   for (const [key, units] of amounts) {
     const total = (result.get(key) ?? 0) + sign * units;
@@ -52,9 +58,9 @@ export function plus(counts: Counts, amounts: readonly Amount[], sign = 1): Coun
   return result;
 }
 
-export function initialStock({ locations, items, limits }: LinkedStart): Stock {
+export function initialStock({ locations, items, limits }: LinkedInitialState): Stock {
   const free = items.flatMap(({ item, free: at = {} }) =>
-    Object.entries(at).map(([location, units]): Amount => [pair(item, location), units]),
+    Object.entries(at).map(([location, units]): Amount => [pairKey(item, location), units]),
   );
   return {
     locations,
@@ -62,13 +68,13 @@ export function initialStock({ locations, items, limits }: LinkedStart): Stock {
       items.map(({ free: at, ...item }) => [item.item, { ...item, hasStock: at !== undefined }]),
     ),
     limits: new Map(Object.entries(limits)),
-    free: plus(new Map(), free),
+    free: addCounts(new Map(), free),
     ...{ sold: new Map(), bought: new Map(), holds: new Map(), ended: new Map() },
   };
 }
 
 export const freeAt = ({ free }: Stock, item: string, location: string): number =>
-  free.get(pair(item, location)) ?? 0;
+  free.get(pairKey(item, location)) ?? 0;
 
 export const sellingLocations = ({ locations }: Stock): readonly string[] =>
   locations.filter(({ sells }) => sells).map(({ location }) => location);
@@ -80,7 +86,7 @@ export const freeToSell = (stock: Stock, item: string): number =>
 export const takenBy = (lines: readonly Line[], target?: string): readonly Amount[] =>
   lines.flatMap(({ takes }) =>
     Object.entries(takes).flatMap(([item, units]) =>
-      units.map((at): Amount => [pair(item, target ?? at), 1]),
+      units.map((at): Amount => [pairKey(item, target ?? at), 1]),
     ),
   );
 
@@ -113,19 +119,19 @@ export function trade(stock: Stock, customer: string, lines: readonly Line[], si
   );
   const bought = lines.flatMap(({ item, quantity }): Amount[] => {
     const { product = "" } = stock.items.get(item) ?? {};
-    return stock.limits.has(product) ? [[pair(product, customer), quantity]] : [];
+    return stock.limits.has(product) ? [[pairKey(product, customer), quantity]] : [];
   });
-  return { ...stock, sold: plus(stock.sold, sold, sign), bought: plus(stock.bought, bought, sign) };
+  return { ...stock, sold: addCounts(stock.sold, sold, sign), bought: addCounts(stock.bought, bought, sign) };
 }
 
-export function shown(stock: Stock, item: string): readonly ShownItem[] {
+export function expectedItemView(stock: Stock, item: string): readonly ShownItem[] {
   const found = stock.items.get(item);
   if (found === undefined) return [];
   const { hasStock, ...facts } = found;
   const allowed = Object.entries(facts.uses).map(([used, units]) =>
     Math.floor(freeToSell(stock, used) / units),
   );
-  const byLocation = (amounts: readonly Amount[]) => Object.fromEntries(plus(new Map(), amounts));
+  const byLocation = (amounts: readonly Amount[]) => Object.fromEntries(addCounts(new Map(), amounts));
   const state = {
     quantity: Math.min(...allowed, hasStock ? freeToSell(stock, item) : Number.POSITIVE_INFINITY),
     unitsSold: stock.sold.get(item) ?? 0,

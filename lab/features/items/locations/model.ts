@@ -13,16 +13,16 @@ import { secondNs } from "../../holds/model.ts";
 import { allocate } from "./model-allocation.ts";
 import { decideOnHold, endHold, keepHold, matchingHolds } from "./model-baskets.ts";
 import {
+  addCounts,
   type Decision,
+  expectedItemView,
   freeAt,
   freeToSell,
   heldUnits,
   initialStock,
-  pair,
-  plus,
+  pairKey,
   type Stock,
   sellingLocations,
-  shown,
   slice,
   sum,
   takenBy,
@@ -47,7 +47,8 @@ export const model: FeatureModel = ({ header: { linked, rules } }) => {
       const { request, answer: told = {} } = operation.linked ?? {};
       if (request === undefined) return { state: stock };
       const { answers, stock: state = stock } = decide(stock, request, { start, told, maxQuantity });
-      if (answers.some((answer) => isDeepStrictEqual(comparable(answer), comparable(told)))) return { state };
+      if (answers.some((answer) => isDeepStrictEqual(normalizeAnswer(answer), normalizeAnswer(told))))
+        return { state };
       return {
         get fault() {
           return `${request.kind} must be answered ${answers.map((each) => JSON.stringify(each)).join(" or ")}`;
@@ -67,16 +68,16 @@ export const model: FeatureModel = ({ header: { linked, rules } }) => {
 };
 
 /** Lines are equal if they have the same units at each price, however these are grouped. */
-function comparable({ lines = [], ...answer }: LinkedAnswer): object {
+function normalizeAnswer({ lines = [], ...answer }: LinkedAnswer): object {
   const units = lines.flatMap((line) =>
     [["", line.quantity] as const, ...takenBy([line])].map(
-      ([taken, count]) => [pair(`${line.item} at ${line.priceMinor}`, taken), count] as const,
+      ([taken, count]) => [pairKey(`${line.item} at ${line.priceMinor}`, taken), count] as const,
     ),
   );
-  return { ...answer, lines: plus(new Map(), units) };
+  return { ...answer, lines: addCounts(new Map(), units) };
 }
 
-const done = (stock: Stock, answer: LinkedAnswer = {}): Decision => ({ answers: [answer], stock });
+const successDecision = (stock: Stock, answer: LinkedAnswer = {}): Decision => ({ answers: [answer], stock });
 
 function decide(stock: Stock, request: LinkedRequest, { start, told, maxQuantity }: Context): Decision {
   switch (request.kind) {
@@ -85,7 +86,8 @@ function decide(stock: Stock, request: LinkedRequest, { start, told, maxQuantity
       const taken = allocate(stock, request);
       if ("refusals" in taken) return { answers: taken.refusals };
       const { lines } = taken;
-      if (request.kind === "order") return done(trade(taken.stock, request.customer, lines, 1), { lines });
+      if (request.kind === "order")
+        return successDecision(trade(taken.stock, request.customer, lines, 1), { lines });
       const until = start + request.expiresIn * secondNs;
       return keepHold(taken.stock, told.hold ?? "", { ...request, lines, version: 1, until }, told);
     }
@@ -97,41 +99,43 @@ function decide(stock: Stock, request: LinkedRequest, { start, told, maxQuantity
     case "release-many": {
       const holds = matchingHolds(stock, request);
       const released = holds.reduce((before, id) => endHold(before, id, "released"), stock);
-      return done(released, { holds: holds.length });
+      return successDecision(released, { holds: holds.length });
     }
     case "read-holds":
-      return done(stock, { holds: matchingHolds(stock, request).length });
+      return successDecision(stock, { holds: matchingHolds(stock, request).length });
     case "cancel": {
-      const free = plus(stock.free, takenBy(request.lines));
-      return done({ ...trade(stock, request.customer, request.lines, -1), free });
+      const free = addCounts(stock.free, takenBy(request.lines));
+      return successDecision({ ...trade(stock, request.customer, request.lines, -1), free });
     }
     case "return": {
       const { customer, line, quantity, restock, location } = request;
       const last = [slice(line, line.quantity - quantity, line.quantity)];
-      const free = plus(stock.free, restock ? takenBy(last, location) : []);
-      return done({ ...trade(stock, customer, last, -1), free });
+      const free = addCounts(stock.free, restock ? takenBy(last, location) : []);
+      return successDecision({ ...trade(stock, customer, last, -1), free });
     }
     case "restock": {
       const { item, location, delta } = request;
       const { answers, stock: after } = adjust(stock, [[item, 1]], [[location, delta]], maxQuantity);
-      return after === undefined ? { answers } : done(after, { items: shown(after, item) });
+      return after === undefined
+        ? { answers }
+        : successDecision(after, { items: expectedItemView(after, item) });
     }
     case "transfer": {
       const lines = request.lines.map(({ item, quantity }) => [item, quantity] as const);
       const ends = [[request.from, -1] as const, [request.to, 1] as const];
-      return adjust(stock, [...plus(new Map(), lines)], ends, maxQuantity);
+      return adjust(stock, [...addCounts(new Map(), lines)], ends, maxQuantity);
     }
     case "edit":
       return edit(stock, request);
     case "limit":
-      return done({ ...stock, limits: new Map(stock.limits).set(request.product, request) });
+      return successDecision({ ...stock, limits: new Map(stock.limits).set(request.product, request) });
     case "add-location":
-      return done({ ...stock, locations: [...stock.locations, request] });
+      return successDecision({ ...stock, locations: [...stock.locations, request] });
     case "read":
-      return done(stock, { items: shown(stock, request.item) });
+      return successDecision(stock, { items: expectedItemView(stock, request.item) });
     case "read-product": {
       const variants = [...stock.items.values()].filter(({ product }) => product === request.product);
-      return done(stock, { items: variants.flatMap(({ item }) => shown(stock, item)) });
+      return successDecision(stock, { items: variants.flatMap(({ item }) => expectedItemView(stock, item)) });
     }
   }
 }
@@ -155,9 +159,9 @@ function adjust(stock: Stock, items: Factors, locations: Factors, maxQuantity: n
   });
   if (refusals.length > 0) return { answers: refusals };
   const changes = items.flatMap(([name, units]) =>
-    locations.map(([at, factor]) => [pair(name, at), units * factor] as const),
+    locations.map(([at, factor]) => [pairKey(name, at), units * factor] as const),
   );
-  return done({ ...stock, free: plus(stock.free, changes) });
+  return successDecision({ ...stock, free: addCounts(stock.free, changes) });
 }
 
 /** Edits an item. If it no longer uses other items, it gets a stock of its own. */
@@ -176,5 +180,5 @@ function edit(stock: Stock, { kind: _, ...change }: RequestOf<"edit">): Decision
     hasStock: hasStock || Object.keys(facts.uses).length === 0,
   };
   const after = { ...stock, items: new Map(stock.items).set(change.item, item) };
-  return done(after, { items: shown(after, change.item) });
+  return successDecision(after, { items: expectedItemView(after, change.item) });
 }

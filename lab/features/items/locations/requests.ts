@@ -11,7 +11,7 @@ import type {
 import type { Clients } from "../../../sim/market/clients.ts";
 import { get } from "../../../sim/market/reads.ts";
 import { positionOf, writeUntilAnswered } from "../../../sim/market/retried-write.ts";
-import { sent, type Write } from "../../../sim/market/writes.ts";
+import { jsonRequest, type Write } from "../../../sim/market/writes.ts";
 import type { Request } from "../../../sim/modules/http.ts";
 import { sum } from "./model-stock.ts";
 
@@ -29,7 +29,7 @@ type Sources = readonly { readonly location: string; readonly quantity: number }
 type Uses = readonly { readonly name: string; readonly units: number; readonly from?: Sources }[];
 
 /** The fields of all replies that are read here. */
-interface Data {
+interface ReplyData {
   readonly id: string;
   readonly name: string;
   readonly number: number;
@@ -41,15 +41,15 @@ interface Data {
   readonly quantity: number;
   readonly held: number;
   readonly unitsSold: number;
-  readonly lines: readonly Data[];
+  readonly lines: readonly ReplyData[];
   readonly ownQuantity?: number;
   readonly product?: string;
   readonly from?: Sources;
   readonly uses?: Uses;
-  readonly locations?: readonly Pick<Data, "name" | "quantity" | "held">[];
+  readonly locations?: readonly Pick<ReplyData, "name" | "quantity" | "held">[];
 }
 
-const named = (lines: RequestOf<"order">["lines"]): readonly object[] =>
+const namedLines = (lines: RequestOf<"order">["lines"]): readonly object[] =>
   lines.map(({ item: name, quantity }) => ({ name, quantity }));
 
 function requestOf(clients: Clients, change: LinkedWrite, { number, line }: Subject): Request {
@@ -58,36 +58,43 @@ function requestOf(clients: Clients, change: LinkedWrite, { number, line }: Subj
     case "order":
     case "hold":
     case "transfer":
-      return sent("POST", `/${kind}s`, { ...fields, lines: named(change.lines) });
+      return jsonRequest("POST", `/${kind}s`, { ...fields, lines: namedLines(change.lines) });
     case "change-hold":
-      return sent("PATCH", `/holds/${change.hold}`, { lines: named(change.lines), version: change.version });
+      return jsonRequest("PATCH", `/holds/${change.hold}`, {
+        lines: namedLines(change.lines),
+        version: change.version,
+      });
     case "confirm":
-      return sent("POST", `/holds/${change.hold}/confirm`, { ...fields, hold: undefined });
+      return jsonRequest("POST", `/holds/${change.hold}/confirm`, { ...fields, hold: undefined });
     case "release":
-      return sent("DELETE", `/holds/${change.hold}`, {});
+      return jsonRequest("DELETE", `/holds/${change.hold}`, {});
     case "release-many":
-      return sent("POST", "/holds/release", {
+      return jsonRequest("POST", "/holds/release", {
         customer: change.customer,
         name: change.item,
         ids: change.holds,
       });
     case "cancel":
-      return sent("POST", `/orders/${number}/cancel`, {});
+      return jsonRequest("POST", `/orders/${number}/cancel`, {});
     case "return": {
       const { quantity, restock, location } = change;
-      return sent("POST", `/orders/${number}/return`, { lines: [{ line, quantity }], restock, location });
+      return jsonRequest("POST", `/orders/${number}/return`, {
+        lines: [{ line, quantity }],
+        restock,
+        location,
+      });
     }
     case "restock":
-      return sent("PATCH", clients.pathOf(change.item), { ...fields, item: undefined });
+      return jsonRequest("PATCH", clients.pathOf(change.item), { ...fields, item: undefined });
     case "edit": {
       const uses = change.uses && Object.entries(change.uses).map(([name, units]) => ({ name, units }));
       const body = { ...fields, item: undefined, uses: uses?.length === 0 ? null : uses };
-      return sent("PATCH", clients.pathOf(change.item), body);
+      return jsonRequest("PATCH", clients.pathOf(change.item), body);
     }
     case "limit":
-      return sent("PATCH", `/product-groups/${change.product}`, { ...fields, product: undefined });
+      return jsonRequest("PATCH", `/product-groups/${change.product}`, { ...fields, product: undefined });
     case "add-location":
-      return sent("POST", "/locations", { name: change.location, sells: change.sells });
+      return jsonRequest("POST", "/locations", { name: change.location, sells: change.sells });
   }
 }
 
@@ -104,7 +111,7 @@ function urlOf(clients: Clients, read: Read): string {
   }
 }
 
-function linesOf({ lines, totalMinor }: Data): readonly Line[] {
+function linesOf({ lines, totalMinor }: ReplyData): readonly Line[] {
   const total = sum(lines.map(({ quantity, priceMinor }) => quantity * priceMinor));
   assert(total === totalMinor, () => `lines that cost ${total} have a total of ${totalMinor}`);
   return lines.map(({ name: item, quantity, priceMinor, from, uses = [] }) => {
@@ -119,7 +126,7 @@ function linesOf({ lines, totalMinor }: Data): readonly Line[] {
   });
 }
 
-function itemOf(data: Data): ShownItem {
+function itemOf(data: ReplyData): ShownItem {
   const { name: item, priceMinor, product, uses, quantity, held, unitsSold } = data;
   const own = uses === undefined ? quantity : (data.ownQuantity ?? 0);
   const { locations = [{ name: "default", quantity: own, held }] } = data;
@@ -135,7 +142,7 @@ function itemOf(data: Data): ShownItem {
 }
 
 function answerOf({ kind }: LinkedRequest, body: unknown): LinkedAnswer {
-  const data = body as Data;
+  const data = body as ReplyData;
   switch (kind) {
     case "order":
     case "confirm":
@@ -150,19 +157,19 @@ function answerOf({ kind }: LinkedRequest, body: unknown): LinkedAnswer {
     case "release-many":
       return { holds: data.released };
     case "read-holds":
-      return { holds: (body as readonly Data[]).length };
+      return { holds: (body as readonly ReplyData[]).length };
     case "restock":
     case "edit":
     case "read":
     case "read-product":
-      return { items: ([body].flat() as readonly Data[]).map(itemOf) };
+      return { items: ([body].flat() as readonly ReplyData[]).map(itemOf) };
     default:
       return {};
   }
 }
 
 function refusalOf(error: unknown): LinkedAnswer {
-  const { product, ...others } = error as Data;
+  const { product, ...others } = error as ReplyData;
   const facts = Object.entries({ ...others, ...(product !== undefined && { name: product }) });
   return Object.fromEntries(
     facts.filter(([fact]) => ["reason", "name", "available", "held", "version"].includes(fact)),
@@ -173,7 +180,7 @@ const withoutPrices = (lines: RequestOf<"order">["lines"] = []): RequestOf<"orde
   lines.map(({ item, quantity }) => ({ item, quantity }));
 
 /** Orders and cancellations are also recorded as plain operations, so that their order numbers are checked. */
-function askedOf(change: LinkedWrite, { number = -1, lines }: Subject): Write["asked"] {
+function requestFields(change: LinkedWrite, { number = -1, lines }: Subject): Write["asked"] {
   if (change.kind === "order") return { op: "order", side: "buy", lines: change.lines };
   if (change.kind === "confirm")
     return { op: "confirm-hold", hold: change.hold, lines: withoutPrices(lines) };
@@ -189,13 +196,13 @@ export async function writeLinked(
   subject: Subject = {},
 ): Promise<Operation> {
   const write: Write = {
-    asked: { ...askedOf(request, subject), linked: { request } },
+    asked: { ...requestFields(request, subject), linked: { request } },
     request: requestOf(clients, request, subject),
-    others: [sent("POST", "/orders", { name: "Hall", quantity: 1 })],
+    others: [jsonRequest("POST", "/orders", { name: "Hall", quantity: 1 })],
     told(data) {
       const answer = answerOf(request, data);
       const isOrder = request.kind === "order" || request.kind === "confirm";
-      const order = isOrder && { number: (data as Data).number, lines: withoutPrices(answer.lines) };
+      const order = isOrder && { number: (data as ReplyData).number, lines: withoutPrices(answer.lines) };
       return { ...order, linked: { request, answer } };
     },
     refused: (error) => ({ linked: { request, answer: refusalOf(error) } }),

@@ -1,12 +1,12 @@
 /** The linked items of a simulated market, and what their clients share. Stocks are small, so that they often run out. */
 import type { Operation } from "../../../check/history.ts";
-import type { LinkedAnswer, LinkedStart, RequestOf } from "../../../check/linked-history.ts";
+import type { LinkedAnswer, LinkedInitialState, RequestOf } from "../../../check/linked-history.ts";
 import type { Clients } from "../../../sim/market/clients.ts";
 import type { Scene } from "../../../sim/market/simulated-feature.ts";
 import { type LinkedWrite, type Read, readLinked, type Subject, writeLinked } from "./requests.ts";
 import { type LinkedSituation, situationsOf } from "./situations.ts";
 
-export const start: LinkedStart = {
+export const initialState: LinkedInitialState = {
   locations: [
     { location: "default", sells: true },
     { location: "damaged", sells: false },
@@ -25,7 +25,7 @@ export const start: LinkedStart = {
   limits: { Air: { maxPerOrder: 3, maxPerCustomer: 3 } },
 };
 
-export const itemNames = start.items.map(({ item }) => item);
+export const itemNames = initialState.items.map(({ item }) => item);
 
 export const itemReads: readonly Read[] = [
   ...itemNames.map((item): Read => ({ kind: "read", item })),

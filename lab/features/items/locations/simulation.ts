@@ -7,21 +7,21 @@ import { definedStocks, type ItemDefinition } from "../../../../src/market/defin
 import type { Simulation } from "../../../sim/market/simulated-feature.ts";
 import { Customers } from "./customers.ts";
 import { accountingProblem, oversoldProblem } from "./invariants.ts";
-import { itemNames, itemReads, Shop, start } from "./shop.ts";
+import { initialState, itemNames, itemReads, Shop } from "./shop.ts";
 import { type LinkedSituation, situations } from "./situations.ts";
 import { drawChange, openLocation } from "./staff.ts";
 
 const linkedShare = 0.25;
 const linkedSalt = 0x6c_69705e;
 
-export const isLinked = (seed: number): boolean => seededRandom(seed ^ linkedSalt)() < linkedShare;
+export const hasLinkedItems = (seed: number): boolean => seededRandom(seed ^ linkedSalt)() < linkedShare;
 
-const items = start.items.map(({ item: name, priceMinor, product, uses, free }): ItemDefinition => {
+const items = initialState.items.map(({ item: name, priceMinor, product, uses, free }): ItemDefinition => {
   const used = Object.entries(uses).map(([pool, units]) => ({
     item: { kind: "name", name: pool } as const,
     units,
   }));
-  const terms = start.limits[product ?? ""];
+  const terms = initialState.limits[product ?? ""];
   return {
     ...{ name, priceMinor },
     ...definedStocks(
@@ -33,19 +33,19 @@ const items = start.items.map(({ item: name, priceMinor, product, uses, free }):
   };
 });
 
-const locations = start.locations.slice(1).map(({ location: name, sells }) => ({ name, sells }));
+const locations = initialState.locations.slice(1).map(({ location: name, sells }) => ({ name, sells }));
 
 export const simulation: Simulation<LinkedSituation> = {
   situations,
-  items: (seed) => (isLinked(seed) ? items : []),
-  locations: (seed) => (isLinked(seed) ? locations : []),
+  items: (seed) => (hasLinkedItems(seed) ? items : []),
+  locations: (seed) => (hasLinkedItems(seed) ? locations : []),
   join(scene) {
     const invariants = { problem: oversoldProblem, finalProblem: accountingProblem };
-    if (!isLinked(scene.seed)) return invariants;
+    if (!hasLinkedItems(scene.seed)) return invariants;
     const shop = new Shop(scene);
     return {
       ...invariants,
-      header: { linked: start },
+      header: { linked: initialState },
       ownItems: itemNames,
       start: () => startClients(shop),
       takeOrder: ({ linked }) => linked !== undefined,

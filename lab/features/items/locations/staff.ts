@@ -3,8 +3,8 @@ import type { RequestOf } from "../../../check/linked-history.ts";
 import type { LinkedWrite } from "./requests.ts";
 import { itemNames, type Shop } from "./shop.ts";
 
-const stocked = ["Hall", "Hall", "Wine", "Wine", "Box", "Poster", "Air-41", "Air-42"];
-const users = ["Seat", "Table", "Box"];
+const stockedItems = ["Hall", "Hall", "Wine", "Wine", "Box", "Poster", "Air-41", "Air-42"];
+const compositeItems = ["Seat", "Table", "Box"];
 const uses = [{ Hall: 1 }, { Hall: 3 }, { Wine: 1 }, { Hall: 1, Wine: 2 }, { Wine: 1, Hall: 2 }];
 
 export async function openLocation(shop: Shop, client: number): Promise<void> {
@@ -16,7 +16,7 @@ export async function openLocation(shop: Shop, client: number): Promise<void> {
 
 /** The seat never gets a stock of its own. */
 export function drawUses({ clients: { schedule } }: Shop): RequestOf<"edit"> {
-  const item = schedule.pick(users);
+  const item = schedule.pick(compositeItems);
   return { kind: "edit", item, uses: item !== "Seat" && schedule.chance(0.2) ? {} : schedule.pick(uses) };
 }
 
@@ -24,11 +24,11 @@ export function drawChange(shop: Shop): LinkedWrite {
   const { schedule } = shop.clients;
   const restock = (): LinkedWrite => {
     const delta = schedule.pick([-2, 2, 3, 4, 6]);
-    const item = schedule.pick(schedule.chance(0.9) ? stocked : users);
+    const item = schedule.pick(schedule.chance(0.9) ? stockedItems : compositeItems);
     return { kind: "restock", item, location: shop.target(Math.abs(delta)), delta };
   };
   const transfer = (): LinkedWrite => {
-    const lines = shop.lines(stocked);
+    const lines = shop.lines(stockedItems);
     const to = shop.target(2 * lines.length);
     const from = schedule.pick([...shop.selling, "damaged"].filter((location) => location !== to));
     return { kind: "transfer", from, to, lines };

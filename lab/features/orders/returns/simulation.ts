@@ -7,7 +7,7 @@ import { parseOrder } from "../../../../src/client/parse.ts";
 import { assert } from "../../../../src/lib/assert.ts";
 import { writeWithKey } from "../../../sim/market/retried-write.ts";
 import type { Simulation } from "../../../sim/market/simulated-feature.ts";
-import { sent, type Write } from "../../../sim/market/writes.ts";
+import { jsonRequest, type Write } from "../../../sim/market/writes.ts";
 import type { Request } from "../../../sim/modules/http.ts";
 
 /** Share of the purchases of one item of which units may be returned. */
@@ -42,7 +42,7 @@ export const simulation: Simulation<"units of an order were returned"> = {
 /** Returns some units of an order that bought one item. */
 function returnOf(item: string, number: number, quantity: number): Write {
   const request = (units: number): Request =>
-    sent("POST", `/orders/${number}/return`, { lines: [{ line: 0, quantity: units }] });
+    jsonRequest("POST", `/orders/${number}/return`, { lines: [{ line: 0, quantity: units }] });
   return {
     asked: { op: "return", item, quantity },
     request: request(quantity),
