@@ -30,7 +30,7 @@ test("a history without an answered order is inconclusive, unless it has a viola
   ]) {
     const result = await verify(...lines);
     assert.deepEqual([result.kind, verdictExitCode(result)], ["inconclusive", 1], String(lines));
-    assert.match(formatVerdict(result), /^inconclusive: \d operations .*\nNo order was placed/);
+    assert.match(formatVerdict(result), /^inconclusive: \d operations? .*\nNo order was placed/);
   }
   assert.equal((await verify(unanswered(409))).kind, "ok");
   assert.equal(
@@ -115,7 +115,7 @@ test("the rows of a list are parsed, and checked at the list's position", async 
     [
       `a list with "rows" needs its "position"`,
       `"rows" needs each row's "item"`,
-      `"rows": "volume" must be a non-negative integer`,
+      `"rows": "volume" must be an integer`,
       `only a list has "rows"`,
     ],
   );
