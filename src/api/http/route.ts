@@ -11,6 +11,7 @@ import type { Actor } from "../../market/changes/actor.ts";
 import { accessSince } from "../../market/versions.ts";
 import { type Consistency, consistencyOf } from "./reads/consistency.ts";
 import type { Allow } from "./request/caller.ts";
+import { hasRules } from "./request/has-rules.ts";
 import { type HttpContext, type NodeHttpContext, reject } from "./request/http-context.ts";
 import { readJson } from "./request/json-body.ts";
 import { type ChangeCounter, type ChangeCounts, countsOf } from "./request/metrics.ts";
@@ -205,7 +206,7 @@ export function actorOf(
   note?: string,
 ): Actor | undefined {
   if (note !== undefined) return { ...actor, note };
-  return (replicas.rules?.version ?? 1) >= accessSince ? actor : undefined;
+  return hasRules(replicas.rules, accessSince) ? actor : undefined;
 }
 
 /** The field `note` of a change of stock. */

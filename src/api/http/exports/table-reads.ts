@@ -15,6 +15,7 @@ import type { Query } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { readItemRows, readOrders, readRows } from "../reads/decoding.ts";
 import { freshnessAt, type ReadServices } from "../reads/read-services.ts";
+import { hasRules } from "../request/has-rules.ts";
 import { exportLimits } from "../request/limits.ts";
 import type { ListQuery, ReadResult } from "../services/replica-client.ts";
 
@@ -93,7 +94,7 @@ export class TableReads {
 
   /** The rows of a feature's query; none while the market's rules are older than `since`. */
   async rows<Row>(query: FeatureQuery, codec: Codec<Row>, since: number): Promise<readonly Row[]> {
-    if ((this.#services.replicas.rules?.version ?? 1) < since) return [];
+    if (!hasRules(this.#services.replicas.rules, since)) return [];
     return readRows((await this.#ask(query)).rows, codec);
   }
 

@@ -5,6 +5,7 @@
 import * as v from "valibot";
 import { invisibleCharacter } from "../../../market/values/invisible-characters.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
+import { hasRules } from "./has-rules.ts";
 
 export const commonKinds = {
   malformed: { status: 400, meaning: "The request is not valid. `message` says what to change." },
@@ -237,7 +238,7 @@ export function unsupported(
   version: number,
   what = "this request",
 ): Problem | undefined {
-  if (version <= (rules?.version ?? 1)) return undefined;
+  if (hasRules(rules, version)) return undefined;
   if (rules === undefined) return starting;
   const message = `The market does not support ${what} yet. It will when all of its processes run this version. Nothing happened; try again then.`;
   return problem("unavailable", message);

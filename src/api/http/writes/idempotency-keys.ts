@@ -11,8 +11,10 @@ import { type Hmac, hmacWith } from "../../../lib/hmac.ts";
 import { type OrderNumber, type SessionId, sessionId } from "../../../lib/units.ts";
 import type { ClientKeyId, KeyId, RequestId } from "../../../market/values/request-id.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
+import { batchKeysSince } from "../../../market/versions.ts";
 import { type Restoration, restorationOfOrder } from "../../../protocol/restoration.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
+import { hasRules } from "../request/has-rules.ts";
 
 /** A key that a client has chosen. */
 export interface ChosenKey {
@@ -173,7 +175,8 @@ export function chosenKeyIds(
     key.quoted ? [quote(key.text), key.text] : [key.text, quote(key.text)];
   const earlierKey = (spelling: string, index: number): Hash128 =>
     hashKey(content === "single" ? spelling : `${spelling}/${index}`);
-  if (rules.version === 1) return (index) => ({ kind: "key", key: earlierKey(spellings()[0], index) });
+  if (!hasRules(rules, batchKeysSince))
+    return (index) => ({ kind: "key", key: earlierKey(spellings()[0], index) });
   // No key of a client begins with this character, under any rules.
   const own = hashKey(`\0${key.text}`);
   return (index) => {

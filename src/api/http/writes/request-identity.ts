@@ -5,6 +5,8 @@
 
 import type { Hash128 } from "../../../lib/hash128.ts";
 import type { RequestId } from "../../../market/values/request-id.ts";
+import { batchKeysSince } from "../../../market/versions.ts";
+import { hasRules } from "../request/has-rules.ts";
 import { type HttpContext, header } from "../request/http-context.ts";
 import { malformed, noLeader, type Problem, problem, starting, tooManyRequests } from "../request/problem.ts";
 import type { OpenSession } from "../services/sessions.ts";
@@ -42,13 +44,6 @@ const keyOfOtherBatch = problem(
   "idempotency-key-reused",
   "This Idempotency-Key was issued for another batch. Send that batch, or choose another key.",
 );
-/**
- * Whether the market has rules version 2 or later, as far as this front-end knows. Then items may have skus, a batch's
- * key is valid for that batch alone, and every process supports both.
- */
-function hasSecondRules({ replicas }: ChangeContext): boolean {
-  return (replicas.rules?.version ?? 1) >= 2;
-}
 
 /**
  * How a client's key is interpreted depends on the market's rules, so a request with a key waits until they
@@ -107,7 +102,7 @@ function newIdentity(context: ChangeContext, shape: RequestShape): RequestIdenti
   let key: string;
   if (shape === "single") key = idempotencyKeys.issue(session.id, firstSequence);
   else {
-    const content = hasSecondRules(context) ? shape.content : undefined;
+    const content = hasRules(context.replicas.rules, batchKeysSince) ? shape.content : undefined;
     key = idempotencyKeys.issueBatch(session.id, firstSequence, shape.count, content);
   }
   return { key, keySent: false, id, session, firstSequence };
@@ -127,7 +122,7 @@ function identityFromKey(
       return malformed(key.problem);
     case "chosen": {
       if (replicas.rules === undefined) return noLeader.withKey;
-      const usesFirstRules = replicas.rules.version === 1;
+      const usesFirstRules = !hasRules(replicas.rules, batchKeysSince);
       const id =
         buyer === undefined ? chosenKeyIds(key.key, content, replicas.rules) : buyerKeyId(key.key, buyer);
       return { key: text, keySent: true, keyChosen: true, usesFirstRules, id };

@@ -20,6 +20,7 @@ import { accessSince } from "../../../market/versions.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
+import { hasRules } from "../../http/request/has-rules.ts";
 import type { ReplicaClient } from "../../http/services/replica-client.ts";
 
 const keysValidMs = 1_000;
@@ -114,7 +115,8 @@ export class AccessCopy {
     const nowMs = this.#host.now();
     this.#usedMs = nowMs;
     const { gate, rules } = this.#host.replicas;
-    if (rules !== undefined && rules.version < accessSince) return true;
+    // A market with older rules has no keys. While the rules are unknown, the key may exist.
+    if (rules !== undefined && !hasRules(rules, accessSince)) return true;
     // A key may be newer than the copy, and than the last notice.
     const isNewEnough = id <= this.#position || this.#readMs >= sinceMs;
     return isNewEnough && nowMs < this.#readMs + keysValidMs && gate.changed <= this.access.changed;
@@ -141,7 +143,7 @@ export class AccessCopy {
 
   #read(sentMs: number): void {
     const { replicas, now } = this.#host;
-    if (this.#isReading || sentMs < this.#retryAtMs || (replicas.rules?.version ?? 0) < accessSince) return;
+    if (this.#isReading || sentMs < this.#retryAtMs || !hasRules(replicas.rules, accessSince)) return;
     this.#isReading = true;
     replicas.ask({ kind: "access" }, { kind: "latest" }, "leader", sentMs + keysValidMs, (found) => {
       this.#isReading = false;

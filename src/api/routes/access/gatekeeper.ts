@@ -10,6 +10,7 @@ import { settingsOf } from "../../../lib/command-line/setting.ts";
 import { systemCode } from "../../../lib/failure.ts";
 import { accessSince, correctionsSince } from "../../../market/versions.ts";
 import type { Background, FeatureSample } from "../../http/feature-api.ts";
+import { hasRules } from "../../http/request/has-rules.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { submitCommand } from "../../http/writes/submit-command.ts";
 import { AccessCopy } from "./access-copy.ts";
@@ -53,7 +54,9 @@ export class Gatekeeper implements Background {
 
   get #lacksRules(): boolean {
     const needed = this.#isMinimum ? correctionsSince : accessSince;
-    return (this.#context.replicas.rules?.version ?? needed) < needed;
+    const { rules } = this.#context.replicas;
+    // While the rules are unknown, the front-end must keep waiting for `--access` to take effect.
+    return rules !== undefined && !hasRules(rules, needed);
   }
 
   tick(nowMs: number): void {

@@ -4,16 +4,17 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { latestRules, rulesOf, schema } from "../../../app/schema.ts";
-import { customerRules } from "../../../features/customers/purchases.ts";
+import { schema } from "../../../app/schema.ts";
 import type { OrderNumber, Position } from "../../../lib/units.ts";
 import type { PersonalRow } from "../../../market/changes/change.ts";
 import { personalRow } from "../../../market/changes/erased-rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
+import { customerKeysSince } from "../../../market/versions.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import type { ReadServices } from "../../http/reads/read-services.ts";
 import { operators } from "../../http/request/caller.ts";
+import { hasRules } from "../../http/request/has-rules.ts";
 import {
   type NodeHttpContext,
   respondData,
@@ -99,12 +100,9 @@ async function forget(
   http: NodeHttpContext,
   { customer, after }: Request,
 ): Promise<void> {
-  const version = context.replicas.rules?.version ?? 1;
+  const comparesKeys = hasRules(context.replicas.rules, customerKeysSince);
   // Under older rules the market erases only the exact text.
-  const isErased = (row: PersonalRow): boolean =>
-    version >= latestRules ||
-    customerRules.of({ rules: rulesOf(version) }).comparesCustomerKeys ||
-    row.customer === customer;
+  const isErased = (row: PersonalRow): boolean => comparesKeys || row.customer === customer;
   const found = await search(context, { customer, after }, isErased).catch((error: unknown) => {
     if (error instanceof TableUnavailable) return undefined;
     throw error;

@@ -9,6 +9,7 @@ import { featureApi } from "../../http/feature-api.ts";
 import { readRows } from "../../http/reads/decoding.ts";
 import { failRead, listBody, readCurrent, uncachedHeaders } from "../../http/reads/read-services.ts";
 import { audienceOf, openly, operators } from "../../http/request/caller.ts";
+import { hasRules } from "../../http/request/has-rules.ts";
 import {
   reject,
   respond,
@@ -64,7 +65,7 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
       // Only the shop may trigger a search of the journal on disk.
       const isSearched =
         row === undefined &&
-        (context.replicas.rules?.version ?? 1) >= salesSince &&
+        hasRules(context.replicas.rules, salesSince) &&
         http.caller.lacks(operators("read", "checkout")) === undefined;
       if (!isSearched) return show(row);
       return findRecordedHold(context, http, hold, position, (found) =>

@@ -4,6 +4,7 @@ import { holdSettings } from "../../../features/holds/settings.ts";
 import { settingsOf } from "../../../lib/command-line/setting.ts";
 import { integritySince, salesSince } from "../../../market/versions.ts";
 import { operators } from "../../http/request/caller.ts";
+import { hasRules } from "../../http/request/has-rules.ts";
 import { malformed, type Problem } from "../../http/request/problem.ts";
 import type { AnyCall } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
@@ -31,7 +32,7 @@ const beyondADay = malformed(
 /** The longest hold that this client may have, in seconds. A wrong token is an error, and is not treated as a missing token. */
 export function longestHold({ context, http }: AnyCall, limits: Limits, requested = 0): number | Problem {
   if (requested > ticksByDefault && limits.ticksMax <= ticksByDefault) return beyondADay;
-  const knowsLong = requested > ticksByDefault || (context.replicas.rules?.version ?? 1) >= salesSince;
+  const knowsLong = requested > ticksByDefault || hasRules(context.replicas.rules, salesSince);
   const ticksMax = knowsLong ? limits.ticksMax : Math.min(limits.ticksMax, ticksByDefault);
   const refused = http.caller.lacks(operators("checkout"));
   if (refused === undefined) return ticksMax;
@@ -41,7 +42,7 @@ export function longestHold({ context, http }: AnyCall, limits: Limits, requeste
 /** How long this client may hold units that it adds to a hold. The shop has no such limit. */
 export function addedUnitsLimit({ context, http }: AnyCall): { readonly ticksMax?: number } {
   const isLimited =
-    (context.replicas.rules?.version ?? 1) >= integritySince &&
+    hasRules(context.replicas.rules, integritySince) &&
     http.caller.lacks(operators("checkout")) !== undefined;
   return isLimited ? { ticksMax: secondsWithoutToken } : {};
 }

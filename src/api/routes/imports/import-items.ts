@@ -18,6 +18,7 @@ import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { answerFailure } from "../../http/handler-failure.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { freshnessAt } from "../../http/reads/read-services.ts";
+import { hasRules } from "../../http/request/has-rules.ts";
 import {
   type NodeHttpContext,
   respondData,
@@ -141,8 +142,8 @@ export class ItemImports {
     if (at === undefined || locations === undefined) return respondProblem(http, readTimedOut);
     if (options.location !== undefined && locations.find(options.location) === undefined)
       return respondProblem(http, refusedFile([{ problem: locations.missing(options.location) }], 1));
-    const rules = this.#context.replicas.rules?.version ?? 1;
-    const hasIntegrityRules = rules >= integritySince;
+    const { rules } = this.#context.replicas;
+    const hasIntegrityRules = hasRules(rules, integritySince);
     const reading = {
       lacksShipping: !hasIntegrityRules,
       currency,
@@ -172,7 +173,7 @@ export class ItemImports {
     const isCompared = await plan.compare(
       find,
       hasIntegrityRules ? findSources : undefined,
-      rules >= correctionsSince ? findRelatives : undefined,
+      hasRules(rules, correctionsSince) ? findRelatives : undefined,
     );
     if (!isCompared) return respondProblem(http, readTimedOut);
     // Return without `await`, so that this plan can be garbage-collected during the next comparison.
@@ -218,7 +219,7 @@ export class ItemImports {
 
   #locations(at: Position): Promise<ImportLocations | undefined> {
     const { replicas, now } = this.#context;
-    if ((replicas.rules?.version ?? 1) < stockSince) return Promise.resolve(new ImportLocations());
+    if (!hasRules(replicas.rules, stockSince)) return Promise.resolve(new ImportLocations());
     return new Promise((resolve) => {
       replicas.ask(
         { kind: "locations" },

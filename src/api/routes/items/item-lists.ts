@@ -9,6 +9,7 @@ import { integritySince, stockSince } from "../../../market/versions.ts";
 import { renderItemPage, writeCursor } from "../../http/pages/render-item-page.ts";
 import type { ItemRead } from "../../http/reads/item-read.ts";
 import { audienceOf } from "../../http/request/caller.ts";
+import { hasRules } from "../../http/request/has-rules.ts";
 import { reject, respond, withPosition } from "../../http/request/http-context.ts";
 import type { Problem } from "../../http/request/problem.ts";
 import { describeValue, malformed, problem, unsupported } from "../../http/request/problem.ts";
@@ -47,7 +48,8 @@ const figuresHidden = problem(
 export function listItems({ context, http, query: filters, consistency }: Call<undefined, Filters>): void {
   const audience = audienceOf(http.caller);
   if (filters.sort === "sales" && audience === "public-without-figures") return reject(http, figuresHidden);
-  const isPublic = audience !== "staff" && (context.replicas.rules?.version ?? 0) >= integritySince;
+  // While the rules are unknown, the query includes hidden items, and `context.items` removes them from the reply.
+  const isPublic = audience !== "staff" && hasRules(context.replicas.rules, integritySince);
   const list = readList(isPublic ? { ...filters, isPublic } : filters, context);
   if ("status" in list) return reject(http, list);
   const nextOf = list.query.kind === "ranked-items" ? rankCursor(list.query.sort) : undefined;

@@ -5,6 +5,7 @@ import { integritySince, stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
 import { isPublic, operators, visitors } from "../../http/request/caller.ts";
+import { hasRules } from "../../http/request/has-rules.ts";
 import { route, submit } from "../../http/route.ts";
 import { newName, text } from "../../http/schemas/fields.ts";
 import {
@@ -65,7 +66,7 @@ export const api = featureApi({
       reply: data(shown),
       errors: ["product-not-found"],
       handle({ context, http, parameter: product }) {
-        const mayHide = (context.replicas.rules?.version ?? integritySince) >= integritySince;
+        const mayHide = hasRules(context.replicas.rules, integritySince);
         const kind = mayHide && isPublic(http.caller) ? "public-product" : "product";
         readCurrent(context, http, { kind, product }, productRow, ([row]) =>
           row === undefined

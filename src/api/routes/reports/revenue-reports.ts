@@ -15,6 +15,7 @@ import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { protocolSince } from "../../../protocol/service.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { failWith, uncachedHeaders, whenCurrent } from "../../http/reads/read-services.ts";
+import { hasRules } from "../../http/request/has-rules.ts";
 import { reject, respondData, respondProblem, withPosition } from "../../http/request/http-context.ts";
 import { olderReplicas, problem, tooManyLists } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
@@ -47,8 +48,8 @@ export class RevenueReports {
     return whenCurrent(context, context.lease, (freshness) => {
       if (freshness === undefined) return answer();
       const withinMs = orderTimes.readDeadlineMs;
-      const version = context.replicas.rules?.version ?? 1;
-      const [withCash, withTaxes] = [version >= integritySince, version >= correctionsSince];
+      const withCash = hasRules(context.replicas.rules, integritySince);
+      const withTaxes = hasRules(context.replicas.rules, correctionsSince);
       const asked = {
         kind: "sales-report",
         bounds,
