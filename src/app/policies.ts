@@ -1,5 +1,5 @@
 /**
- * The checks that features add to each other's commands, and what follows when stock is released.
+ * The policies that features wrap around each other's commands, and the handlers that run when stock is released.
  *
  * Before a request becomes a command, a front-end checks the caller's credentials, rate and permission
  * (api/routes/access/gate.ts). The route then validates the body. For a hold it also checks the length that this caller may
@@ -8,12 +8,18 @@
  * A command passes these steps in order (market/core/apply.ts):
  * 1. The gate refuses a missing or revoked key (features/access/feature.ts).
  * 2. A repeated request gets its stored reply.
- * 3. The command's policies below run from left to right. The first refusal is the reply.
+ * 3. The command's policies below run from left to right. Each may amend the command or refuse it, which skips the
+ *    later policies and step 4. A few also write rows at this point, such as `dropRefundedEntry`.
  * 4. The command's own `decide` runs. For a new hold it checks the market's limit on held lines, and the hold's length and
  *    units (`makeHold` in features/holds/rules.ts). For orders and holds it checks the allowed sides, unknown and retired
  *    items, locations, stock, prices, sale dates, limits per order and per customer (which require a customer), and the
  *    ranges of totals, volumes, parts and counted customers (`selectLines` in features/orders/place-order.ts).
- * 5. If the command has freed units, `onStockReleased` runs.
+ * 5. The policies see the result from right to left, and some write rows. For example, `saleAdmission` spends the ticket,
+ *    `buyerLimits` charges the buyer's time, and `endBoughtEntries` removes entries from waiting lists.
+ * 6. If the command has freed units, `onStockReleased` runs.
+ *
+ * Offers, changes of holds, payments and exchanges hold or sell units without passing the policies of `hold`, `place` and
+ * `confirm-hold`. policy-coverage.test.ts says how each of those policies covers them, or the type check fails.
  *
  * Replicas replay old logs through this table. So keep the order of a list, and let a new policy of a released command
  * act only from a new version of the rules (market/versions.ts).
@@ -116,7 +122,7 @@ export const policies = {
     "commit-import": [protectionOnImport],
     "apply-import": [],
 
-    // Waiting lists. They check terms and buyers' limits themselves, at joining and for each offer.
+    // Waiting lists. Most offers are made by `onStockReleased`, where a policy of `make-offers` would not run.
     "join-waiting-list": [hiddenItem],
     "leave-waiting-list": [],
     "make-offers": [],

@@ -32,7 +32,7 @@ export const {
 /** A late payment has no place in a sale's queue, so every waiting list comes before it. */
 export const waitingListsFirst: RetakeCheck = (market, lines) => withheldRefusal(market, lines, () => true);
 
-/** An offer has the id and the position of its entry, which a restored market would offer under that id again. */
+/** Removes the entry of a refunded offer. Otherwise a restored market would make that offer again, under the same id. */
 export const dropRefundedEntry: Policy<ValueOf<typeof keepRefund>> = {
   refusals: [],
   changes: [listLeft],
@@ -44,7 +44,7 @@ export const dropRefundedEntry: Policy<ValueOf<typeof keepRefund>> = {
   },
 };
 
-/** Others wait, so a buyer cannot make an offer last longer. */
+/** Prevents a buyer from extending an offer, because other customers are waiting. */
 export const offerDeadline: Policy<AnyCommand & RecordOf<typeof extensionBody>> = {
   refusals: [],
   decide({ market, actor }, request, decide) {
@@ -55,7 +55,7 @@ export const offerDeadline: Policy<AnyCommand & RecordOf<typeof extensionBody>> 
   },
 };
 
-/** An offer takes from all stocks of its item, and is a hold that expires. */
+/** Adds the effects of possible offers to the write set: each takes from all stocks of its item, and starts an expiry timer. */
 function affectsOffers(writeSet: WriteSet): void {
   const { market, forecast, items } = writeSet;
   forecast.shortestTimer = Math.min(

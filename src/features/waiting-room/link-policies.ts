@@ -62,7 +62,7 @@ export const protectionOnRename: Protection<{ readonly product: string; readonly
     const { market } = transaction;
     const { product, name } = command;
     if (name === undefined) return decide(command);
-    // A name in use is another spelling of the old one, or the command refuses it.
+    // If the new name is in use, either it is another spelling of the old name, or the command refuses it.
     const moved = market.variants.has(foldName(name)) ? [] : variantsOf(market, product);
     const plan = planLinks(
       market,
@@ -99,7 +99,7 @@ export const protectionOnImport: Protection<{ readonly import: Hash128; readonly
   },
 };
 
-/** An accepted import cannot be refused any more, so no sale may begin that it was not checked against. */
+/** Refuses a new sale during an accepted import, which was not checked against that sale and can no longer be refused. */
 export const importLockOnSale: typeof importLock = {
   ...importLock,
   decide: (transaction, command, decide) =>
@@ -108,7 +108,7 @@ export const importLockOnSale: typeof importLock = {
       : decide(command),
 };
 
-/** Nor may an item be held until the import has linked it to its quotas. */
+/** Refuses to hold an item that an accepted import has yet to link to its quotas. */
 export const { making: pendingQuotas, changing: pendingQuotasOnChange } = takingPolicies<
   typeof importInProgress
 >({

@@ -1,4 +1,4 @@
-/** Policies let one feature restrict the commands of another. app/policies.ts assigns them to commands. */
+/** Policies let one feature restrict or extend the commands of another. app/policies.ts assigns them to commands. */
 import type { ValueOf } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
 import type { ChangeKind } from "../changes/change.ts";
@@ -7,14 +7,20 @@ import type { Transaction } from "../state/transaction.ts";
 import type { AnyCommand, CommandKind } from "./command.ts";
 import type { WriteSet } from "./write-set.ts";
 
-/** A check that runs before a command is decided. `C` has the fields of the command that it needs. */
+/**
+ * Middleware around a command. A policy may refuse or amend the command, and may write rows before or after it, in the same
+ * transaction. `C` has the fields of the command that the policy needs.
+ */
 export interface Policy<C extends AnyCommand, Refusals = never> {
   readonly refusals: readonly Refusals[];
   /** The changes that the policy itself records. */
   readonly changes?: readonly ChangeKind[];
   /**
-   * Refuses without any change, or calls `decide` once and returns its result. That call runs the remaining policies and
-   * the command, and may be given an amended copy of the command.
+   * Returns a refusal, or calls `decide` once, which runs the remaining policies and the command. The policy may pass an
+   * amended copy of the command, and may restate a refusal that `decide` returns.
+   *
+   * Nothing is rolled back. So a policy must not refuse after `decide` has succeeded, and whatever it writes before that call
+   * stays even if the command is refused.
    */
   readonly decide: <Decision extends AnyDecision>(
     transaction: Transaction,
@@ -37,11 +43,11 @@ export interface StockReleaseHandler {
   readonly changes: readonly ChangeKind[];
   /** Adds the items that `run` may change. Called before and after the commands of a log entry. */
   affects(writeSet: WriteSet): void;
-  /** `items` have gained free units. */
+  /** Receives the items that have gained free units. */
   run(transaction: Transaction, items: ReadonlySet<ItemId>): void;
 }
 
-/** The policies of every command in the union `C`. Each list runs from first to last. */
+/** The policies of every command in the union `C`. The first policy of a list is the outermost. */
 export interface PolicyTable<C extends AnyCommand = AnyCommand> {
   readonly commands: { readonly [Each in C as Each["kind"]]: readonly PolicyFor<Each>[] };
   readonly onStockReleased: readonly StockReleaseHandler[];

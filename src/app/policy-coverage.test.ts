@@ -1,0 +1,140 @@
+/**
+ * Policies wrap commands, but holds and orders also arise without the commands `hold`, `place` and `confirm-hold`. The lists
+ * below say how each policy of those commands is enforced on the other paths. They follow the order of policies.ts, and
+ * the type check fails until a new policy has its entry.
+ *
+ * - `offer`: a waiting list makes a hold, after any command that frees units or in `make-offers`. No policy runs for that
+ *   hold, so add the check to `linesFor` in features/waiting-lists/offers.ts.
+ * - `change-hold`: units are added to a hold.
+ * - `settle-hold`: a payment confirms a hold. A late payment takes the units again; check that with `beforeRetake`.
+ * - `exchange`: an order is placed for free units, or for those of an offer.
+ */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { buyerLimits, ownerAndLimitsOnChange, ownerOnly } from "../features/access/buyer-rules.ts";
+import { hiddenLines } from "../features/access/hidden-items.ts";
+import { holdMade } from "../features/holds/replies.ts";
+import {
+  waitingListPriority,
+  waitingListPriorityOnChange,
+  waitingListPriorityOnExchange,
+} from "../features/waiting-lists/policies.ts";
+import { endBoughtEntries } from "../features/waiting-lists/removal.ts";
+import { holdOffered } from "../features/waiting-lists/replies.ts";
+import {
+  saleAdmission,
+  saleAdmissionOnChange,
+  saleAdmissionOnExchange,
+} from "../features/waiting-room/gate.ts";
+import { pendingQuotas, pendingQuotasOnChange } from "../features/waiting-room/link-policies.ts";
+import { orderPlaced } from "../market/changes/order-changes.ts";
+import { policies } from "./policies.ts";
+import { schema } from "./schema.ts";
+
+type Commands = typeof policies.commands;
+
+/** A policy of the path's own command, or a sentence that says what takes its place or why none is needed. */
+type Enforcement<Path> = (Path extends keyof Commands ? Commands[Path][number] : never) | `${string}.`;
+
+type EntryForEachPolicy<Policies, Paths extends keyof Commands | "offer"> = {
+  readonly [I in keyof Policies]: { readonly policy: Policies[I] } & {
+    readonly [Path in Paths]: Enforcement<Path>;
+  };
+};
+
+const holdCoverage: EntryForEachPolicy<Commands["hold"], "offer" | "change-hold" | "settle-hold"> = [
+  {
+    policy: hiddenLines,
+    offer: "`linesFor` skips a buyer's entry for a hidden item.",
+    "change-hold": hiddenLines,
+    "settle-hold": "Not needed: a late payment takes only items that the hold already had.",
+  },
+  {
+    policy: waitingListPriority,
+    offer: "Not needed: the units are withheld for these offers.",
+    "change-hold": waitingListPriorityOnChange,
+    "settle-hold": "`waitingListsFirst` checks a late payment.",
+  },
+  {
+    policy: saleAdmission,
+    offer: "`makeOffers` skips the items of a sale that is paused or has a queue.",
+    "change-hold": saleAdmissionOnChange,
+    "settle-hold": "`newerQueuesFirst` checks a late payment.",
+  },
+  {
+    policy: buyerLimits,
+    offer:
+      "`linesFor` checks the buyer's units. The offer's time is not charged, but `offerDeadline` prevents extensions.",
+    "change-hold": ownerAndLimitsOnChange,
+    "settle-hold": "Not needed: a late payment buys its units without holding them.",
+  },
+  {
+    policy: pendingQuotas,
+    offer: "`makeOffers` makes no offers while an import is being applied.",
+    "change-hold": pendingQuotasOnChange,
+    "settle-hold": "Not needed: a late payment buys its units without holding them.",
+  },
+];
+
+/** A policy that `hold` shares needs an entry above too, which covers offers and changed holds. */
+const orderCoverage: EntryForEachPolicy<Commands["place"], "confirm-hold" | "settle-hold" | "exchange"> = [
+  {
+    policy: waitingListPriority,
+    "confirm-hold": "It was checked when the units were held.",
+    "settle-hold": "`waitingListsFirst` checks a late payment.",
+    exchange: waitingListPriorityOnExchange,
+  },
+  {
+    policy: saleAdmission,
+    "confirm-hold": "It was checked when the units were held.",
+    "settle-hold": "`newerQueuesFirst` checks a late payment.",
+    exchange: saleAdmissionOnExchange,
+  },
+  {
+    policy: endBoughtEntries,
+    "confirm-hold": endBoughtEntries,
+    "settle-hold": endBoughtEntries,
+    exchange: endBoughtEntries,
+  },
+];
+
+const confirmationCoverage: EntryForEachPolicy<Commands["confirm-hold"], "settle-hold" | "exchange"> = [
+  {
+    policy: ownerOnly,
+    "settle-hold": ownerOnly,
+    exchange: "`exchangeForOffer` requires that the offer and the order have the same customer.",
+  },
+  { policy: endBoughtEntries, "settle-hold": endBoughtEntries, exchange: endBoughtEntries },
+];
+
+// @ts-expect-error: a new policy of `hold` does not say how it covers offers.
+holdCoverage satisfies EntryForEachPolicy<readonly [...Commands["hold"], typeof ownerOnly], "offer">;
+
+// Different policies can have the same type, so the compiler cannot check their identity.
+test("the coverage lists name the policies that the commands really have", () => {
+  const table: Readonly<Record<string, readonly unknown[]>> = policies.commands;
+  const lists = { hold: holdCoverage, place: orderCoverage, "confirm-hold": confirmationCoverage };
+  for (const [command, entries] of Object.entries(lists)) {
+    for (const [i, { policy, ...paths }] of entries.entries()) {
+      assert.equal(policy, table[command]?.[i], `entry ${i} of ${command} names another policy`);
+      for (const [path, enforcement] of Object.entries(paths))
+        assert.ok(
+          typeof enforcement === "string" || table[path]?.includes(enforcement),
+          `${path} lacks the policy that entry ${i} of ${command} names`,
+        );
+    }
+  }
+});
+
+test("only the commands in the coverage lists create holds or orders", () => {
+  const creations = new Set<unknown>([holdMade, holdOffered, orderPlaced]);
+  const creators = schema.commands.filter(({ changes }) => changes.some((change) => creations.has(change)));
+  assert.deepEqual(creators.map(({ name }) => name).sort(), [
+    "confirm-hold",
+    "exchange",
+    "hold",
+    "make-offers",
+    "place",
+    "settle-hold",
+  ]);
+});
