@@ -36,7 +36,7 @@ const supervisor = "src/cli/subcommands/up.ts";
 
 /** Parts that are needed only at the start. Loading them later would only cost memory. */
 const startParts = [
-  "src/cli/startup/creation-guard.ts",
+  "src/cli/startup/start-guard.ts",
   "src/cli/startup/auto-restore.ts",
   "src/processes/supervisor/warm-up.ts",
   "src/processes/supervisor/hosts/host-setup.ts",
