@@ -36,7 +36,7 @@ export const engineMutants: MutantTable = {
   "copied-state-not-confirmed": {
     rule: "a copied state is used only if the engine still has its last entry",
     file: "processes/replica/main.ts",
-    from: "await opened.confirmCopied?.(copied);",
+    from: "await openedLog.confirmCopied?.(copied);",
     to: "",
   },
   "lost-log-not-noticed": {

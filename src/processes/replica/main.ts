@@ -1,6 +1,6 @@
 /**
- * An order replica: opens its SQLite store and its embedded log, listens, and serves until it is stopped. Only this
- * file chooses the implementations of the store and the log. All others in this folder know only their interfaces.
+ * An order replica: opens its store and its log, listens, and serves until it is stopped. Only the startup code chooses
+ * the implementations of the store and the log. The rest of this folder knows only their interfaces.
  */
 
 import { randomBytes } from "node:crypto";
@@ -10,9 +10,10 @@ import { present } from "../../lib/assert.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { marketNow, testClock } from "../../lib/market-clock.ts";
+import type { ServiceAddress } from "../../lib/net/address.ts";
 import type { Connection } from "../../lib/net/connection.ts";
 import { type Acceptor, Listener } from "../../lib/net/listener.ts";
-import { seededRandom } from "../../lib/random.ts";
+import { type Random, seededRandom } from "../../lib/random.ts";
 import type { LogIndex } from "../../lib/units.ts";
 import { bootstrapCommand } from "../../market/core/bootstrap.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
@@ -26,6 +27,7 @@ import type {
   StateDigest,
 } from "../../protocol/process.ts";
 import { LostLog } from "../../replication/log/lost-log.ts";
+import type { RunningArchiver } from "../../storage/archive/shipping/start-archiver.ts";
 import { markDamaged, StoreDamage } from "../../storage/sqlite/file/damage.ts";
 import { endRefilling, type LoadedStore, openSqliteStore } from "../../storage/sqlite/open-sqlite-store.ts";
 import type { SqliteStore } from "../../storage/sqlite/sqlite-store.ts";
@@ -35,15 +37,16 @@ import { type CopiedState, copyState } from "../../storage/state-copy/copy-state
 import type { Digest } from "../../storage/store/port.ts";
 import { acceptorFor } from "./acceptor.ts";
 import type { BootstrapCommands } from "./bootstrapper.ts";
-import { commitEvents, diskSpaceEvents, storeRecovery } from "./events.ts";
-import { openLog } from "./open-log.ts";
+import { commitEvents, diskSpaceEvents, type StoreRecovery, storeRecovery } from "./events.ts";
+import { type OpenedLog, openLog } from "./open-log.ts";
 import { Replica } from "./replica.ts";
 import { crashAdvice, damageAdvice, deploymentOf, isOnlyCopy, rescueAdvice } from "./rescue-advice.ts";
 import { divergedAt, isConfirmed } from "./state-comparison.ts";
 import { orderSamples, orderStatus } from "./status.ts";
 
 const divergenceCheckMs = 5_000;
-/** How long a replica that fails waits for its store, whose disk may be full. */
+
+/** How long a failing replica waits for its store to flush. The disk may be full. */
 const lastFlushMs = 10_000;
 
 /**
@@ -52,20 +55,89 @@ const lastFlushMs = 10_000;
  */
 const checkpointPages = { least: 32, most: 512, bytes: 4_096 } as const;
 
-/** Only a replica that has no peers and has lost its database needs this. It reads real files, which the simulator lacks. */
+/** Loaded only by a replica that has no peers and has lost its database. The module reads real files, which the simulator lacks. */
 const loadLostDatabase = () => import("../../storage/backup/lost-database.ts");
+
+interface ReplicaStorage extends LoadedStore {
+  readonly openedLog: OpenedLog;
+  /** Tracks the rebuild of the store, if a damaged database was quarantined. */
+  readonly recovery: StoreRecovery | undefined;
+  /** Ends the process because the log lacks entries that this replica has applied. */
+  readonly onLostLog: (lost: LostLog) => void;
+}
+
+/** The values that the steps of a replica's startup share. */
+interface ReplicaContext extends ReplicaStorage {
+  readonly config: OrderConfig;
+  readonly host: ProcessHost;
+  readonly random: Random;
+  /** Identifies this replica when it requests another replica's state, rules version or archive progress. */
+  readonly copierHello: Hello;
+  /** The current addresses of all replicas, including this one. */
+  members: readonly ServiceAddress[];
+}
+
+const peersOf = ({ members, config }: ReplicaContext): readonly ServiceAddress[] =>
+  members.filter(({ id }) => id !== config.id);
 
 /** Resolves once the replica listens and takes part in its group. */
 export async function startOrder(config: OrderConfig, host: ProcessHost): Promise<RunningProcess> {
-  const { cluster, name, directory } = config;
-  let { orders } = config;
-  const onFatal = (error: unknown): void => host.fatal(error);
+  const { cluster, name, id, directory } = config;
   const random = seededRandom(randomBytes(6).readUIntLE(0, 6));
+  const storage = await openStorage(config, host, random);
+  const { store, stored, openedLog } = storage;
+  const copierHello: Hello = { cluster, role: "copier", name, id, incarnation: openedLog.log.incarnation };
+  const context: ReplicaContext = { ...storage, config, host, random, copierHello, members: config.orders };
+
+  let appliedIndex = (): LogIndex => stored.index;
+  const archiver = await startArchiving(context, () => appliedIndex());
+  const repeatedCrash = Promise.withResolvers<Crash>();
+  const replica = createReplica(context, await bootstrapCommandsOf(config), archiver, repeatedCrash.resolve);
+  appliedIndex = () => replica.appliedIndex;
+
+  const copySource = new CopySource({
+    store,
+    knownRules: () => replica.knownRules,
+    archived: () => archiver?.shipper.written ?? [],
+  });
+  const listeners = await openListeners(context, replica, copySource);
+  host.onReplicas?.((members) => {
+    context.members = members;
+    openedLog.setReplicas(members);
+  });
+  store.loadKeys();
+  const stopDivergenceWatch = watchDivergence(
+    name,
+    directory,
+    host,
+    () => replica.market.hashes.at(-1)?.position ?? 0,
+  );
+
+  let stopped: Promise<void> | undefined;
+  const stop = (): Promise<void> => {
+    stopped ??= (async () => {
+      stopDivergenceWatch();
+      await Promise.all(listeners.map((listener) => listener.close()));
+      await copySource.close();
+      await archiver?.close();
+      await replica.close();
+    })();
+    return stopped;
+  };
+  repeatedCrash.promise
+    .then((crash) => failBeforeCrash(context, crash, stop))
+    .catch((error: unknown) => host.fatal(error));
+  return { ...supervisorHandlers(context, replica, archiver), stop };
+}
+
+/** Opens the store and the log. Rejects with `OperatingFailure` if either is unusable. */
+async function openStorage(config: OrderConfig, host: ProcessHost, random: Random): Promise<ReplicaStorage> {
   const reportSpace = diskSpaceEvents(host);
-  let noteStoreSpace = (room: boolean): void => reportSpace("store", room);
-  const { store, stored, market, begunAnew } = await openStore(config, host, (full) => noteStoreSpace(!full));
-  /** Other replicas must not lead on a log that lacks what this one has. */
-  const lostLog = ({ message }: LostLog): OperatingFailure => {
+  let onStoreSpace = (hasRoom: boolean): void => reportSpace("store", hasRoom);
+  const { needsRebuild, ...loaded } = await openStore(config, host, (isFull) => onStoreSpace(!isFull));
+  const { store, stored, market } = loaded;
+  const reportLostLog = ({ message }: LostLog): OperatingFailure => {
+    // No other replica may lead on a log that ends before this position.
     host.reached?.(market.position, true);
     return new OperatingFailure("wrong-data", rescueAdvice(message, config, market));
   };
@@ -74,7 +146,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
     const flushed = store.flush().catch(() => undefined);
     void Promise.race([flushed, sleep(lastFlushMs)]).then(exit);
   };
-  const opened = await openLog({
+  const openedLog = await openLog({
     config,
     stored,
     random,
@@ -87,192 +159,35 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
       );
     },
   }).catch((error: unknown) => {
-    throw error instanceof LostLog ? lostLog(error) : error;
+    throw error instanceof LostLog ? reportLostLog(error) : error;
   });
-  const { log } = opened;
-  noteStoreSpace = (room) => {
-    reportSpace("store", room);
-    opened.setStoreHasRoom(room);
+  onStoreSpace = (hasRoom) => {
+    reportSpace("store", hasRoom);
+    openedLog.setStoreHasRoom(hasRoom);
   };
-  noteStoreSpace(!store.full);
-  const reportCommit = commitEvents(
-    host,
-    () => market,
-    () => replica.leases,
-  );
-  const refilled = begunAnew
-    ? storeRecovery(host, log.lastIndex, () => finishRefilling(store, directory))
-    : undefined;
-  const copier: Hello = { cluster, role: "copier", name, id: config.id, incarnation: log.incarnation };
-  const copy = async (atLeast: LogIndex, signal: AbortSignal): Promise<CopiedState> => {
-    if (isOnlyCopy({ ...config, orders })) {
-      const { lossAdvice, shortDatabase } = await loadLostDatabase();
-      host.fail?.(lossAdvice([shortDatabase(directory, stored.index)], deploymentOf(config)));
-    }
-    try {
-      const copied = await copyState({
-        // Hosts may return with other addresses meanwhile.
-        peers: () => orders.filter((order) => order.id !== config.id),
-        hello: copier,
-        store,
-        atLeast,
-        onEvent: (event) => host.emit(event),
-        signal,
-        random,
-      });
-      await opened.confirmCopied?.(copied);
-      return copied;
-    } catch (error) {
-      // No peer's state is compatible with this store, so the store is wrong. The next start sets it aside.
-      if (error instanceof OperatingFailure && error.code === "wrong-data") {
-        markDamaged(directory, new StoreDamage(error.message, error));
-        throw new OperatingFailure("storage", error.message, { cause: error });
-      }
-      throw error;
-    }
-  };
-  let appliedIndex = (): LogIndex => stored.index;
-  const archiver =
-    config.archive &&
-    (await import("../../storage/archive/shipping/start-archiver.ts")).startArchiver(
-      config.archive,
-      cluster,
-      {
-        name,
-        writtenByLeader: () =>
-          archivedBy(
-            orders.find(({ id }) => id === log.leadership.leader),
-            copier,
-          ),
-        log,
-        keptBytes: config.keptLogBytes,
-        applied: () => ({ index: appliedIndex(), stateHash: formatHash(market.stateHash.value()) }),
-        warn: (message) => host.emit({ kind: "warning", message }),
-      },
-    );
-  const stoppedAtCrash = Promise.withResolvers<Crash>();
-  const replica = new Replica({
-    log,
-    store,
-    market,
-    applied: stored.index,
-    copying: stored.copying,
-    copyState: copy,
-    rulesKnownElsewhere: () =>
-      rulesKnownBy(
-        orders.filter((order) => order.id !== config.id),
-        copier,
-      ),
-    bootstrapCommands: await bootstrapCommandsOf(config),
-    entryWork: config.entryWork,
-    wallClock: marketNow,
-    highestPosition: { get: () => host.highestPosition ?? 0, raise: (position) => host.reached?.(position) },
-    onLostLog: (found) => {
-      const failure = lostLog(found);
+  onStoreSpace(!store.full);
+  return {
+    ...loaded,
+    openedLog,
+    recovery: needsRebuild
+      ? storeRecovery(host, openedLog.log.lastIndex, () => finishRebuild(store, config.directory))
+      : undefined,
+    onLostLog: (lost) => {
+      const failure = reportLostLog(lost);
       flushThen(() => (host.fail === undefined ? host.fatal(failure) : host.fail(failure.message)));
     },
-    stopsBefore: (index) => {
-      if (index !== host.repeatedCrash?.entry) return false;
-      stoppedAtCrash.resolve(host.repeatedCrash);
-      return true;
-    },
-    shipper: archiver?.shipper,
-    traceHost: host,
-    onFatal,
-    onApplied: (from, to) => {
-      reportCommit(from, to);
-      refilled?.applied(to);
-    },
-    onEvent: (event) => host.emit(event),
-  });
-  appliedIndex = () => replica.appliedIndex;
-  testClock()?.attach((count) => replica.skipTicks(count));
-  // An earlier run may have completed the rebuild and ended before it could record that.
-  if (stored.index > 0 && !stored.copying) refilled?.applied(stored.index);
-  const copySource = new CopySource({
-    store,
-    knownRules: () => replica.knownRules,
-    archived: () => archiver?.shipper.written ?? [],
-  });
-  const self = present(
-    orders.find((order) => order.id === config.id),
-    "this replica's own address",
-  );
-  const accept = (connection: Connection): Acceptor =>
-    acceptorFor(connection, {
-      cluster,
-      replica,
-      acceptPeer: opened.acceptPeer,
-      acceptCopier: (_hello, copier) => copySource.accept(copier),
-    });
-  const addresses = [self, ...(config.outside === undefined ? [] : [config.outside])];
-  const listeners = await Promise.all(
-    addresses.map((address) => Listener.open(address, accept, host.openFilesMax)),
-  );
-  host.onReplicas?.((replicas) => {
-    orders = replicas;
-    opened.setReplicas(replicas);
-  });
-  store.loadKeys();
-  const endWatch = watchDivergence(name, directory, host, () => replica.market.hashes.at(-1)?.position ?? 0);
-  const status = (): ProcessStatus => ({
-    ...orderStatus(log, replica, refilled?.underWay === true),
-    ...(archiver && { archive: archiver.status }),
-  });
-  let stopped: Promise<void> | undefined;
-  const stop = (): Promise<void> => {
-    stopped ??= (async () => {
-      endWatch();
-      await Promise.all(listeners.map((listener) => listener.close()));
-      await copySource.close();
-      await archiver?.close();
-      await replica.close();
-    })();
-    return stopped;
   };
-  // A crash loses what the store and the archive have not written yet. This run's market is intact, so it completes both.
-  stoppedAtCrash.promise
-    .then(async ({ entry, error }) => {
-      host.reached?.(market.position);
-      await Promise.race([stop(), sleep(lastFlushMs)]);
-      host.fail?.(crashAdvice(error, config, market, host.highestPosition ?? 0), entry);
-    })
-    .catch(onFatal);
-  return {
-    status() {
-      // The caller may wait for the file to reach this position, but the store defers empty ticks. It reports its own failures.
-      if (store.behind === 0) store.flush().catch(() => {});
-      return status();
-    },
-    metrics: () => orderSamples(status(), log, replica, store),
-    changeMembers: opened.changeMembers,
-    leadOn: opened.leadOn,
-    digest: async () => readable(await store.digest()),
-    stop,
-  };
-}
-
-/** The commands that create the market, which this replica appends if it becomes the first leader. */
-async function bootstrapCommandsOf({
-  founding,
-  market,
-  foundingItems,
-}: OrderConfig): Promise<BootstrapCommands> {
-  if (founding !== undefined) return (await import("./bootstrap-file.ts")).readBootstrapFile(founding);
-  // The supervisor has validated it.
-  const definition = market as MarketDefinition;
-  return (there) => Promise.resolve(bootstrapCommand(latestRules, definition, there, foundingItems));
 }
 
 /**
- * Opens the store. `begunAnew`: a damaged database was quarantined, now or by an earlier run that did not complete the
- * rebuild.
+ * Opens the store. `needsRebuild` is true if a damaged database was quarantined, now or by an earlier run that did not
+ * complete the rebuild.
  */
 async function openStore(
   config: OrderConfig,
   host: ProcessHost,
   onFull: (full: boolean) => void,
-): Promise<LoadedStore & { readonly begunAnew: boolean }> {
+): Promise<LoadedStore & { readonly needsRebuild: boolean }> {
   const { directory } = config;
   const { least, most, bytes } = checkpointPages;
   const { setAside, ...loaded } = await openSqliteStore({
@@ -283,7 +198,7 @@ async function openStore(
       canRefill: async () => (await (await loadLostDatabase()).compactedThrough(directory)) === 0,
     }),
     onFatal: (error) => {
-      // Other markets restart the replica at once, and that start deals with the damage.
+      // Unless the market is standalone, the supervisor restarts the replica at once, and that start handles the damage.
       if (config.isStandalone && error instanceof StoreDamage) host.fatal(damageAdvice(error, config));
       else host.fatal(error);
     },
@@ -300,11 +215,11 @@ async function openStore(
     const reason = `${found}. It was set aside as ${file}.`;
     host.emit({ kind: "recovery-started", what: "store", reason });
   }
-  return { ...loaded, begunAnew: setAside !== undefined };
+  return { ...loaded, needsRebuild: setAside !== undefined };
 }
 
-/** The store has applied every entry in memory: wait until they are on disk. False if that fails. */
-async function finishRefilling(store: SqliteStore, directory: string): Promise<boolean> {
+/** Flushes the rebuilt store to disk, and records that the rebuild is complete. Resolves to false if the flush fails. */
+async function finishRebuild(store: SqliteStore, directory: string): Promise<boolean> {
   try {
     await store.flush();
   } catch {
@@ -315,15 +230,192 @@ async function finishRefilling(store: SqliteStore, directory: string): Promise<b
   return true;
 }
 
-function readable(digest: Digest): StateDigest {
+/** Starts shipping the log to the archive, if the market has one. */
+async function startArchiving(
+  context: ReplicaContext,
+  appliedIndex: () => LogIndex,
+): Promise<RunningArchiver | undefined> {
+  const { config, host, market, copierHello } = context;
+  if (config.archive === undefined) return undefined;
+  const { log } = context.openedLog;
+  const { startArchiver } = await import("../../storage/archive/shipping/start-archiver.ts");
+  return startArchiver(config.archive, config.cluster, {
+    name: config.name,
+    writtenByLeader: () =>
+      archivedBy(
+        context.members.find(({ id }) => id === log.leadership.leader),
+        copierHello,
+      ),
+    log,
+    keptBytes: config.keptLogBytes,
+    applied: () => ({ index: appliedIndex(), stateHash: formatHash(market.stateHash.value()) }),
+    warn: (message) => host.emit({ kind: "warning", message }),
+  });
+}
+
+/** The replica calls `onRepeatedCrash` instead of applying an entry at which earlier runs have crashed. */
+function createReplica(
+  context: ReplicaContext,
+  bootstrapCommands: BootstrapCommands,
+  archiver: RunningArchiver | undefined,
+  onRepeatedCrash: (crash: Crash) => void,
+): Replica {
+  const { config, host, store, stored, market, recovery } = context;
+  const reportCommit = commitEvents(
+    host,
+    () => market,
+    () => replica.leases,
+  );
+  const replica = new Replica({
+    log: context.openedLog.log,
+    store,
+    market,
+    applied: stored.index,
+    copying: stored.copying,
+    copyState: (atLeast, signal) => copyStateFromPeer(context, atLeast, signal),
+    rulesKnownElsewhere: () => rulesKnownBy(peersOf(context), context.copierHello),
+    bootstrapCommands,
+    entryWork: config.entryWork,
+    wallClock: marketNow,
+    highestPosition: { get: () => host.highestPosition ?? 0, raise: (position) => host.reached?.(position) },
+    onLostLog: context.onLostLog,
+    stopsBefore: (index) => {
+      if (index !== host.repeatedCrash?.entry) return false;
+      onRepeatedCrash(host.repeatedCrash);
+      return true;
+    },
+    shipper: archiver?.shipper,
+    traceHost: host,
+    onFatal: (error) => host.fatal(error),
+    onApplied: (from, to) => {
+      reportCommit(from, to);
+      recovery?.applied(to);
+    },
+    onEvent: (event) => host.emit(event),
+  });
+  testClock()?.attach((count) => replica.skipTicks(count));
+  // An earlier run may have completed the rebuild and ended before it could record that.
+  if (stored.index > 0 && !stored.copying) recovery?.applied(stored.index);
+  return replica;
+}
+
+/** Fills the store with a peer's state that includes the entry `atLeast`. */
+async function copyStateFromPeer(
+  context: ReplicaContext,
+  atLeast: LogIndex,
+  signal: AbortSignal,
+): Promise<CopiedState> {
+  const { config, host, store, stored, openedLog, random } = context;
+  const { directory } = config;
+  if (isOnlyCopy({ ...config, orders: context.members })) {
+    const { lossAdvice, shortDatabase } = await loadLostDatabase();
+    host.fail?.(lossAdvice([shortDatabase(directory, stored.index)], deploymentOf(config)));
+  }
+  try {
+    const copied = await copyState({
+      // A host may restart with another address during the copy.
+      peers: () => peersOf(context),
+      hello: context.copierHello,
+      store,
+      atLeast,
+      onEvent: (event) => host.emit(event),
+      signal,
+      random,
+    });
+    await openedLog.confirmCopied?.(copied);
+    return copied;
+  } catch (error) {
+    // No peer's state is compatible with this store, so the store is wrong. The next start quarantines it.
+    if (error instanceof OperatingFailure && error.code === "wrong-data") {
+      markDamaged(directory, new StoreDamage(error.message, error));
+      throw new OperatingFailure("storage", error.message, { cause: error });
+    }
+    throw error;
+  }
+}
+
+/** Listens on this replica's own address, and on its address for other hosts if it has one. */
+function openListeners(
+  { config, host, openedLog }: ReplicaContext,
+  replica: Replica,
+  copySource: CopySource,
+): Promise<readonly Listener[]> {
+  const { cluster, orders } = config;
+  const self = present(
+    orders.find((order) => order.id === config.id),
+    "this replica's own address",
+  );
+  const accept = (connection: Connection): Acceptor =>
+    acceptorFor(connection, {
+      cluster,
+      replica,
+      acceptPeer: openedLog.acceptPeer,
+      acceptCopier: (_hello, copier) => copySource.accept(copier),
+    });
+  const addresses = [self, ...(config.outside === undefined ? [] : [config.outside])];
+  return Promise.all(addresses.map((address) => Listener.open(address, accept, host.openFilesMax)));
+}
+
+/**
+ * Stops the replica cleanly, and reports the crash that the next entry would repeat. A crash loses whatever the store and
+ * the archive have not written yet. The market in memory is still intact, so `stop` can complete those writes.
+ */
+async function failBeforeCrash(
+  { config, host, market }: ReplicaContext,
+  { entry, error }: Crash,
+  stop: () => Promise<void>,
+): Promise<void> {
+  host.reached?.(market.position);
+  await Promise.race([stop(), sleep(lastFlushMs)]);
+  host.fail?.(crashAdvice(error, config, market, host.highestPosition ?? 0), entry);
+}
+
+/** Returns the functions that answer the supervisor's requests. */
+function supervisorHandlers(
+  { store, openedLog, recovery }: ReplicaContext,
+  replica: Replica,
+  archiver: RunningArchiver | undefined,
+): Omit<RunningProcess, "stop"> {
+  const { log } = openedLog;
+  const status = (): ProcessStatus => ({
+    ...orderStatus(log, replica, recovery?.underWay === true),
+    ...(archiver && { archive: archiver.status }),
+  });
+  return {
+    status() {
+      // The caller may wait for the file to reach this position, but the store defers empty ticks.
+      // The store reports a failed flush itself.
+      if (store.behind === 0) store.flush().catch(() => {});
+      return status();
+    },
+    metrics: () => orderSamples(status(), log, replica, store),
+    changeMembers: openedLog.changeMembers,
+    leadOn: openedLog.leadOn,
+    digest: async () => formatDigest(await store.digest()),
+  };
+}
+
+/** The commands that create the market, which this replica appends if it becomes the first leader. */
+async function bootstrapCommandsOf({
+  founding,
+  market,
+  foundingItems,
+}: OrderConfig): Promise<BootstrapCommands> {
+  if (founding !== undefined) return (await import("./bootstrap-file.ts")).readBootstrapFile(founding);
+  // The supervisor has validated the definition.
+  const definition = market as MarketDefinition;
+  return (there) => Promise.resolve(bootstrapCommand(latestRules, definition, there, foundingItems));
+}
+
+function formatDigest(digest: Digest): StateDigest {
   return { ...digest, stored: formatHash(digest.stored), computed: formatHash(digest.computed) };
 }
 
 /**
  * Stops this replica when its state differs from that of the majority. All replicas apply the same commands, so its
- * database was altered or its machine is faulty, and any of its answers may be wrong. Its next start sets the database
- * aside for inspection, and rebuilds it from the log and the other replicas. Checks until the returned function is
- * called.
+ * database was altered or its machine is faulty, and any of its answers may be wrong. Its next start quarantines the
+ * database for inspection, and rebuilds it from the log and the other replicas. The checks continue until the returned
+ * function is called.
  */
 function watchDivergence(
   name: string,

@@ -6,17 +6,14 @@
 import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { SettingInForce } from "../../lib/command-line/setting.ts";
-import { OperatingFailure, systemCode } from "../../lib/failure.ts";
 import type { Address } from "../../lib/net/address.ts";
-import { poll } from "../../lib/waiting.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import type { Sample } from "../../protocol/metrics.ts";
 import { isRequestEvent } from "../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 import { setStoreAside } from "../../storage/sqlite/file/damage.ts";
-import { type DirectoryLock, lockDirectory } from "../../storage/sqlite/file/directory-lock.ts";
+import type { DirectoryLock } from "../../storage/sqlite/file/directory-lock.ts";
 import {
   type ConfiguredCluster,
   configsOf,
@@ -38,7 +35,6 @@ import {
   isBeingRestored,
   joinCluster,
   type OpenedCluster,
-  orderName,
   prepareDirectory,
   type RequestedCluster,
   readCluster,
@@ -49,15 +45,10 @@ import {
 } from "./data-directory/data-directory.ts";
 import { DiskMonitor, diskSamples, measureDisk } from "./data-directory/disk-usage.ts";
 import { HighestPosition, newHostPosition } from "./data-directory/highest-position.ts";
-import {
-  chooseSocket,
-  readSupervisorFile,
-  removeSocketDirectory,
-  removeSupervisorFile,
-  writeSupervisorFile,
-} from "./data-directory/supervisor-file.ts";
+import { chooseSocket, removeSupervisorFile, writeSupervisorFile } from "./data-directory/supervisor-file.ts";
+import { lockSystem, waitForEarlierProcesses } from "./data-directory/system-lock.ts";
 import { HostGroup } from "./hosts/host-group.ts";
-import type { HostSetup } from "./hosts/host-setup.ts";
+import type { FirstStart, HostSetup } from "./hosts/host-setup.ts";
 import { limitsWithin, PublicPort } from "./public-port.ts";
 import { type ControlledMarket, handleControlRequest } from "./requests/control-requests.ts";
 import { ReplicaChanges, removeUnfinishedReplicas } from "./requests/replica-changes.ts";
@@ -74,17 +65,17 @@ export interface SystemOptions extends LayoutOptions, SystemFormats {
   readonly requireServes: (market: MarketDefinition) => void;
   /** Called under the lock if this host is about to create the market `name`. It may throw, or restore a market instead. */
   readonly beforeCreation: (name: string, host: HostIdentity | undefined) => Promise<void>;
-  /** Called under the lock before this host starts or joins an existing market. No replica of it runs. It may throw. */
+  /** Called under the lock before this host starts or joins an existing market. No local replica runs yet. It may throw. */
   readonly beforeStart: (cluster: OpenedCluster) => Promise<void>;
   /** Whether `beforeCreation` deals with an interrupted restore. */
   readonly restores: boolean;
-  /** Recorded for `config`. */
+  /** The settings in force, which are recorded for the subcommand `config`. */
   readonly settings: readonly SettingInForce[];
-  /** `--no-token`. */
+  /** Whether `--no-token` was given, which discards the token of an earlier start. */
   readonly forgetsToken: boolean;
-  /** `isOwn`: it happened on this host. */
+  /** Receives the events of the market. `isOwn` is true if the event happened on this host. */
   readonly timeline: (event: TimelineEvent, isOwn: boolean) => void;
-  /** If the log is on an external engine: what this host has to do with the others. */
+  /** Coordinates this host with the other hosts. It is set only if the log is on an external engine. */
   readonly hosts?: HostSetup | undefined;
 }
 
@@ -94,7 +85,7 @@ export interface RunningSystem {
   readonly supervisor: Supervisor;
   readonly cluster: ConfiguredCluster;
   readonly layout: Layout;
-  /** Stop every process in order. May be called more than once. */
+  /** Stops every process in order. It may be called more than once. */
   stop(): Promise<void>;
   /** Call this after `stop`: closes the control socket and unlocks the directory. */
   close(): Promise<void>;
@@ -103,64 +94,67 @@ export interface RunningSystem {
 /** The number of order replicas of a new cluster if none is requested. */
 const defaultOrders = 3;
 
-/** How long to wait for the lock of a supervisor that was just killed and has not exited yet. */
-const supervisorLockMs = 500;
-/** How long to wait for the locks of its replicas, which its watchdog kills. */
-const replicaLockMs = 3_000;
-const lockPollMs = 20;
-
-function lockWithin(directory: string, withinMs: number): Promise<DirectoryLock | undefined> {
-  return poll({ withinMs, everyMs: lockPollMs }, () => {
-    try {
-      return lockDirectory(directory);
-    } catch (error) {
-      if (!(error instanceof OperatingFailure)) throw error;
-      return undefined;
-    }
-  });
+/** The cluster that this start will open, join or create. */
+interface ClusterPlan {
+  /** The cluster in the data directory, if there is one. */
+  readonly existing: OpenedCluster | undefined;
+  /** What this host found on the external engine, if this is its first start. */
+  readonly firstStart: FirstStart | undefined;
+  readonly market: MarketDefinition;
+  /** This host's identity, if the log is on an external engine. */
+  readonly host: HostIdentity | undefined;
+  /** The ids of this host's replicas. */
+  readonly ids: readonly number[];
+  readonly secret: string;
 }
 
-async function lockSystem(directory: string): Promise<DirectoryLock> {
-  const lock = await lockWithin(directory, supervisorLockMs);
-  if (lock !== undefined) return lock;
-  const holder = readSupervisorFile(directory);
-  const user =
-    holder === undefined ? "another process" : `process ${holder.pid} (${holder.publicUrl ?? holder.url})`;
-  throw usageFailure(
-    `${directory} is in use by ${user}.`,
-    "Show that market with `bazaar status`, stop it with `bazaar down`, or start another one with `bazaar up --data DIR --port N`.",
-  );
-}
+/** Owns everything that a start has opened so far, so that a failed start and a normal stop release it in the same way. */
+class SystemResources {
+  supervisor: Supervisor | undefined;
+  control: ControlServer | undefined;
+  publicPort: PublicPort | undefined;
+  replicas: ReplicaChanges | undefined;
+  group: HostGroup | undefined;
+  readonly disk: DiskMonitor;
+  readonly #options: SystemOptions;
+  readonly #lock: DirectoryLock;
+  #stopped: Promise<void> | undefined;
 
-/** If the last supervisor was killed, wait until all its replicas have exited. */
-async function waitForEarlierProcesses(data: string, orders: readonly number[]): Promise<void> {
-  const former = readSupervisorFile(data);
-  if (former === undefined) return;
-  if (!isRunning(former.pid)) removeSocketDirectory(former.socket);
-  for (const id of orders) {
-    const directory = join(data, orderName(id));
-    const lock = await lockWithin(directory, replicaLockMs);
-    if (lock === undefined) {
-      throw usageFailure(
-        `${directory} is still in use by a process from an earlier start.`,
-        `Its supervisor, process ${former.pid}, has ended. Find processes with --run ${former.run} on their command line, and kill them.`,
-      );
+  constructor(options: SystemOptions, lock: DirectoryLock) {
+    this.#options = options;
+    this.#lock = lock;
+    this.disk = new DiskMonitor(
+      () => measureDisk(options.directory),
+      () => performance.now(),
+    );
+  }
+
+  async stop(): Promise<void> {
+    this.disk.close();
+    this.#options.certificates?.close();
+    this.publicPort?.close();
+    this.replicas?.close();
+    this.#stopped ??= this.supervisor?.stop();
+    await this.#stopped;
+    await this.group?.close();
+    this.group = undefined;
+  }
+
+  async close(): Promise<void> {
+    if (this.control !== undefined) {
+      await this.control.close();
+      removeSupervisorFile(this.#options.directory, this.control.path);
     }
-    lock.release();
+    this.#lock.release();
   }
 }
 
-function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return systemCode(error) === "EPERM"; // It runs as another user.
-  }
-}
-
-function urlOf({ host, port }: Address, scheme: "http" | "https"): string {
-  if (host === "0.0.0.0" || host === "::") return `${scheme}://127.0.0.1:${port}`;
-  return `${scheme}://${host.includes(":") ? `[${host}]` : host}:${port}`;
+/** The values that the steps of a start share, once the cluster and its ports are chosen. */
+interface Startup {
+  readonly options: SystemOptions;
+  readonly plan: ClusterPlan;
+  readonly layout: Layout;
+  readonly resources: SystemResources;
 }
 
 /**
@@ -168,7 +162,7 @@ function urlOf({ host, port }: Address, scheme: "http" | "https"): string {
  * market.
  */
 export async function startSystem(options: SystemOptions, down: () => Promise<void>): Promise<RunningSystem> {
-  const { directory, engine, requested, defaultMarket, hosts, certificates } = options;
+  const { directory, requested, defaultMarket, hosts } = options;
   if (!holdsCluster(directory)) {
     // A refusal leaves no files behind, not even a lock. For an existing cluster the lock is checked first, because the
     // market that holds it may be the one that uses the port.
@@ -176,166 +170,227 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
     await requirePublicPort(options.host, options.port);
   }
   if (!(options.restores && isBeingRestored(directory))) prepareDirectory(directory);
-  const lock = await lockSystem(directory);
-  let supervisor: Supervisor | undefined;
-  let control: ControlServer | undefined;
-  let publicPort: PublicPort | undefined;
-  let replicas: ReplicaChanges | undefined;
-  let group: HostGroup | undefined;
-  let stopped: Promise<void> | undefined;
-  const disk = new DiskMonitor(
-    () => measureDisk(directory),
-    () => performance.now(),
-  );
-  const stop = async (): Promise<void> => {
-    disk.close();
-    certificates?.close();
-    publicPort?.close();
-    replicas?.close();
-    stopped ??= supervisor?.stop();
-    await stopped;
-    await group?.close();
-    group = undefined;
-  };
-  const close = async (): Promise<void> => {
-    if (control !== undefined) {
-      await control.close();
-      removeSupervisorFile(directory, control.path);
-    }
-    lock.release();
-  };
+  const resources = new SystemResources(options, await lockSystem(directory));
   try {
-    let found = readCluster(directory, { ...requested, engine });
-    const joined = found === undefined ? await hosts?.begin() : undefined;
-    if (found === undefined && joined?.shared === undefined) {
-      if (requested.market === undefined) refuseInterrupted(directory, defaultMarket);
-      await options.beforeCreation((requested.market ?? defaultMarket).name, joined?.host);
-      found = readCluster(directory, { ...requested, engine });
-    }
-    const existing = found && { ...found, file: removeUnfinishedReplicas(directory, found.file) };
-    const market = (existing?.file ?? joined?.shared)?.market ?? requested.market ?? defaultMarket;
-    options.requireServes(market);
-    const count = requested.orders ?? (joined?.shared === undefined ? defaultOrders : 1);
-    const host = existing?.file.host ?? joined?.host;
-    const ids = existing ? replicasOf(existing.file).map(({ id }) => id) : replicaIds(count, host);
-    if (existing !== undefined) {
-      await waitForEarlierProcesses(directory, ids);
-      rmSync(join(directory, warmUpFolder), { recursive: true, force: true, maxRetries: 3 });
-    }
-    const secret = existing?.secret ?? joined?.secret ?? randomBytes(32).toString("hex");
-    const file = existing?.file ?? (joined?.shared && { ...joined.shared, replicas: [] });
-    if (file !== undefined) await options.beforeStart({ file, secret });
-    const outside = host && hosts && (await hosts.outside(host, secret));
-    const settings = { ...options, outside };
-    const layout = await layOut(settings, ids);
-    const { publicAddress, plainAddress } = layout;
-    const passedOn = [
-      ...(layout.frontends.length > 1 ? [publicAddress] : []),
-      ...(plainAddress ? [plainAddress] : []),
-    ];
-    if (passedOn.length > 0) publicPort = await PublicPort.open(passedOn, limitsWithin(openFilesMax()));
-    const started = new Supervisor(
-      { ...market, engine },
-      layout.run,
-      layout.plans,
-      new HighestPosition(directory),
-      (event) => {
-        if (!isRequestEvent(event.event)) options.timeline(event, true);
-        control?.publish(event);
-        group?.publish(event);
-      },
-    );
-    supervisor = started;
-    started.gauges = {
-      disk: () => disk.usage(),
-      samples: async () => {
-        const usage = await disk.usage();
-        const samples: readonly Sample[] = [
-          ...(usage === undefined ? [] : diskSamples(usage)),
-          { name: "bazaar_output_dropped_lines_total", value: options.output.droppedLines },
-        ];
-        return samples.map((sample) => ({ ...sample, ...(host && { labels: { host: host.name } }) }));
-      },
-    };
-    publicPort?.serve(started.connectionTargets);
-    certificates?.watch({
-      use: (certificate) => started.setCertificate(certificate),
-      warn: (message) => started.setCertificateProblem(message),
-    });
-    const controlled = (): ControlledMarket => ({ supervisor: started, repairs, replicas, stop: down });
-    const repairs = new StoreRepair(started, (name) => setStoreAside(join(directory, name))?.file);
-    control = await ControlServer.open(chooseSocket(directory), {
-      watched: (level) => {
-        started.setWatched(level);
-        group?.setWatched(level);
-      },
-      request: (request) => group?.request(request) ?? handleControlRequest(controlled(), request),
-    });
-    const url = urlOf(publicAddress, certificates === undefined ? "http" : "https");
-    const localToken = randomBytes(24).toString("base64url");
-    const running = {
-      pid: process.pid,
-      run: layout.run,
-      socket: control.path,
-      settings: options.settings,
-      ...(plainAddress === undefined ? { url } : { url: urlOf(plainAddress, "http"), publicUrl: url }),
-    };
-    writeSupervisorFile(directory, { ...running, localToken });
-    const shared = joined?.shared;
-    const external = host && hosts && { host, beginLog: (cluster: string) => hosts.beginLog(cluster) };
-    const opened =
-      existing ??
-      (shared !== undefined && host !== undefined
-        ? await joinCluster(directory, shared, { orders: count, secret, host }, options)
-        : await createCluster(directory, market, { orders: count, secret }, engine, options, external));
-    if (shared !== undefined) started.reached(newHostPosition);
-    if (joined?.tokenHash !== undefined) rememberToken(directory, joined.tokenHash);
-    await hosts?.claim(opened);
-    if (hosts !== undefined && host !== undefined && layout.control !== undefined) {
-      group = await HostGroup.join({
-        url: hosts.url,
-        name: host.name,
-        cluster: opened.file.cluster,
-        layout,
-        control: layout.control,
-        market: controlled,
-        supervisor: started,
-        publish: (event) => {
-          if (!isRequestEvent(event.event)) options.timeline(event, false);
-          control?.publish(event);
-        },
-      });
-    }
-    const bootstrapFile = bootstrapFileOf(directory, opened.file, options.writeBootstrapFile);
-    const cluster = {
-      ...opened,
-      bootstrapFile,
-      localToken,
-      ...settleTokens(directory, options.host, options.forgetsToken),
-    };
-    // Front-ends of older versions know only this token.
-    if (cluster.tokenFile !== undefined && cluster.token !== undefined)
-      writeSupervisorFile(directory, { ...running, localToken: cluster.token });
-    const tokenHash = rememberedToken(directory);
-    if (tokenHash !== undefined || options.forgetsToken) await hosts?.shareToken(tokenHash);
-    started.configure(configsOf(settings, layout, cluster, group?.orders));
-    if (engine !== "course") {
-      replicas = new ReplicaChanges({
-        directory,
-        supervisor: started,
-        file: opened.file,
-        orders: layout.orders,
-        keepLog: engine === "embedded",
-        format: options.format,
-        layOut: (id, orders) => layOutReplica(settings, layout, cluster, id, orders),
-      });
-      replicas.resume();
-    }
-    return { url, supervisor, cluster, layout, stop, close };
+    const plan = await planCluster(options);
+    const outside = plan.host && (await hosts?.outside(plan.host, plan.secret));
+    const withOutside = { ...options, outside };
+    const layout = await layOut(withOutside, plan.ids);
+    return await launchMarket({ options: withOutside, plan, layout, resources }, down);
   } catch (error) {
-    supervisor?.killAll();
-    await stop();
-    await close();
+    resources.supervisor?.killAll();
+    await resources.stop();
+    await resources.close();
     throw error;
   }
+}
+
+/** Finds out which cluster to start, runs the caller's checks on it, and cleans up after an earlier start. */
+async function planCluster(options: SystemOptions): Promise<ClusterPlan> {
+  const { directory, engine, requested, defaultMarket, hosts } = options;
+  let found = readCluster(directory, { ...requested, engine });
+  const firstStart = found === undefined ? await hosts?.begin() : undefined;
+  if (found === undefined && firstStart?.shared === undefined) {
+    if (requested.market === undefined) refuseInterrupted(directory, defaultMarket);
+    await options.beforeCreation((requested.market ?? defaultMarket).name, firstStart?.host);
+    found = readCluster(directory, { ...requested, engine });
+  }
+  const existing = found && { ...found, file: removeUnfinishedReplicas(directory, found.file) };
+  const market = (existing?.file ?? firstStart?.shared)?.market ?? requested.market ?? defaultMarket;
+  options.requireServes(market);
+  const count = requested.orders ?? (firstStart?.shared === undefined ? defaultOrders : 1);
+  const host = existing?.file.host ?? firstStart?.host;
+  const ids = existing ? replicasOf(existing.file).map(({ id }) => id) : replicaIds(count, host);
+  if (existing !== undefined) {
+    await waitForEarlierProcesses(directory, ids);
+    rmSync(join(directory, warmUpFolder), { recursive: true, force: true, maxRetries: 3 });
+  }
+  const secret = existing?.secret ?? firstStart?.secret ?? randomBytes(32).toString("hex");
+  const file = existing?.file ?? (firstStart?.shared && { ...firstStart.shared, replicas: [] });
+  if (file !== undefined) await options.beforeStart({ file, secret });
+  return { existing, firstStart, market, host, ids, secret };
+}
+
+/** Starts the processes, opens the cluster while they load, and then sends them their configuration. */
+async function launchMarket(startup: Startup, down: () => Promise<void>): Promise<RunningSystem> {
+  const { options, layout, resources } = startup;
+  const { directory } = options;
+  resources.publicPort = await openPublicPort(layout);
+  const supervisor = startSupervisor(startup);
+  const repairs = new StoreRepair(supervisor, (name) => setStoreAside(join(directory, name))?.file);
+  const controlledMarket = (): ControlledMarket => ({
+    supervisor,
+    repairs,
+    replicas: resources.replicas,
+    stop: down,
+  });
+  const control = await openControlServer(startup, controlledMarket);
+  resources.control = control;
+
+  const url = urlOf(layout.publicAddress, options.certificates === undefined ? "http" : "https");
+  const localToken = randomBytes(24).toString("base64url");
+  recordSupervisor(startup, control, url, localToken);
+
+  const opened = await openCluster(startup, supervisor);
+  resources.group = await joinHostGroup(startup, opened, controlledMarket);
+  const cluster = {
+    ...opened,
+    bootstrapFile: bootstrapFileOf(directory, opened.file, options.writeBootstrapFile),
+    localToken,
+    ...settleTokens(directory, options.host, options.forgetsToken),
+  };
+  // Front-ends of older versions accept only the market's token, so the subcommands must send that one.
+  if (cluster.tokenFile !== undefined && cluster.token !== undefined)
+    recordSupervisor(startup, control, url, cluster.token);
+  const tokenHash = rememberedToken(directory);
+  if (tokenHash !== undefined || options.forgetsToken) await options.hosts?.shareToken(tokenHash);
+
+  supervisor.configure(configsOf(options, layout, cluster, resources.group?.orders));
+  if (options.engine !== "course") resumeReplicaChanges(startup, supervisor, cluster);
+  return { url, supervisor, cluster, layout, stop: () => resources.stop(), close: () => resources.close() };
+}
+
+/** Listens on the addresses whose connections the supervisor passes to front-ends. A single front-end opens the public address itself. */
+async function openPublicPort({
+  frontends,
+  publicAddress,
+  plainAddress,
+}: Layout): Promise<PublicPort | undefined> {
+  const addresses = [
+    ...(frontends.length > 1 ? [publicAddress] : []),
+    ...(plainAddress ? [plainAddress] : []),
+  ];
+  return addresses.length > 0 ? await PublicPort.open(addresses, limitsWithin(openFilesMax())) : undefined;
+}
+
+/** Spawns the processes, which then wait for their configuration. */
+function startSupervisor({ options, plan, layout, resources }: Startup): Supervisor {
+  const { directory, engine, certificates } = options;
+  const { market, host } = plan;
+  const { disk, publicPort } = resources;
+  const supervisor = new Supervisor(
+    { ...market, engine },
+    layout.run,
+    layout.plans,
+    new HighestPosition(directory),
+    (event) => {
+      if (!isRequestEvent(event.event)) options.timeline(event, true);
+      resources.control?.publish(event);
+      resources.group?.publish(event);
+    },
+  );
+  resources.supervisor = supervisor;
+  supervisor.gauges = {
+    disk: () => disk.usage(),
+    samples: async () => {
+      const usage = await disk.usage();
+      const samples: readonly Sample[] = [
+        ...(usage === undefined ? [] : diskSamples(usage)),
+        { name: "bazaar_output_dropped_lines_total", value: options.output.droppedLines },
+      ];
+      return samples.map((sample) => ({ ...sample, ...(host && { labels: { host: host.name } }) }));
+    },
+  };
+  publicPort?.serve(supervisor.connectionTargets);
+  certificates?.watch({
+    use: (certificate) => supervisor.setCertificate(certificate),
+    warn: (message) => supervisor.setCertificateProblem(message),
+  });
+  return supervisor;
+}
+
+/** Opens the socket through which the subcommands control the market. */
+function openControlServer(
+  { options, resources }: Startup,
+  market: () => ControlledMarket,
+): Promise<ControlServer> {
+  return ControlServer.open(chooseSocket(options.directory), {
+    watched: (level) => {
+      market().supervisor.setWatched(level);
+      resources.group?.setWatched(level);
+    },
+    request: (request) => resources.group?.request(request) ?? handleControlRequest(market(), request),
+  });
+}
+
+function urlOf({ host, port }: Address, scheme: "http" | "https"): string {
+  if (host === "0.0.0.0" || host === "::") return `${scheme}://127.0.0.1:${port}`;
+  return `${scheme}://${host.includes(":") ? `[${host}]` : host}:${port}`;
+}
+
+/** Writes the file that tells the subcommands how to reach this market. */
+function recordSupervisor(
+  { options, layout }: Startup,
+  control: ControlServer,
+  url: string,
+  localToken: string,
+): void {
+  const { plainAddress } = layout;
+  writeSupervisorFile(options.directory, {
+    pid: process.pid,
+    run: layout.run,
+    socket: control.path,
+    settings: options.settings,
+    ...(plainAddress === undefined ? { url } : { url: urlOf(plainAddress, "http"), publicUrl: url }),
+    localToken,
+  });
+}
+
+/** Returns the existing cluster. If the data directory has none, joins the cluster of other hosts or creates a new one. */
+async function openCluster({ options, plan }: Startup, supervisor: Supervisor): Promise<OpenedCluster> {
+  const { directory, engine, hosts } = options;
+  const { existing, firstStart, market, host, ids, secret } = plan;
+  const shared = firstStart?.shared;
+  const external = host && hosts && { host, beginLog: (cluster: string) => hosts.beginLog(cluster) };
+  const opened =
+    existing ??
+    (shared !== undefined && host !== undefined
+      ? await joinCluster(directory, shared, { orders: ids.length, secret, host }, options)
+      : await createCluster(directory, market, { orders: ids.length, secret }, engine, options, external));
+  if (shared !== undefined) supervisor.reached(newHostPosition);
+  if (firstStart?.tokenHash !== undefined) rememberToken(directory, firstStart.tokenHash);
+  await hosts?.claim(opened);
+  return opened;
+}
+
+/** Connects to the supervisors of the market's other hosts, if the log is on an external engine. */
+async function joinHostGroup(
+  { options, plan, layout, resources }: Startup,
+  opened: OpenedCluster,
+  market: () => ControlledMarket,
+): Promise<HostGroup | undefined> {
+  if (options.hosts === undefined || plan.host === undefined || layout.control === undefined)
+    return undefined;
+  return await HostGroup.join({
+    url: options.hosts.url,
+    name: plan.host.name,
+    cluster: opened.file.cluster,
+    layout,
+    control: layout.control,
+    market,
+    supervisor: market().supervisor,
+    publish: (event) => {
+      if (!isRequestEvent(event.event)) options.timeline(event, false);
+      resources.control?.publish(event);
+    },
+  });
+}
+
+/** Enables adding and removing replicas, and continues a change that the previous run left unfinished. */
+function resumeReplicaChanges(
+  { options, layout, resources }: Startup,
+  supervisor: Supervisor,
+  cluster: ConfiguredCluster,
+): void {
+  const { directory, engine } = options;
+  resources.replicas = new ReplicaChanges({
+    directory,
+    supervisor,
+    file: cluster.file,
+    orders: layout.orders,
+    keepLog: engine === "embedded",
+    format: options.format,
+    layOut: (id, orders) => layOutReplica(options, layout, cluster, id, orders),
+  });
+  resources.replicas.resume();
 }

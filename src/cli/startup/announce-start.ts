@@ -1,0 +1,214 @@
+/** Prints the progress of `up`: the market's layout, warnings, and its addresses once it is ready. */
+
+import type { SettingInForce } from "../../lib/command-line/setting.ts";
+import type { ServiceAddress } from "../../lib/net/address.ts";
+import { poll } from "../../lib/waiting.ts";
+import { servedConnectionsMax } from "../../processes/frontend/connections/client-connections.ts";
+import type { RunShape } from "../../processes/supervisor/children/layout.ts";
+import { openFilesMax } from "../../processes/supervisor/children/open-files.ts";
+import { fileSystemProblem } from "../../processes/supervisor/data-directory/file-system.ts";
+import type { RunningSystem } from "../../processes/supervisor/system.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { unusedSettingsWarning } from "../new-shop/shop-files.ts";
+import { accessText, missingItemsWarning, openSellsWarning } from "./up-options.ts";
+import type { UpOutput } from "./up-output.ts";
+
+/** If the start takes longer than this, `up` lists the processes that are not ready yet. */
+const slowStartMs = 5_000;
+const leaderWait = { withinMs: 5_000, everyMs: 10 };
+
+const courseWarning =
+  "\n*** UNSAFE, for teaching: --log course runs the protocol of published course systems. ***\n" +
+  "When a process dies or pauses at the wrong moment, it loses confirmed orders, executes orders twice, takes stock\n" +
+  "without an order, gives two orders the same number and shows stale items. Try it with `kill leader` and\n" +
+  "`pause order-3`; docs/course/published-protocol.md explains why. Do not keep real data in it.\n";
+
+/** Says which token protects the market, unless the operator has set it. */
+export function announceToken(system: RunningSystem, output: UpOutput): void {
+  const { tokenFile, earlierTokenHash } = system.cluster;
+  if (earlierTokenHash !== undefined)
+    output.say(
+      "info",
+      "notice",
+      "BAZAAR_TOKEN is not set, so the market stays protected by the token of an earlier start. To end that, start with --no-token.",
+    );
+  else if (tokenFile !== undefined) {
+    output.say(
+      "info",
+      "notice",
+      `Other machines can reach this market, so whoever changes items, or cancels or lists orders, needs the token in ${tokenFile} (or set BAZAAR_TOKEN).`,
+    );
+  }
+}
+
+/** Prints the market's name, data directory and ports. */
+export function announceLayout(
+  { cluster, layout }: RunningSystem,
+  directory: string,
+  flags: FlagsOf<"up">,
+  output: UpOutput,
+  isNew: boolean,
+): void {
+  const { market } = cluster.file;
+  const count = market.itemCount ?? market.items.length;
+  const items = count === 1 ? "1 item" : `${count} items`;
+  const { orders, catalogs, frontends, plainAddress } = layout;
+  const ports = (services: readonly ServiceAddress[]): string =>
+    services.length === 0 ? "none" : services.map(({ name, port }) => `${name} ${port}`).join(", ");
+  const each = frontends.length > 1 ? " at each front-end" : "";
+  // The published protocol's front-end has no such limit.
+  const connectionsMax = flags.log.engine === "course" ? undefined : servedConnectionsMax(openFilesMax());
+  const text =
+    `market      ${market.name}: ${market.sides.join(" and ")}${isNew ? `, created with ${items}` : ""}\n` +
+    (flags.dialect === undefined ? "" : `dialect     ${flags.dialect}; Bazaar's own API is under /api\n`) +
+    `data        ${directory}\n` +
+    (flags.standalone ? "standalone  one process and one copy of the data: no failover\n" : "") +
+    `orders      ${ports(orders)}\n` +
+    `catalogs    ${ports(catalogs)}\n` +
+    `front-ends  ${ports(frontends)}\n` +
+    (plainAddress === undefined
+      ? ""
+      : `plain port  ${plainAddress.port} on ${plainAddress.host}, for the subcommands and the console\n`) +
+    (connectionsMax === undefined ? "" : `connections ${connectionsMax} at most${each}\n`);
+  output.announce("starting", text.trimEnd(), {
+    message: `starting the market ${market.name}`,
+    market: market.name,
+    dialect: flags.dialect,
+    data: directory,
+    ...(flags.standalone && { standalone: true }),
+    ports: Object.fromEntries([...orders, ...catalogs, ...frontends].map(({ name, port }) => [name, port])),
+    plainPort: plainAddress?.port,
+    connectionsMax,
+  });
+}
+
+/** Returns the warnings about the market's flags and data directory. */
+export function startWarnings(
+  { file: { market, host } }: RunningSystem["cluster"],
+  directory: string,
+  flags: FlagsOf<"up">,
+  settings: readonly SettingInForce[],
+) {
+  const hasConfig = settings.some((setting) => setting.name === "config" && setting.value !== null);
+  const name = flags["host-name"];
+  const problem = fileSystemProblem(directory);
+  return [
+    flags.dialect && missingItemsWarning(flags.dialect, market),
+    problem && `Warning for the data directory: ${problem} (see docs/operations.md).`,
+    hasConfig ? undefined : unusedSettingsWarning(directory),
+    flags.log.engine === "course" ? courseWarning : undefined,
+    host !== undefined && name !== undefined && name !== host.name
+      ? `--host-name ${name} has no effect: this data directory was created for the host ${host.name}.`
+      : undefined,
+  ].filter((warning) => warning !== undefined);
+}
+
+/** Waits until a replica leads, so that orders can be placed, or until `leaderWait` is over. */
+async function waitForLeader({ supervisor }: RunningSystem, output: UpOutput): Promise<void> {
+  const { leader } = await poll(
+    leaderWait,
+    () => supervisor.wholeStatus(),
+    (cluster) => cluster.leader !== null,
+  );
+  if (leader === null)
+    output.say(
+      "warn",
+      "warning",
+      "There is no leader yet; orders are refused until there is one. See `status`.",
+    );
+}
+
+/** Prints the kind of access. It is part of the market's state, so it is known only once a front-end of this host runs. */
+async function announceAccess(
+  { supervisor, cluster }: RunningSystem,
+  flags: FlagsOf<"up">,
+  output: UpOutput,
+): Promise<void> {
+  const { market } = cluster.file;
+  const guardsSells = flags["guard-sells"];
+  // The published protocol has no tokens.
+  const isCourse = flags.log.engine === "course";
+  const { processes } = await supervisor.status();
+  const kind = isCourse ? "open" : processes.find(({ access }) => access !== undefined)?.access;
+  const message = accessText(kind, isCourse ? {} : cluster, market, guardsSells);
+  output.announce("access", `access      ${message}`, { message, access: kind });
+  const warning = openSellsWarning(market, guardsSells, cluster.token !== undefined);
+  if (kind === "open" && warning !== undefined) output.say("warn", "warning", warning);
+}
+
+/** Prints the address of the console, whose process starts at the first visit. */
+export async function announceConsole(
+  directory: string,
+  flags: FlagsOf<"up">,
+  output: UpOutput,
+): Promise<void> {
+  if (flags.console === 0) return;
+  // The console's address contains a token, which must not get into collected logs.
+  if (output.isJson)
+    return output.say("info", "notice", "--print json opens no console; run `bazaar console` for one.");
+  try {
+    const { openConsole } = await import("./console-address.ts");
+    output.announce("console", `console     ${await openConsole(directory, flags)}`, {});
+  } catch (error) {
+    // The market can run without the console.
+    output.say("warn", "warning", `There is no console: ${error instanceof Error ? error.message : error}`);
+  }
+}
+
+/** Waits for the processes and a leader, and then prints the market's address. */
+export async function announceReady(
+  system: RunningSystem,
+  flags: FlagsOf<"up">,
+  output: UpOutput,
+): Promise<void> {
+  const { supervisor, url, cluster } = system;
+  const namesOf = (matches: (state: string) => boolean): string =>
+    supervisor.processes.flatMap(({ plan, life }) => (matches(life) ? plan.name : [])).join(", ");
+  const slow = setTimeout(() => {
+    const waiting = namesOf((state) => state !== "ready");
+    output.say(
+      "warn",
+      "warning",
+      `Still waiting for ${waiting}; see \`status\`, and their logs in the folder logs/ of the data directory.`,
+    );
+  }, slowStartMs);
+  await supervisor.started;
+  await waitForLeader(system, output);
+  clearTimeout(slow);
+  await announceAccess(system, flags, output);
+  if (flags.office) await (await import("./announce-office.ts")).announceOffice(url, flags.data, output);
+  const failed = namesOf((state) => state === "failed");
+  const seconds = (performance.now() / 1_000).toFixed(1);
+  const message = `ready in ${seconds} s${failed === "" ? "" : ` without ${failed}`}: ${url}`;
+  const { resource, items } = cluster.file.market;
+  const [item] = items;
+  const example = item && `\ntry         curl ${url}/${resource}/${encodeURIComponent(item.name)}`;
+  output.announce("ready", message + (example ?? ""), { message, url });
+}
+
+/** Runs the warm-up, and prints its outcome. */
+export async function warmUpAndReport(
+  { supervisor }: RunningSystem,
+  directory: string,
+  shape: RunShape,
+  output: UpOutput,
+  isStopping: () => boolean,
+): Promise<void> {
+  if (isStopping()) return;
+  const { warmUp } = await import("../../processes/supervisor/warm-up.ts");
+  const { formatReplica } = await import("../../processes/replica/format-replica.ts");
+  await warmUp(supervisor, {
+    directory,
+    shape,
+    output,
+    isStopping,
+    format: (replica, identity) => formatReplica(replica, identity, shape.segmentBytes),
+  }).then(
+    (orders) => output.say("info", "notice", `warmed up with ${orders} scratch orders`),
+    (error: unknown) => {
+      if (isStopping()) return;
+      const reason = error instanceof Error ? error.message : error;
+      output.say("warn", "warning", `The warm-up ended early (${reason}). The market keeps running.`);
+    },
+  );
+}

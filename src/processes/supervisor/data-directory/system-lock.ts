@@ -1,0 +1,65 @@
+/** Ensures that only one supervisor, and no replica of an earlier start, uses a data directory. */
+
+import { join } from "node:path";
+import { usageFailure } from "../../../lib/command-line/command-failure.ts";
+import { OperatingFailure, systemCode } from "../../../lib/failure.ts";
+import { poll } from "../../../lib/waiting.ts";
+import { type DirectoryLock, lockDirectory } from "../../../storage/sqlite/file/directory-lock.ts";
+import { orderName } from "./data-directory.ts";
+import { readSupervisorFile, removeSocketDirectory } from "./supervisor-file.ts";
+
+/** How long to wait for the lock of a supervisor that was just killed and has not exited yet. */
+const supervisorLockMs = 500;
+/** How long to wait for the locks of a killed supervisor's replicas, which its watchdog kills. */
+const replicaLockMs = 3_000;
+const lockPollMs = 20;
+
+function lockWithin(directory: string, withinMs: number): Promise<DirectoryLock | undefined> {
+  return poll({ withinMs, everyMs: lockPollMs }, () => {
+    try {
+      return lockDirectory(directory);
+    } catch (error) {
+      if (!(error instanceof OperatingFailure)) throw error;
+      return undefined;
+    }
+  });
+}
+
+/** Locks the data directory. Throws `CommandFailure` if another process holds the lock. */
+export async function lockSystem(directory: string): Promise<DirectoryLock> {
+  const lock = await lockWithin(directory, supervisorLockMs);
+  if (lock !== undefined) return lock;
+  const holder = readSupervisorFile(directory);
+  const user =
+    holder === undefined ? "another process" : `process ${holder.pid} (${holder.publicUrl ?? holder.url})`;
+  throw usageFailure(
+    `${directory} is in use by ${user}.`,
+    "Show that market with `bazaar status`, stop it with `bazaar down`, or start another one with `bazaar up --data DIR --port N`.",
+  );
+}
+
+/** If the last supervisor was killed, waits until all its replicas have exited. */
+export async function waitForEarlierProcesses(data: string, orders: readonly number[]): Promise<void> {
+  const former = readSupervisorFile(data);
+  if (former === undefined) return;
+  if (!isRunning(former.pid)) removeSocketDirectory(former.socket);
+  for (const id of orders) {
+    const directory = join(data, orderName(id));
+    const lock = await lockWithin(directory, replicaLockMs);
+    if (lock === undefined) {
+      throw usageFailure(
+        `${directory} is still in use by a process from an earlier start.`,
+        `Its supervisor, process ${former.pid}, has ended. Find processes with --run ${former.run} on their command line, and kill them.`,
+      );
+    }
+    lock.release();
+  }
+}
+
+function isRunning(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return systemCode(error) === "EPERM"; // The process runs as another user.
+  }
+}
