@@ -53,7 +53,7 @@ export const logMutants: MutantTable = {
   "life-not-counted": {
     rule: "every start uses a new incarnation",
     file: "replication/wal/incarnation.ts",
-    from: "await writeRecord(directory, name, { incarnation: last + 1 });\n  return last + 1;",
+    from: "await writeRecord(directory, incarnationFileName, { incarnation: last + 1 });\n  return last + 1;",
     to: "return Math.max(1, last);",
   },
   "compacted-beyond-the-store": {

@@ -5,13 +5,13 @@ export const raftMutants: MutantTable = {
   "vote-before-sync": {
     rule: "a term and a vote are durable before any message about them is sent",
     file: "replication/raft/persistence.ts",
-    from: "hold(raft, message, raft.hardStateChanged ? raft.lastTicket + 1 : raft.hardStateTicket);",
+    from: "holdMessage(raft, message, raft.hardStateChanged ? raft.lastTicket + 1 : raft.hardStateTicket);",
     to: "send(raft, message);",
   },
   "acknowledged-before-sync": {
     rule: "entries are durable before they are acknowledged",
     file: "replication/raft/persistence.ts",
-    from: "hold(raft, message, changed ? raft.lastTicket + 1 : raft.lastTicket);",
+    from: "holdMessage(raft, message, changed ? raft.lastTicket + 1 : raft.lastTicket);",
     to: "send(raft, message);",
   },
   "leader-counts-unsynced": {

@@ -20,7 +20,7 @@ const characterCodes = Array.from({ length: shortTextBytes + 1 }, (_, length) =>
  * The string for at most `shortTextBytes` bytes; `undefined` if they are not ASCII. It is created in one call: V8 keeps
  * a string that is concatenated from characters at ten times its size until it is first searched.
  */
-function shortAscii(bytes: Uint8Array, start: number, length: number): string | undefined {
+function decodeShortAscii(bytes: Uint8Array, start: number, length: number): string | undefined {
   const codes = characterCodes[length] as number[];
   for (let i = 0; i < length; i++) {
     const byte = bytes[start + i] as number;
@@ -39,7 +39,7 @@ export class DecodeError extends Error {
 }
 
 /** Up to this length, copying byte by byte is faster than creating a view. */
-const loopedBytesMax = 64;
+const bytewiseCopyBytesMax = 64;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
@@ -129,7 +129,7 @@ export class ByteWriter {
   /** Appends the bytes of another writer from the offset `from` up to `to`, without a length prefix. */
   part(other: ByteWriter, from: number, to: number): void {
     const source = other.#bytes;
-    if (to - from > loopedBytesMax) return this.raw(source.subarray(from, to));
+    if (to - from > bytewiseCopyBytesMax) return this.raw(source.subarray(from, to));
     this.#reserve(to - from);
     const bytes = this.#bytes;
     let at = this.#length;
@@ -277,12 +277,12 @@ export class ByteReader {
       const byte = this.u8();
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) {
-        if (!Number.isSafeInteger(value)) throw new DecodeError("a varint above 2^53 − 1");
+        if (!Number.isSafeInteger(value)) throw new DecodeError("a varint exceeds the maximum of 2^53 − 1");
         return value;
       }
       scale *= 0x80;
     }
-    throw new DecodeError("a varint longer than 8 bytes");
+    throw new DecodeError("a varint is longer than 8 bytes");
   }
 
   /** A view of the next `length` bytes, not a copy. */
@@ -303,7 +303,7 @@ export class ByteReader {
     const start = this.#offset;
     this.#offset += length;
     if (length <= shortTextBytes) {
-      const text = shortAscii(this.#bytes, start, length);
+      const text = decodeShortAscii(this.#bytes, start, length);
       if (text !== undefined) return text;
     }
     try {

@@ -5,16 +5,16 @@
 import fc from "fast-check";
 
 const surrogatesFrom = 0xd800;
-const surrogates = 0x800;
-const characters = 0x110000 - surrogates;
+const surrogateCount = 0x800;
+const characterCount = 0x110000 - surrogateCount;
 
 function indexOf(text: unknown): number {
   const code = typeof text === "string" ? text.codePointAt(0) : undefined;
   if (code === undefined || text !== String.fromCodePoint(code)) throw new Error("not one character");
-  return code < surrogatesFrom ? code : code - surrogates;
+  return code < surrogatesFrom ? code : code - surrogateCount;
 }
 
 /** Any Unicode character except surrogates, as one or two code units. For `fc.string({ unit })`. */
 export const anyCharacter: fc.Arbitrary<string> = fc
-  .nat({ max: characters - 1 })
-  .map((index) => String.fromCodePoint(index < surrogatesFrom ? index : index + surrogates), indexOf);
+  .nat({ max: characterCount - 1 })
+  .map((index) => String.fromCodePoint(index < surrogatesFrom ? index : index + surrogateCount), indexOf);

@@ -4,9 +4,9 @@ import { ByteReader, ByteWriter, DecodeError } from "./bytes.ts";
 import {
   type Codec,
   either,
+  extendedMember,
   extendedRecord,
   integer,
-  later,
   list,
   member,
   optional,
@@ -28,7 +28,7 @@ const parcel = record("a parcel", {
 const wide = record("a label", { row: optional(1, varint()), shelf: optional(512, varint()) });
 const insured = extendedRecord(parcel, 2, { worth: optional(1, varint()) });
 
-const sent = later(member("kind", "sent", 7, { parcel }), 8, { note: optional(1, string) });
+const sent = extendedMember(member("kind", "sent", 7, { parcel }), 8, { note: optional(1, string) });
 const event = union("an event", ({ kind }) => kind, [sent, member("kind", "lost", 9, {})]);
 
 function encode<T>(codec: Codec<T>, value: T): number[] {

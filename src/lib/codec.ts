@@ -142,14 +142,14 @@ export function optional<T>(bit: number, codec: Codec<T>): OptionalCodec<T> {
     flags: bit | (codec.flags ?? 0),
     flagsOf: (value) => bit | (present.flagsOf?.(value) ?? 0),
     read(reader, flags = 0) {
-      if ((flags & bit) === 0) throw new DecodeError(`flags ${flags} of an absent value`);
+      if ((flags & bit) === 0) throw new DecodeError(`the flags ${flags} are set for a value that is absent`);
       return codec.read(reader, flags);
     },
   };
 }
 
 /** An optional field whose presence is stored in a byte before the value. */
-export function marked<T>(codec: Codec<T>): OptionalCodec<T> {
+export function optionalWithMarker<T>(codec: Codec<T>): OptionalCodec<T> {
   return {
     isOptional: true,
     write(writer, value) {
@@ -161,7 +161,7 @@ export function marked<T>(codec: Codec<T>): OptionalCodec<T> {
 }
 
 /** An optional field at the end of a message, which older programs neither send nor read. */
-export function added<T>(codec: Codec<T>): OptionalCodec<T> {
+export function optionalAtEnd<T>(codec: Codec<T>): OptionalCodec<T> {
   return {
     isOptional: true,
     write(writer, value) {
@@ -172,7 +172,7 @@ export function added<T>(codec: Codec<T>): OptionalCodec<T> {
 }
 
 /** A list without a length prefix, which extends to the end of the message. */
-export function untilEnd<T>(codec: Codec<T>): Codec<readonly T[]> {
+export function listUntilEnd<T>(codec: Codec<T>): Codec<readonly T[]> {
   return {
     write(writer, values) {
       for (const value of values) codec.write(writer, value);
@@ -222,7 +222,7 @@ export function extendedList<T>(
 ): Codec<readonly T[]> {
   const short = list(plain, 1, high, what);
   const long = checked(list(extended, 1, high, what), (values) =>
-    values.every(isPlain) ? "plain values in an extended list" : undefined,
+    values.every(isPlain) ? "a list uses the extended encoding, but none of its values needs it" : undefined,
   );
   return {
     write(writer, values) {
@@ -276,25 +276,25 @@ export type Fields<T> = {
  * record is as fast as code that was written for it by hand. A loop over the fields of all records takes three times
  * as long.
  */
-function generate<T>(codecs: readonly Codec<unknown>[], source: string, helpers: object): Codec<T> {
+function compileCodec<T>(codecs: readonly Codec<unknown>[], source: string, helpers: object): Codec<T> {
   const names = [...codecs.map((_, i) => `codec${i}`), ...Object.keys(helpers)];
   return new Function(...names, `return { ${source} };`)(...codecs, ...Object.values(helpers));
 }
 
 /** In a record that has flags above 128, this flag announces a second byte of flags. */
-const secondByte = 128;
+const secondFlagByteBit = 128;
 
 function writeWideFlags(writer: ByteWriter, flags: number): void {
-  if (flags > 0xff) writer.u8((flags & 0xff) | secondByte);
+  if (flags > 0xff) writer.u8((flags & 0xff) | secondFlagByteBit);
   writer.u8(flags > 0xff ? flags >> 8 : flags);
 }
 
 function readWideFlags(reader: ByteReader): number {
   const low = reader.u8();
-  if (low < secondByte) return low;
+  if (low < secondFlagByteBit) return low;
   const high = reader.u8();
-  if (high === 0) throw new DecodeError("an empty second byte of flags");
-  return (high << 8) | (low - secondByte);
+  if (high === 0) throw new DecodeError("the second byte of flags is present, but has no flag set");
+  return (high << 8) | (low - secondFlagByteBit);
 }
 
 /** All flags of a record's fields. Asserts that they fit together. */
@@ -306,7 +306,10 @@ function flagsUsedBy(what: string, fields: AnyFields): number {
     known |= flags;
   }
   const isWide = known > 0xff;
-  assert(!isWide || (known & secondByte) === 0, `${what}: flags above 128 need the flag 128 to be free`);
+  assert(
+    !isWide || (known & secondFlagByteBit) === 0,
+    `${what}: flags above 128 need the flag 128 to be free`,
+  );
   return known;
 }
 
@@ -342,7 +345,7 @@ export function record<F extends AnyFields>(what: string, fields: F): Codec<Reco
     else if (isOptional) required.push(`...(${field} !== undefined && { ${name}: ${field} })`);
     else required.push(`${name}: ${field}`);
   }
-  return generate(
+  return compileCodec(
     codecs,
     `write(writer, value) {
       ${known === 0 ? "" : `${isWide ? "writeWideFlags(writer, " : "writer.u8("}${flagsOf.join(" | ")});`}
@@ -372,7 +375,7 @@ export function extendedRecord<T extends object, F extends Readonly<Record<strin
   const isExtended = Object.keys(fields)
     .map((name) => `value.${name} !== undefined`)
     .join(" || ");
-  return generate(
+  return compileCodec(
     [base, record("an extension", fields)],
     `write(writer, value) {
       if (${isExtended}) {
@@ -405,7 +408,7 @@ export function variants<T>(
     Object.keys(cases)
       .map((code, i) => `case ${code}: return codec${i}.${call};`)
       .join("\n");
-  return generate(
+  return compileCodec(
     Object.values(cases),
     `write(writer, value) {
       const code = codeOf(value);
@@ -497,7 +500,7 @@ export function union<M extends Member<unknown>>(
  * Adds optional fields to a member that has no flag left, or no flags at all. A value that has any of them gets the
  * first byte `code`, and the new fields follow as a separate record. The encoding of other values does not change.
  */
-export function later<T extends object, F extends Readonly<Record<string, OptionalCodec<unknown>>>>(
+export function extendedMember<T extends object, F extends Readonly<Record<string, OptionalCodec<unknown>>>>(
   base: Member<T>,
   code: number,
   fields: F,
@@ -513,7 +516,7 @@ export function later<T extends object, F extends Readonly<Record<string, Option
     read: (reader) => ({ ...base.codec.read(reader), ...more.read(reader) }),
   };
   const codec = checked(both, (value) =>
-    applies(value) ? undefined : `${base.name} lacks its later fields`,
+    applies(value) ? undefined : `${base.name} uses the extended encoding, but has none of the added fields`,
   );
   return { ...base, other: { code, codec, applies } } as Member<unknown> as Member<never>;
 }

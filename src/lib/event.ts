@@ -24,7 +24,7 @@ export type EventOf<Kinds extends EventKinds> = {
   [Kind in keyof Kinds]: { readonly kind: Kind } & Readonly<Parameters<Kinds[Kind]["text"]>[0]>;
 }[keyof Kinds];
 
-function describer(tone: Tone) {
+function eventKindFactory(tone: Tone) {
   return <Fields = unknown>(
     topic: string,
     text: string | ((event: Fields) => string),
@@ -37,7 +37,7 @@ function describer(tone: Tone) {
   });
 }
 
-export const good = describer("good");
-export const bad = describer("bad");
-export const notable = describer("notable");
-export const quiet = describer("quiet");
+export const good = eventKindFactory("good");
+export const bad = eventKindFactory("bad");
+export const notable = eventKindFactory("notable");
+export const quiet = eventKindFactory("quiet");

@@ -25,7 +25,7 @@ const c3 = 0x38b34ae5;
 const c4 = 0xa1e38b93;
 
 /** Four bytes from `at`, little-endian. */
-function word(bytes: Uint8Array, at: number): number {
+function readWord(bytes: Uint8Array, at: number): number {
   return (
     (bytes[at] as number) |
     ((bytes[at + 1] as number) << 8) |
@@ -35,7 +35,7 @@ function word(bytes: Uint8Array, at: number): number {
 }
 
 /** Up to three bytes from `at` to `end`, little-endian. */
-function shortWord(bytes: Uint8Array, at: number, end: number): number {
+function readPartialWord(bytes: Uint8Array, at: number, end: number): number {
   let bits = 0;
   for (let i = end - 1; i >= at; i--) bits = (bits << 8) | (bytes[i] as number);
   return bits;
@@ -49,13 +49,13 @@ export function hash128(bytes: Uint8Array, seed = 0, length = bytes.length): Has
   let h3 = seed;
   let h4 = seed;
   for (let i = 0; i < blocks; i += 16) {
-    h1 ^= Math.imul(rotate(Math.imul(word(bytes, i), c1), 15), c2);
+    h1 ^= Math.imul(rotate(Math.imul(readWord(bytes, i), c1), 15), c2);
     h1 = (Math.imul((rotate(h1, 19) + h2) | 0, 5) + 0x561ccd1b) | 0;
-    h2 ^= Math.imul(rotate(Math.imul(word(bytes, i + 4), c2), 16), c3);
+    h2 ^= Math.imul(rotate(Math.imul(readWord(bytes, i + 4), c2), 16), c3);
     h2 = (Math.imul((rotate(h2, 17) + h3) | 0, 5) + 0x0bcaa747) | 0;
-    h3 ^= Math.imul(rotate(Math.imul(word(bytes, i + 8), c3), 17), c4);
+    h3 ^= Math.imul(rotate(Math.imul(readWord(bytes, i + 8), c3), 17), c4);
     h3 = (Math.imul((rotate(h3, 15) + h4) | 0, 5) + 0x96cd1c35) | 0;
-    h4 ^= Math.imul(rotate(Math.imul(word(bytes, i + 12), c4), 18), c1);
+    h4 ^= Math.imul(rotate(Math.imul(readWord(bytes, i + 12), c4), 18), c1);
     h4 = (Math.imul((rotate(h4, 13) + h1) | 0, 5) + 0x32ac3b17) | 0;
   }
   let k1 = 0;
@@ -63,16 +63,16 @@ export function hash128(bytes: Uint8Array, seed = 0, length = bytes.length): Has
   let k3 = 0;
   let k4 = 0;
   const rest = length - blocks;
-  if (rest < 4) k1 = shortWord(bytes, blocks, length);
+  if (rest < 4) k1 = readPartialWord(bytes, blocks, length);
   else {
-    k1 = word(bytes, blocks);
-    if (rest < 8) k2 = shortWord(bytes, blocks + 4, length);
+    k1 = readWord(bytes, blocks);
+    if (rest < 8) k2 = readPartialWord(bytes, blocks + 4, length);
     else {
-      k2 = word(bytes, blocks + 4);
-      if (rest < 12) k3 = shortWord(bytes, blocks + 8, length);
+      k2 = readWord(bytes, blocks + 4);
+      if (rest < 12) k3 = readPartialWord(bytes, blocks + 8, length);
       else {
-        k3 = word(bytes, blocks + 8);
-        k4 = shortWord(bytes, blocks + 12, length);
+        k3 = readWord(bytes, blocks + 8);
+        k4 = readPartialWord(bytes, blocks + 12, length);
       }
     }
   }
@@ -100,13 +100,13 @@ export function hash128(bytes: Uint8Array, seed = 0, length = bytes.length): Has
 }
 
 /** Four hexadecimal digits. */
-function formatHalf(half: number): string {
+function formatHalfWord(half: number): string {
   return (half + 0x1_0000).toString(16).slice(1);
 }
 
 /** Eight hexadecimal digits, formatted in halves because V8 formats only integers below 2^30 fast. */
 function formatWord(word: number): string {
-  return formatHalf(word >>> 16) + formatHalf(word & 0xffff);
+  return formatHalfWord(word >>> 16) + formatHalfWord(word & 0xffff);
 }
 
 /** 32 hexadecimal digits, most significant word first. */

@@ -1,7 +1,8 @@
 /** Times in ISO 8601, as people write them into requests and files. */
 
 /** A day, a time of day and an offset. Databases and shops print a space for the `T`, and `+0100` or `+01`. */
-const pattern = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?) ?(?:Z|([+-]\d\d)(?::?(\d\d))?)$/i;
+const isoTimePattern =
+  /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?) ?(?:Z|([+-]\d\d)(?::?(\d\d))?)$/i;
 
 /** The end of the year 9999, in Unix milliseconds. Later years need more than four digits. */
 export const isoTimeMax = 253_402_300_799_999;
@@ -12,14 +13,14 @@ export const isoTimeAdvice =
 
 /** Parses an ISO 8601 time into Unix milliseconds; `undefined` if it is invalid. A time must state its offset from UTC. */
 export function parseIsoTime(text: string): number | undefined {
-  const [, day, time, hours = "+00", minutes = "00"] = pattern.exec(text) ?? [];
+  const [, day, time, hours = "+00", minutes = "00"] = isoTimePattern.exec(text) ?? [];
   if (day === undefined) return undefined;
   const ms = Date.parse(`${day}T${time}${hours}:${minutes}`);
-  return ms >= 0 && ms <= isoTimeMax && isInCalendar(day) ? ms : undefined;
+  return ms >= 0 && ms <= isoTimeMax && isValidDate(day) ? ms : undefined;
 }
 
 /** Whether the date exists. `Date.parse` alone would accept 30 February as a day in March. */
-function isInCalendar(day: string): boolean {
+function isValidDate(day: string): boolean {
   return new Date(`${day}T00:00:00Z`).toISOString().startsWith(day);
 }
 

@@ -13,12 +13,12 @@ export interface TestClock {
 }
 
 /** The clock is global, because every bundle has its own copy of this module. */
-const key = Symbol.for("bazaar.test-clock");
+const testClockKey = Symbol.for("bazaar.test-clock");
 
-export const testClock = (): TestClock | undefined => Reflect.get(globalThis, key);
+export const testClock = (): TestClock | undefined => Reflect.get(globalThis, testClockKey);
 
 export function installTestClock(clock: TestClock): void {
-  Reflect.set(globalThis, key, clock);
+  Reflect.set(globalThis, testClockKey, clock);
 }
 
 /** The market's current time, in Unix milliseconds. */

@@ -27,7 +27,7 @@ export type SessionId = Branded<"SessionId">;
 /** The market's only notion of time. The leader logs one tick per second of its monotonic clock. */
 export type Ticks = Branded<"Ticks">;
 
-function count<T extends number>(name: string): (value: number) => T {
+function brandedConstructor<T extends number>(name: string): (value: number) => T {
   return (value) => {
     assert(
       Number.isSafeInteger(value) && value >= 0,
@@ -37,11 +37,11 @@ function count<T extends number>(name: string): (value: number) => T {
   };
 }
 
-export const position = count<Position>("position");
-export const logIndex = count<LogIndex>("log index");
-export const term = count<Term>("term");
-export const orderNumber = count<OrderNumber>("order number");
-export const itemId = count<ItemId>("item id");
-export const replicaId = count<ReplicaId>("replica id");
-export const sessionId = count<SessionId>("session id");
-export const ticks = count<Ticks>("ticks");
+export const position = brandedConstructor<Position>("position");
+export const logIndex = brandedConstructor<LogIndex>("log index");
+export const term = brandedConstructor<Term>("term");
+export const orderNumber = brandedConstructor<OrderNumber>("order number");
+export const itemId = brandedConstructor<ItemId>("item id");
+export const replicaId = brandedConstructor<ReplicaId>("replica id");
+export const sessionId = brandedConstructor<SessionId>("session id");
+export const ticks = brandedConstructor<Ticks>("ticks");

@@ -11,7 +11,7 @@
  * offers them in `follow`, and the replica requests them.
  */
 import type { Described } from "../lib/codec.ts";
-import { added, boolean, bytes, record, varint } from "../lib/codec.ts";
+import { boolean, bytes, optionalAtEnd, record, varint } from "../lib/codec.ts";
 import { frame } from "../lib/net/frame.ts";
 import type { LogIndex, Position } from "../lib/units.ts";
 
@@ -20,8 +20,8 @@ export const follow = {
   kind: 27,
   ...record("a message", {
     /** The newest version of the market's rules that the catalog knows. The default is 1. */
-    knownRules: added(varint()),
-    canReportAwaited: added(boolean),
+    knownRules: optionalAtEnd(varint()),
+    canReportAwaited: optionalAtEnd(boolean),
   }),
 };
 

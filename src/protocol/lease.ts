@@ -10,7 +10,7 @@
  * A front-end can give its acknowledgement in advance, with a `claim` of the items that it is about to order.
  */
 import type { Codec, Described } from "../lib/codec.ts";
-import { choice, record, string, untilEnd, varint } from "../lib/codec.ts";
+import { choice, listUntilEnd, record, string, varint } from "../lib/codec.ts";
 import { frame } from "../lib/net/frame.ts";
 import type { ItemId, LogIndex, Position, Term } from "../lib/units.ts";
 
@@ -65,7 +65,7 @@ export type InvalidationScope =
   | { readonly kind: "all" };
 
 const scopeKind = choice(["items", "lists", "all"] as const);
-const items = untilEnd(varint<ItemId>());
+const items = listUntilEnd(varint<ItemId>());
 
 const scope: Codec<InvalidationScope> = {
   write: (body, value) => {
@@ -124,7 +124,7 @@ export const claim = frame(
     session: varint(),
     /** The claim's number. Later claims have higher numbers. */
     number: varint(),
-    keys: untilEnd(claimKey),
+    keys: listUntilEnd(claimKey),
   }),
 );
 export type Claim = Described<typeof claim>;

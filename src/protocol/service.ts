@@ -5,7 +5,7 @@
  */
 
 import type { Codec, Described } from "../lib/codec.ts";
-import { added, boolean, bytes, choice, record, untilEnd, varint } from "../lib/codec.ts";
+import { boolean, bytes, choice, listUntilEnd, optionalAtEnd, record, varint } from "../lib/codec.ts";
 import { type FailureCode, failures } from "../lib/failure.ts";
 import { frame } from "../lib/net/frame.ts";
 import type { Term } from "../lib/units.ts";
@@ -148,22 +148,22 @@ const leadership = record("a message", {
   /** Whether the sender itself is the leader and accepts submissions. */
   leading: boolean,
   /** The rules that the market uses. Older programs omit this field, and know only version 1. */
-  rules: added(rulesNotice),
+  rules: optionalAtEnd(rulesNotice),
   /** The newest version of this protocol that the sender understands, by default 1. Sent only with `rules`. */
-  protocol: added(varint()),
+  protocol: optionalAtEnd(varint()),
   /** Set if a feature has background work for front-ends. Sent only with `protocol`. */
-  hasWork: added(boolean),
+  hasWork: optionalAtEnd(boolean),
   /** Set if the leader commits nothing at present, for example because disks are full. Sent only with `hasWork`. */
-  stalled: added(boolean),
+  stalled: optionalAtEnd(boolean),
   /** The market's access settings (`GateRules` in market/core/feature.ts). Sent only with `stalled`, and also to catalogs. */
-  gate: added(gateNotice),
+  gate: optionalAtEnd(gateNotice),
   /**
    * Set if order lines can have several parts, so that the line count is a poor estimate of an order's work. Sent only
    * with `gate`.
    */
-  hasParts: added(boolean),
+  hasParts: optionalAtEnd(boolean),
   /** Set if `hasWork` is set and nothing has changed for some seconds. Sent only with `hasParts`. */
-  isIdle: added(boolean),
+  isIdle: optionalAtEnd(boolean),
 });
 export type LeadershipNotice = Described<typeof leadership>;
 
@@ -175,10 +175,10 @@ const knownRules: Codec<number> = {
 
 /** What follows the known fields of leadership and rules is ignored, so that later versions can add fields. */
 export const serviceFrames = {
-  submissions: frame(16, untilEnd(submission)),
+  submissions: frame(16, listUntilEnd(submission)),
   leadership: { kind: 18, ...leadership },
-  outcomes: frame(19, untilEnd(submissionOutcome)),
-  readReplies: frame(20, untilEnd(readReply)),
+  outcomes: frame(19, listUntilEnd(submissionOutcome)),
+  readReplies: frame(20, listUntilEnd(readReply)),
   leaseRequest,
   leaseGrant,
   leaseRecall,

@@ -14,7 +14,11 @@ import { WalDamaged } from "../../src/replication/wal/damage.ts";
 import { CrashFiles } from "../../src/replication/wal/doubles/crash-files.ts";
 import { nextIncarnation } from "../../src/replication/wal/incarnation.ts";
 import { LogDirectory } from "../../src/replication/wal/log-directory.ts";
-import { type Recovered, type WalWrite, WriteAheadLog } from "../../src/replication/wal/write-ahead-log.ts";
+import {
+  type RecoveredLog,
+  type WalWrite,
+  WriteAheadLog,
+} from "../../src/replication/wal/write-ahead-log.ts";
 import { caseTarget, type Target } from "./target.ts";
 
 const dir = "/wal";
@@ -37,7 +41,7 @@ interface Disk {
   readonly states: readonly State[];
 }
 
-const voteOf = ({ hardState }: Pick<Recovered, "hardState">): string =>
+const voteOf = ({ hardState }: Pick<RecoveredLog, "hardState">): string =>
   `${hardState.term}/${hardState.votedFor ?? 0}`;
 
 async function open(files: CrashFiles): ReturnType<typeof WriteAheadLog.open> {
@@ -155,7 +159,7 @@ async function unlessRefused<T>(read: () => Promise<T>): Promise<T | undefined> 
 /** All entries of the log, read from disk. */
 async function entriesIn(
   wal: WriteAheadLog,
-  { firstIndex, lastIndex }: Recovered,
+  { firstIndex, lastIndex }: RecoveredLog,
 ): Promise<Map<number, string>> {
   const entries = new Map<number, string>();
   for (let next = firstIndex; next <= lastIndex; ) {
@@ -167,7 +171,7 @@ async function entriesIn(
   return entries;
 }
 
-const isOf = (entries: ReadonlyMap<number, string>, recovered: Recovered, state: State): boolean =>
+const isOf = (entries: ReadonlyMap<number, string>, recovered: RecoveredLog, state: State): boolean =>
   state.last === recovered.lastIndex &&
   [...entries].every(([index, entry]) => state.entries.get(index) === entry);
 
@@ -199,7 +203,7 @@ async function survive(disk: Disk, given: readonly Damage[]): Promise<boolean> {
 }
 
 /** New entries must survive the next start. */
-async function goOn(files: CrashFiles, wal: WriteAheadLog, { lastIndex }: Recovered): Promise<void> {
+async function goOn(files: CrashFiles, wal: WriteAheadLog, { lastIndex }: RecoveredLog): Promise<void> {
   const index = logIndex(lastIndex + 1);
   await written(wal, {
     entries: [{ index, term: term(99), kind: "command", payload: new Uint8Array(40).fill(7) }],

@@ -26,10 +26,10 @@ import { open } from "../../src/replication/wal/model.test-support.ts";
 import { nodeFiles } from "../../src/replication/wal/node-files.ts";
 import type { WriteAheadLog } from "../../src/replication/wal/write-ahead-log.ts";
 import { surveyOf, takeInventory } from "../../src/storage/archive/maintenance/inventory.ts";
-import { currentKey } from "../../src/storage/archive/maintenance/maintain-archive.ts";
+import { currentMetadataKey } from "../../src/storage/archive/maintenance/maintain-archive.ts";
 import { CopyOutput } from "../../src/storage/archive/objects/full-copy.ts";
 import type { MarketObjects } from "../../src/storage/archive/objects/objects.ts";
-import { appendEntry, type Replayed } from "../../src/storage/archive/restore/replay.ts";
+import { appendEntry, type ReplayedMarket } from "../../src/storage/archive/restore/replay.ts";
 import { Archiver, type ArchiverHost } from "../../src/storage/archive/shipping/archiver.ts";
 import { notesIn } from "../../src/storage/archive/shipping/local-notes.ts";
 import { backUpFiles } from "../../src/storage/backup/back-up-files.ts";
@@ -59,11 +59,11 @@ export async function nextMoment(): Promise<number> {
 
 export class BoxOffice {
   readonly data: string;
-  readonly #state: Replayed;
+  readonly #state: ReplayedMarket;
   readonly #wal: WriteAheadLog;
   #archiver: Archiver | undefined;
 
-  private constructor(data: string, state: Replayed, wal: WriteAheadLog) {
+  private constructor(data: string, state: ReplayedMarket, wal: WriteAheadLog) {
     [this.data, this.#state, this.#wal] = [data, state, wal];
   }
 
@@ -156,7 +156,7 @@ export class BoxOffice {
     await shipper?.flush();
     if (!shipper?.isVerified || shipper.problem !== undefined) return false;
     if (!wantsCopy && surveyOf(await takeInventory(objects), shipper.cursor).isRestorable) return true;
-    await objects.put(currentKey, Buffer.from(JSON.stringify({ market: seats.name })));
+    await objects.put(currentMetadataKey, Buffer.from(JSON.stringify({ market: seats.name })));
     const output = new CopyOutput(objects);
     await this.backUp(output);
     await output.finish(this.#state.last.index);

@@ -8,7 +8,7 @@ import { holdsCluster } from "../../src/processes/supervisor/data-directory/data
 import { takeInventory } from "../../src/storage/archive/maintenance/inventory.ts";
 import { deleteCopy } from "../../src/storage/archive/objects/full-copy.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
-import { type MarketObjects, within } from "../../src/storage/archive/objects/objects.ts";
+import { type MarketObjects, objectsInFolder } from "../../src/storage/archive/objects/objects.ts";
 import { notesIn, standingWarnings } from "../../src/storage/archive/shipping/local-notes.ts";
 import { openFileOutput } from "../../src/storage/backup/output.ts";
 import { BoxOffice, nextMoment } from "./box-office.ts";
@@ -210,7 +210,7 @@ export class World {
   async #trade(office: BoxOffice, { excused }: Directory, steps: readonly Step[]): Promise<void> {
     const { cluster } = readOrigin(office.data);
     const path = join(this.archive, cluster);
-    const objects = within(openArchive(this.archive, {}), `${cluster}/`);
+    const objects = objectsInFolder(openArchive(this.archive, {}), `${cluster}/`);
     const folder = this.folders.find((each) => each.path === path) ?? {
       path,
       objects,

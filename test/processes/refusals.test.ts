@@ -28,12 +28,12 @@ function assertRefused(
 
 const misspelt: readonly (readonly [words: string, expected: RegExp])[] = [
   ["up --prot 8000", /Did you mean --port\?/],
-  ["up --port 70000", /--port must be a whole number from 0 to 65535/],
+  ["up --port 70000", /--port must be an integer from 0 to 65535/],
   ["up --orders 4", /--orders must be one of 1, 3, 5/],
-  ["up --frontends 0", /--frontends must be a whole number from 1 to 8/],
+  ["up --frontends 0", /--frontends must be an integer from 1 to 8/],
   ["up --frontend 2", /Did you mean --frontends\?/],
-  ["up --catalogs 9", /--catalogs must be a whole number from 0 to 8/],
-  ["up --cache 100001", /--cache must be a whole number from 0 to 100000, or off/],
+  ["up --catalogs 9", /--catalogs must be an integer from 0 to 8/],
+  ["up --cache 100001", /--cache must be an integer from 0 to 100000, or off/],
   ["up --log-segment 0", /--log-segment must be a number from 0.0625/],
   ["up --dialect pigmy", /one of asterix, toystore, pygmy, flask[\s\S]*Did you mean --dialect pygmy\?/],
   ["up --frontends 2 --log course", /--log course supports only one front-end/],

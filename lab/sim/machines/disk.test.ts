@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { longTest } from "../../../src/lib/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../../src/lib/random.ts";
 import { replicaId, term } from "../../../src/lib/units.ts";
-import { markBehind, markedBehind } from "../../../src/replication/embedded/behind-mark.ts";
+import { markBehind, readBehindMark } from "../../../src/replication/embedded/behind-mark.ts";
 import { readVote, writeVote } from "../../../src/replication/embedded/vote-record.ts";
 import { WalDamaged } from "../../../src/replication/wal/damage.ts";
 import type { WalFile } from "../../../src/replication/wal/files.ts";
@@ -239,5 +239,5 @@ test("votes and markers survive on a simulated disk as on a real one", async () 
   await markBehind(machine.log, 7);
   machine.crash("losePower");
   assert.deepEqual(await readVote(machine.log), vote);
-  assert.equal(await markedBehind(machine.log), 7);
+  assert.equal(await readBehindMark(machine.log), 7);
 });

@@ -6,7 +6,7 @@
  * The file outlives its process. Its durable rows are in a memory store, which only the writer's thread changes.
  */
 import { OperatingFailure } from "../../../src/lib/failure.ts";
-import type { SetAside } from "../../../src/storage/sqlite/file/damage.ts";
+import type { QuarantinedFile } from "../../../src/storage/sqlite/file/damage.ts";
 import type { Identity } from "../../../src/storage/sqlite/file/database.ts";
 import { MemoryStore } from "../../../src/storage/store/memory-store.ts";
 import type { DiskTimes } from "./disk-times.ts";
@@ -27,7 +27,7 @@ export class StoreFile {
   /** Why the file is unreadable, if it is. The next start must then quarantine it. */
   damage: string | undefined;
   /** The last damaged file that was quarantined, until its replacement is refilled. */
-  refilling: SetAside | undefined;
+  refilling: QuarantinedFile | undefined;
   /** The disk has no space for the store. */
   full = false;
   /** The next transaction fails, and so does the store. */
@@ -49,7 +49,7 @@ export class StoreFile {
   }
 
   /** Replace the file by an empty one. Returns `undefined` if there is none. */
-  setAside(reason: string): SetAside | undefined {
+  setAside(reason: string): QuarantinedFile | undefined {
     this.damage = undefined;
     if (this.owner === undefined) return undefined;
     this.lose();

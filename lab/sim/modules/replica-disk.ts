@@ -8,7 +8,7 @@
 import { present } from "../../../src/lib/assert.ts";
 import { OperatingFailure } from "../../../src/lib/failure.ts";
 import type { WalFiles } from "../../../src/replication/wal/files.ts";
-import type { SetAside } from "../../../src/storage/sqlite/file/damage.ts";
+import type { QuarantinedFile } from "../../../src/storage/sqlite/file/damage.ts";
 import type { DirectoryLock } from "../../../src/storage/sqlite/file/directory-lock.ts";
 import type { SimDisk } from "../machines/disk.ts";
 import { StoreDamage } from "../machines/store-file.ts";
@@ -64,13 +64,14 @@ export function markDamaged(directory: string, { message }: StoreDamage): void {
   diskOf(directory).store.damage ??= message;
 }
 
-export const renameAside = (directory: string, { message }: StoreDamage): SetAside | undefined =>
+export const quarantineFiles = (directory: string, { message }: StoreDamage): QuarantinedFile | undefined =>
   diskOf(directory).store.setAside(message);
 
-export const setStoreAside = (directory: string): SetAside | undefined =>
-  renameAside(directory, new StoreDamage("it was set aside by request"));
+export const setStoreAside = (directory: string): QuarantinedFile | undefined =>
+  quarantineFiles(directory, new StoreDamage("it was set aside by request"));
 
-export const readRefillNote = (directory: string): SetAside | undefined => diskOf(directory).store.refilling;
+export const readRefillNote = (directory: string): QuarantinedFile | undefined =>
+  diskOf(directory).store.refilling;
 
 export function endRefilling(directory: string): void {
   diskOf(directory).store.refilling = undefined;

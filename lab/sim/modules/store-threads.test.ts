@@ -9,9 +9,12 @@ import type { Store } from "../../../src/storage/store/port.ts";
 
 // Modules that are replaced or changed must be loaded after this one.
 await import("../hooks.ts");
-const { assertSameOrders, assertSameState, describeStore, sorted } = await import(
-  "../../../src/storage/store/conformance.test-support.ts"
-);
+const {
+  assertSameOrders,
+  assertSameState,
+  describeStore,
+  sortedState: sorted,
+} = await import("../../../src/storage/store/conformance.test-support.ts");
 const { copyRange, describeCopying } = await import("../../../src/storage/store/copying.test-support.ts");
 const { openMemoryStore } = await import("../../../src/storage/store/memory-store.ts");
 const { appendRange, sampleRows } = await import("../../../src/storage/store/sample-entries.test-support.ts");

@@ -102,17 +102,17 @@ test("a missing, empty, repeated or out-of-range value is refused", async () => 
   assert.match(await refusal("up", "--port"), /--port needs a value/);
   assert.match(await refusal("up", "--port", "--host", "x"), /--port needs a value/);
   assert.match(await refusal("up", "--data="), /--data must not be empty/);
-  assert.match(await refusal("up", "--port", "1.5"), /whole number/);
+  assert.match(await refusal("up", "--port", "1.5"), /integer/);
   assert.match(await refusal("up", "--port", "-1"), /from 0 to 65535/);
   assert.match(await refusal("shop", "--p", "2"), /from 0 to 1/);
   assert.match(await refusal("up", "--port", "1", "--port", "2"), /given twice/);
   assert.match(await refusal("status", "--json=yes"), /takes no value/);
   assert.match(
     await refusal("up", "--frontends", "0"),
-    /--frontends must be a whole number from 1 to 8, not "0"/,
+    /--frontends must be an integer from 1 to 8, not "0"/,
   );
   assert.match(await refusal("up", "--catalogs", "9"), /from 0 to 8/);
-  assert.match(await refusal("up", "--cache", "on"), /a whole number from 0 to 100000, or off, not "on"/);
+  assert.match(await refusal("up", "--cache", "on"), /an integer from 0 to 100000, or off, not "on"/);
   assert.match(
     await refusal("up", "--log", "127.0.0.1:2379"),
     /--log begins with etcd:\/\/ or postgres:\/\//,

@@ -5,7 +5,7 @@
 import { parseArgs } from "node:util";
 import { present } from "../../lib/assert.ts";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
-import { type Flag, type Flags, shown } from "../../lib/command-line/flags.ts";
+import { type Flag, type Flags, quoteForMessage } from "../../lib/command-line/flags.ts";
 import { config } from "../../lib/command-line/subcommand.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { type Environment, invocationOf } from "./invocation.ts";
@@ -102,7 +102,7 @@ function checkOperands(subcommand: string, names: readonly string[], operands: r
     throw usageFailure(`${subcommand} needs ${missing}.`, usage);
   const extra = operands[names.length];
   if (extra !== undefined)
-    throw usageFailure(`${subcommand} does not take ${shown(extra)}.`, `${usage} [flags]`);
+    throw usageFailure(`${subcommand} does not take ${quoteForMessage(extra)}.`, `${usage} [flags]`);
 }
 
 /** Flags that npm has too: if one is set, the user may have meant npm's. */
@@ -146,7 +146,7 @@ export function parseCommandLine(words: readonly string[]): Parsed {
   const names = publicSubcommands.map(([name]) => name);
   const meant = otherWords.get(first) ?? nearest(first, names);
   throw usageFailure(
-    `There is no subcommand ${shown(first)}.`,
+    `There is no subcommand ${quoteForMessage(first)}.`,
     ...(meant === undefined ? [] : [`Did you mean \`${meant}\`?`]),
     `The subcommands are ${names.join(", ")}; see --help.`,
   );

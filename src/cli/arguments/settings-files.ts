@@ -3,8 +3,8 @@ import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { type Node, type ParseError, parseTree } from "jsonc-parser";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
-import { shown } from "../../lib/command-line/flags.ts";
-import { secretVariables, variableOf } from "../../lib/command-line/setting.ts";
+import { quoteForMessage } from "../../lib/command-line/flags.ts";
+import { envVariableOf, secretVariables } from "../../lib/command-line/setting.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { decodeTextFile } from "./json-file.ts";
 
@@ -82,8 +82,8 @@ function adviceOnKey(key: string, keys: readonly string[]): string {
     .replaceAll("_", "-")
     .replace(/^(--|bazaar-)/, "");
   const secret = secretVariables.find((name) =>
-    [variableOf(name), variableOf(name.replace(/^BAZAAR_/, ""))].includes(
-      variableOf(plain.replace(/-file$/, "")),
+    [envVariableOf(name), envVariableOf(name.replace(/^BAZAAR_/, ""))].includes(
+      envVariableOf(plain.replace(/-file$/, "")),
     ),
   );
   if (secret !== undefined) return `Secrets are not kept in this file: set ${secret} or ${secret}_FILE.`;
@@ -106,7 +106,7 @@ export async function readSettingsFile(
   for (const { offset, children: [name, node] = [] } of propertiesOf(path, text)) {
     const key = String(name?.value);
     const line = linesBefore(text, offset).length;
-    const subject = `${shown(key)} in ${path}, line ${line},`;
+    const subject = `${quoteForMessage(key)} in ${path}, line ${line},`;
     if (!keys.includes(key)) throw usageFailure(`${subject} is not a setting.`, adviceOnKey(key, keys));
     if (seen.has(key)) throw usageFailure(`${subject} appears twice.`, "Remove one of them.");
     seen.add(key);

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { CommandFailure } from "../../lib/command-line/command-failure.ts";
-import { secretVariables, variableOf } from "../../lib/command-line/setting.ts";
+import { envVariableOf, secretVariables } from "../../lib/command-line/setting.ts";
 import { bucketOf } from "../../storage/archive/objects/location.ts";
 import { parseCommandLine, specOf } from "./parse.ts";
 import { misspeltVariables, type Resolved, resolveFlags } from "./settings.ts";
@@ -66,9 +66,9 @@ test("every flag of up has a unique environment variable and a key in the settin
     "BAZAAR_FLAGS",
   ];
   for (const name of Object.keys(specOf("up").flags)) {
-    assert.ok(!taken.includes(variableOf(name)), name);
+    assert.ok(!taken.includes(envVariableOf(name)), name);
     for (const [environment, origin] of [
-      [{ [variableOf(name)]: "1" }, variableOf(name)],
+      [{ [envVariableOf(name)]: "1" }, envVariableOf(name)],
       [withFile({ [name]: 1 }), "line 1"],
     ] as const) {
       // An error about an invalid value also proves that the variable was read.
@@ -139,7 +139,7 @@ test("the settings file is accepted in the forms that editors save", async () =>
 });
 
 test("the error for an invalid setting names its source", async () => {
-  assert.match(await refusal({ BAZAAR_PORT: "http" }), /whole number.*\n--port is set by BAZAAR_PORT\./);
+  assert.match(await refusal({ BAZAAR_PORT: "http" }), /integer.*\n--port is set by BAZAAR_PORT\./);
   assert.match(await refusal({ BAZAAR_LAB: "maybe" }), /true or false.*\n.*BAZAAR_LAB/);
   assert.match(
     await refusal({ BAZAAR_CONFIG: directory }),

@@ -6,13 +6,13 @@ import { statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { present } from "../../lib/assert.ts";
 import { CommandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
-import { type Flag, type Flags, shown } from "../../lib/command-line/flags.ts";
+import { type Flag, type Flags, quoteForMessage } from "../../lib/command-line/flags.ts";
 import {
-  hidden,
+  envVariableOf,
   type SettingInForce,
+  secretPlaceholder,
   secretVariables,
   sourceFileVariable,
-  variableOf,
 } from "../../lib/command-line/setting.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
@@ -76,8 +76,8 @@ async function loadSecrets(
       delete environment[`${name}_FILE`];
       if (name.startsWith("AWS_") && isRereadable(path))
         environment[sourceFileVariable(name)] = resolve(path);
-      loaded.push({ name, value: hidden, source: "file", origin: resolve(path) });
-    } else loaded.push(variableInForce(name, environment[name] && hidden));
+      loaded.push({ name, value: secretPlaceholder, source: "file", origin: resolve(path) });
+    } else loaded.push(variableInForce(name, environment[name] && secretPlaceholder));
   }
   return loaded;
 }
@@ -88,7 +88,7 @@ function variableInForce(name: string, value: string | undefined): SettingInForc
 }
 
 function fromVariable(name: string, environment: Environment): Given | undefined {
-  const origin = variableOf(name);
+  const origin = envVariableOf(name);
   const text = environment[origin]?.trim();
   // For a Service named bazaar, Kubernetes sets BAZAAR_PORT=tcp://10.0.0.1:8000 in every pod.
   if (!text || (origin.endsWith("_PORT") && /^(tcp|udp|sctp):\/\//.test(text))) return undefined;
@@ -157,10 +157,11 @@ function valueFrom(name: string, flag: Flag, { texts }: Given): unknown {
   if (flag.isRepeatable) return texts.flatMap((text) => flag.parse(name, text));
   if (flag.placeholder !== undefined || /^(true|yes|on|1)$/i.test(first)) return flag.parse(name, first);
   if (/^(false|no|off|0)$/i.test(first)) return flag.default;
-  throw usageFailure(`--${name} must be true or false, not ${shown(first)}.`);
+  throw usageFailure(`--${name} must be true or false, not ${quoteForMessage(first)}.`);
 }
 
-const withoutPassword = (text: string): string => text.replace(/(:\/\/[^:/]*):.*@/s, `$1:${hidden}@`);
+const withoutPassword = (text: string): string =>
+  text.replace(/(:\/\/[^:/]*):.*@/s, `$1:${secretPlaceholder}@`);
 
 function inForce(name: string, flag: Flag, parsed: unknown, given: Given | undefined): SettingInForce {
   const show = (text: string): string => withoutPassword(withBase(".", flag, text));
@@ -178,10 +179,10 @@ function inForce(name: string, flag: Flag, parsed: unknown, given: Given | undef
  * and Kubernetes set their own.
  */
 export function misspeltVariables(environment: Environment): readonly string[] {
-  const prefix = variableOf("");
+  const prefix = envVariableOf("");
   const secrets = secretVariables.filter((name) => name.startsWith(prefix));
   const known = [
-    ...Object.keys(flagsOf("up")).map(variableOf),
+    ...Object.keys(flagsOf("up")).map(envVariableOf),
     ...secrets,
     ...secrets.map((name) => `${name}_FILE`),
   ];

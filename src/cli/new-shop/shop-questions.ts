@@ -1,7 +1,7 @@
 /** What `init` must know about a shop. Each answer comes from its flag, from a question, or from its default. */
 
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
-import { shown } from "../../lib/command-line/flags.ts";
+import { quoteForMessage } from "../../lib/command-line/flags.ts";
 import { isCurrency } from "../../market/definition/currency.ts";
 import { cleanText } from "../../market/definition/definition-fields.ts";
 import { newTextProblem, textProblem } from "../../market/values/names.ts";
@@ -32,14 +32,14 @@ async function answerTo(question: Question, flags: FlagsOf<"init">, ask: Ask | u
     if (problem === undefined) return answer;
     throw given === undefined
       ? usageFailure(`init needs --${flag}, because it has no terminal in which to ask: ${prompt}`)
-      : usageFailure(`--${flag} ${shown(given)} ${problem}.`);
+      : usageFailure(`--${flag} ${quoteForMessage(given)} ${problem}.`);
   }
   for (let complaint = ""; ; ) {
     const typed = await ask(`${complaint}${prompt} ${byDefault && `[${byDefault}] `}`);
     const answer = cleanText(typed.trim() || byDefault);
     const problem = question.problem(answer);
     if (problem === undefined) return answer;
-    complaint = `${shown(answer)} ${problem}.\n`;
+    complaint = `${quoteForMessage(answer)} ${problem}.\n`;
   }
 }
 

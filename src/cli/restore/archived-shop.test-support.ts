@@ -16,9 +16,9 @@ import {
 import { logIndex, term } from "../../lib/units.ts";
 import { CopyOutput } from "../../storage/archive/objects/full-copy.ts";
 import { openArchive } from "../../storage/archive/objects/location.ts";
-import { type MarketObjects, within } from "../../storage/archive/objects/objects.ts";
+import { type MarketObjects, objectsInFolder } from "../../storage/archive/objects/objects.ts";
 import { encodeSegment, segmentOf } from "../../storage/archive/objects/segment.ts";
-import { appendEntry, type Replayed } from "../../storage/archive/restore/replay.ts";
+import { appendEntry, type ReplayedMarket } from "../../storage/archive/restore/replay.ts";
 import { origin as firstOrigin } from "../../storage/backup/backup.test-support.ts";
 import { BackupWriter } from "../../storage/backup/backup-writer.ts";
 import type { Origin } from "../../storage/backup/metadata.ts";
@@ -27,7 +27,7 @@ import { RestoreProgress } from "./restore-progress.ts";
 import { openSource } from "./restore-source.ts";
 
 export class ArchivedShop {
-  readonly state: Replayed;
+  readonly state: ReplayedMarket;
   /** The output of the `restore` run that created this market. */
   said = "";
   /** The file of the newest segment. */
@@ -37,9 +37,9 @@ export class ArchivedShop {
   readonly origin: Origin;
   readonly objects: MarketObjects;
 
-  private constructor(t: TestContext, root: string, origin: Origin, state: Replayed) {
+  private constructor(t: TestContext, root: string, origin: Origin, state: ReplayedMarket) {
     [this.#t, this.#root, this.origin, this.state] = [t, root, origin, state];
-    this.objects = within(openArchive(root, {}), `${origin.cluster}/`);
+    this.objects = objectsInFolder(openArchive(root, {}), `${origin.cluster}/`);
   }
 
   /** Mocks `Date`, which advances by a second with each log entry. */

@@ -13,7 +13,7 @@ import { fulfillmentOf } from "../../market/changes/order-units.ts";
 import { createRenderer } from "../../market/changes/renderer.ts";
 import { isFromRestore, isIrreversible } from "../../storage/archive/restore/irreversible.ts";
 import { changesAfter } from "../../storage/archive/restore/newest-state.ts";
-import { writeAccepted } from "../../storage/archive/shipping/accepted.ts";
+import { writeAcceptedLoss } from "../../storage/archive/shipping/accepted.ts";
 import { ArchivedShop } from "./archived-shop.test-support.ts";
 
 let keys = 0;
@@ -98,30 +98,36 @@ test("after a point-in-time restore, no order is shipped or refunded twice, and 
   assert.deepEqual(isNewSale, [false, false, false, false, true]);
 });
 
-longTest("units shipped for orders that a restore drops are deducted from stock once, unless they were returned", async (t) => {
-  const [shop, moment] = await withOrders(t);
-  const free = async (restored: ArchivedShop) => (await summary(restored)).split("; ")[1];
-  await shop.run(buy(), ship(3), giveBack(3), giveBack(3, { restock: false }));
-  await shop.run(buy(), ship(4), command("cancel-fulfillment", { order: 4, fulfillment: 1 }));
-  const first = await shop.restore(moment);
-  assert.equal(await free(first), "3 free");
-  assert.match(first.said, /written off shipped units that no restored order accounts for \(1\)/);
-  await first.run(buy(), ship(5, one));
-  await shop.run(tick);
-  assert.equal(await free(await first.restore()), "1 free");
-  assert.equal(await free(await shop.restore(moment)), "2 free", "a relative's parcel counts too");
-  assert.equal(await free(await shop.restore(moment, "3", first.origin.cluster)), "4 free");
-});
+longTest(
+  "units shipped for orders that a restore drops are deducted from stock once, unless they were returned",
+  async (t) => {
+    const [shop, moment] = await withOrders(t);
+    const free = async (restored: ArchivedShop) => (await summary(restored)).split("; ")[1];
+    await shop.run(buy(), ship(3), giveBack(3), giveBack(3, { restock: false }));
+    await shop.run(buy(), ship(4), command("cancel-fulfillment", { order: 4, fulfillment: 1 }));
+    const first = await shop.restore(moment);
+    assert.equal(await free(first), "3 free");
+    assert.match(first.said, /written off shipped units that no restored order accounts for \(1\)/);
+    await first.run(buy(), ship(5, one));
+    await shop.run(tick);
+    assert.equal(await free(await first.restore()), "1 free");
+    assert.equal(await free(await shop.restore(moment)), "2 free", "a relative's parcel counts too");
+    assert.equal(await free(await shop.restore(moment, "3", first.origin.cluster)), "4 free");
+  },
+);
 
-longTest("a restore leaves a warning if free stock cannot cover the shipped units of a dropped order", async (t) => {
-  const [shop, moment] = await withOrders(t);
-  await shop.run(command("edit-item", { item: lamp, delta: 2 }), buy(), buy(), buy());
-  await shop.run(ship(3, one), ship(4), ship(5));
-  const restored = await shop.restore(moment);
-  assert.match(await summary(restored), /; 0 free/);
-  assert.deepEqual(notCarried(restored), ["5 order-fulfilled not-written-off"]);
-  assert.match(restored.file(standingWarning), /such as order 5/);
-});
+longTest(
+  "a restore leaves a warning if free stock cannot cover the shipped units of a dropped order",
+  async (t) => {
+    const [shop, moment] = await withOrders(t);
+    await shop.run(command("edit-item", { item: lamp, delta: 2 }), buy(), buy(), buy());
+    await shop.run(ship(3, one), ship(4), ship(5));
+    const restored = await shop.restore(moment);
+    assert.match(await summary(restored), /; 0 free/);
+    assert.deepEqual(notCarried(restored), ["5 order-fulfilled not-written-off"]);
+    assert.match(restored.file(standingWarning), /such as order 5/);
+  },
+);
 
 test("a restore reports no gap when a full copy is ahead of the archived log", async (t) => {
   const [shop] = await withOrders(t);
@@ -181,19 +187,22 @@ longTest("a restore warns of another folder that has a log but no full copy", as
   assert.match((await shop.restore(moment)).said, /no usable full copy.*shipments and refunds are unknown/);
 });
 
-longTest("a carried-over reversal applies to its renumbered refund, and a carried-over refund keeps its purpose", async (t) => {
-  const [shop, moment] = await withOrders(t);
-  const reverse = (order: number, refundId: number) => command("reverse-refund", { order, refundId });
-  await shop.run(giveBack(0), refund(0, 400), refund(0, 40, { line: 0 }), reverse(0, 2));
-  await shop.run(cancel(1), reverse(1, 1), refund(1, 900));
-  const restored = await shop.restore(moment, "returns");
-  assert.equal(await summary(restored), "unfulfilled 40, cancelled 900, unfulfilled 0; 6 free");
-  assert.deepEqual(notCarried(restored), ["0 units-returned undone"]);
-  assert.partialDeepStrictEqual(await feed(restored), [
-    { original: { refund: { number: 0, line: 0 } } },
-    { original: { reversal: { number: 0, refundId: 1, refundMinor: 400 } } },
-  ]);
-});
+longTest(
+  "a carried-over reversal applies to its renumbered refund, and a carried-over refund keeps its purpose",
+  async (t) => {
+    const [shop, moment] = await withOrders(t);
+    const reverse = (order: number, refundId: number) => command("reverse-refund", { order, refundId });
+    await shop.run(giveBack(0), refund(0, 400), refund(0, 40, { line: 0 }), reverse(0, 2));
+    await shop.run(cancel(1), reverse(1, 1), refund(1, 900));
+    const restored = await shop.restore(moment, "returns");
+    assert.equal(await summary(restored), "unfulfilled 40, cancelled 900, unfulfilled 0; 6 free");
+    assert.deepEqual(notCarried(restored), ["0 units-returned undone"]);
+    assert.partialDeepStrictEqual(await feed(restored), [
+      { original: { refund: { number: 0, line: 0 } } },
+      { original: { reversal: { number: 0, refundId: 1, refundMinor: 400 } } },
+    ]);
+  },
+);
 
 longTest(
   "changes dropped with --undo stay dropped in later restores, even if another restored market has copies of them",
@@ -250,13 +259,16 @@ longTest("conflicting changes are carried over as far as they fit, with a persis
   assert.match(restored.file(standingWarning), /conflicting changes.*: 3/);
 });
 
-longTest("a change from a related market is never applied to a different order with the same number", async (t) => {
-  const [shop] = await withOrders(t);
-  const other = await shop.restore();
-  await shop.run(buy());
-  await other.run(buy(), cancel(3));
-  assert.equal((await stateOf(await shop.restore(), 3)).cancellation, undefined);
-});
+longTest(
+  "a change from a related market is never applied to a different order with the same number",
+  async (t) => {
+    const [shop] = await withOrders(t);
+    const other = await shop.restore();
+    await shop.run(buy());
+    await other.run(buy(), cancel(3));
+    assert.equal((await stateOf(await shop.restore(), 3)).cancellation, undefined);
+  },
+);
 
 longTest(
   "changes made in a trial restore are omitted on request, or if the operator has already continued without them",
@@ -266,7 +278,7 @@ longTest(
     const { cluster } = trial.origin;
     await trial.run(cancel(0));
     const { index } = trial.state.last;
-    await writeAccepted(shop.objects, cluster, index);
+    await writeAcceptedLoss(shop.objects, cluster, index);
     await trial.run(refund(1, 7));
     assert.equal(
       await summary(await shop.restore(undefined, cluster)),
@@ -287,26 +299,29 @@ longTest(
   },
 );
 
-longTest("carried-over returns keep their location, amount and exchange, even without their fulfillment", async (t) => {
-  const [shop, moment] = await withOrders(t);
-  await shop.run(
-    command("add-location", { name: "Repair", sells: false }),
-    giveBack(0, { location: "repair", refundMinor: 123 }),
-    command("exchange", {
-      order: 1,
-      returned: { ...one, restock: false },
-      shape: "single",
-      lines: [named("Rope", 1)],
-    }),
-    ship(2),
-    giveBack(2),
-  );
-  const restored = await shop.restore(moment, "fulfillments");
-  assert.equal(await summary(restored), "unfulfilled 123, unfulfilled 500, unfulfilled 500; 5 free");
-  assert.equal((await stateOf(restored, 0)).returns?.[0]?.lines[0]?.location, "Repair");
-  assert.equal((await stateOf(restored, 1)).returns?.[0]?.exchangedFor, 3);
-  assert.deepEqual(notCarried(restored), ["2 order-fulfilled undone"]);
-});
+longTest(
+  "carried-over returns keep their location, amount and exchange, even without their fulfillment",
+  async (t) => {
+    const [shop, moment] = await withOrders(t);
+    await shop.run(
+      command("add-location", { name: "Repair", sells: false }),
+      giveBack(0, { location: "repair", refundMinor: 123 }),
+      command("exchange", {
+        order: 1,
+        returned: { ...one, restock: false },
+        shape: "single",
+        lines: [named("Rope", 1)],
+      }),
+      ship(2),
+      giveBack(2),
+    );
+    const restored = await shop.restore(moment, "fulfillments");
+    assert.equal(await summary(restored), "unfulfilled 123, unfulfilled 500, unfulfilled 500; 5 free");
+    assert.equal((await stateOf(restored, 0)).returns?.[0]?.lines[0]?.location, "Repair");
+    assert.equal((await stateOf(restored, 1)).returns?.[0]?.exchangedFor, 3);
+    assert.deepEqual(notCarried(restored), ["2 order-fulfilled undone"]);
+  },
+);
 
 longTest("carrying over a change never restores an erased customer's data", async (t) => {
   const [shop] = await withOrders(t);
@@ -321,17 +336,20 @@ longTest("carrying over a change never restores an erased customer's data", asyn
   assert.equal(await texts(), undefined);
 });
 
-longTest("changes before a damaged archive segment are carried over, and later ones cause a persistent warning", async (t) => {
-  const [shop, moment] = await withOrders(t);
-  await shop.run(ship(0));
-  await shop.run(ship(1));
-  truncateSync(shop.lastSegment, 20);
-  await shop.run(refund(2, 400), buy(), ship(3));
-  const restored = await shop.restore(moment);
-  assert.equal(await summary(restored), "fulfilled 0, unfulfilled 0, unfulfilled 0; 4 free");
-  assert.deepEqual(notCarried(restored), ["2 refund beyond-damage"]);
-  assert.match(restored.file(standingWarning), /could not be read.*such as order 2/);
-});
+longTest(
+  "changes before a damaged archive segment are carried over, and later ones cause a persistent warning",
+  async (t) => {
+    const [shop, moment] = await withOrders(t);
+    await shop.run(ship(0));
+    await shop.run(ship(1));
+    truncateSync(shop.lastSegment, 20);
+    await shop.run(refund(2, 400), buy(), ship(3));
+    const restored = await shop.restore(moment);
+    assert.equal(await summary(restored), "fulfilled 0, unfulfilled 0, unfulfilled 0; 4 free");
+    assert.deepEqual(notCarried(restored), ["2 refund beyond-damage"]);
+    assert.match(restored.file(standingWarning), /could not be read.*such as order 2/);
+  },
+);
 
 longTest(
   "a carried-over shipment keeps its location and corrected tracking, unless the stock delivery it used is dropped",

@@ -9,11 +9,11 @@ import { createRenderer, type Renderer } from "../../market/changes/renderer.ts"
 import type { AnyCommand } from "../../market/core/command.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
-import type { DroppedSink } from "../../storage/archive/restore/rewind.ts";
+import type { DroppedHistorySink } from "../../storage/archive/restore/rewind.ts";
 import { openReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 import { RecordFile } from "./record-file.ts";
 
-export class DroppedFiles implements DroppedSink {
+export class DroppedFiles implements DroppedHistorySink {
   readonly #files: Readonly<Record<"orders" | "returns" | "changes" | "commands", RecordFile>>;
   readonly #renderer: Renderer;
   readonly #kinds = new Map<string, number>();

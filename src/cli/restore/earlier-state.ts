@@ -3,10 +3,10 @@ import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/
 import { shellWord } from "../../lib/shell-word.ts";
 import { compareLog, type ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
 import { takeInventory } from "../../storage/archive/maintenance/inventory.ts";
-import { isUrl, openArchive, patiently } from "../../storage/archive/objects/location.ts";
+import { isUrl, openArchive, restoreRetries } from "../../storage/archive/objects/location.ts";
 import { marketFolders } from "../../storage/archive/restore/market-summary.ts";
-import { noUsableCopy } from "../../storage/archive/restore/newest-state.ts";
-import { replay, soundCopy } from "../../storage/archive/restore/replay.ts";
+import { noUsableCopyFailure } from "../../storage/archive/restore/newest-state.ts";
+import { findIntactCopy, replay } from "../../storage/archive/restore/replay.ts";
 import type { Origin } from "../../storage/backup/metadata.ts";
 import { fillStore } from "../../storage/backup/restore.ts";
 import type { Store } from "../../storage/store/port.ts";
@@ -90,7 +90,7 @@ async function fromArchive(
   { say, progress }: RestoreOutput,
 ): Promise<EarlierState> {
   const { data, origin, readLog, neededThrough } = market;
-  const folders = await marketFolders(openArchive(location, process.env, patiently), location);
+  const folders = await marketFolders(openArchive(location, process.env, restoreRetries), location);
   // A copy of the market's folder may have any name.
   const folder =
     folders.find(({ id }) => id === origin.cluster) ?? folders.find((each) => each.location === location);
@@ -99,10 +99,10 @@ async function fromArchive(
     objects: folder.objects,
     inventory: await takeInventory(folder.objects),
   });
-  const copy = await soundCopy({ objects, inventory }, Number.POSITIVE_INFINITY, (line) =>
+  const copy = await findIntactCopy({ objects, inventory }, Number.POSITIVE_INFINITY, (line) =>
     say(`Warning: ${line}`),
   );
-  if (copy === undefined) throw noUsableCopy();
+  if (copy === undefined) throw noUsableCopyFailure();
   if (copy.backup.origin.cluster !== origin.cluster) throw otherMarket(location, market);
   const comparison = await compareLog(inventory, readLog);
   if (comparison === "ahead" || comparison === "forked")

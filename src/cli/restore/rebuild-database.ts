@@ -12,10 +12,10 @@ import { OperatingFailure } from "../../lib/failure.ts";
 import { syncDirectory } from "../../lib/files/sync-directory.ts";
 import { shellWord } from "../../lib/shell-word.ts";
 import { type ReplicaLog, replicaLogs } from "../../processes/inspection/replica-logs.ts";
-import { isForeign } from "../../replication/external/check-history.ts";
-import { despitePruning } from "../../storage/archive/objects/pruned.ts";
+import { isOtherMarketsLog } from "../../replication/external/check-history.ts";
+import { retryIfPruned } from "../../storage/archive/objects/pruned.ts";
 import { withNewStore } from "../../storage/backup/new-store.ts";
-import { renameAside, StoreDamage, storeFile } from "../../storage/sqlite/file/damage.ts";
+import { quarantineFiles, StoreDamage, storeFile } from "../../storage/sqlite/file/damage.ts";
 import { lockDirectory } from "../../storage/sqlite/file/directory-lock.ts";
 import { duplicateStore } from "../../storage/sqlite/file/duplicate-store.ts";
 import { storedIndex } from "../../storage/sqlite/file/stored-index.ts";
@@ -61,7 +61,7 @@ export async function rebuildDatabases(
   const neededThrough = Math.max(...logs.map(({ base }) => base.index));
   const market = { data, origin, readLog: first.read, neededThrough };
   try {
-    const state = await despitePruning(() => {
+    const state = await retryIfPruned(() => {
       logs.forEach(removeScratch);
       return withNewStore(scratchOf(first), first.identity, fullDiskNotice(data), async (store) =>
         wholeLog === undefined ? await fillEarlierState(source, market, store, output) : emptyState,
@@ -84,7 +84,7 @@ export async function rebuildDatabases(
 async function requireOwnLog(url: string, cluster: string): Promise<void> {
   const { withEngine } = await import("../../processes/supervisor/hosts/shared-market.ts");
   const record = await withEngine(url, (engine) => engine.read());
-  if (record === undefined || isForeign(record, cluster))
+  if (record === undefined || isOtherMarketsLog(record, cluster))
     throw usageFailure(
       "The engine does not have the log of this market.",
       "Give --log the same address as for `up`.",
@@ -139,7 +139,7 @@ function install(log: ReplicaLog, { index }: EarlierState): string {
   const { directory, last } = log;
   const lock = lockDirectory(directory);
   try {
-    const aside = renameAside(directory, new StoreDamage("the old one was replaced by an earlier state"));
+    const aside = quarantineFiles(directory, new StoreDamage("the old one was replaced by an earlier state"));
     renameSync(storeFile(scratchOf(log)), storeFile(directory));
     syncDirectory(directory);
     const kept = aside === undefined ? "" : ` The old one is kept as ${aside.file}.`;

@@ -11,22 +11,22 @@ import { logIndex, position, term } from "../../lib/units.ts";
 import { marketState } from "../../market/state/market.ts";
 import { spanLines, spansOf } from "../../storage/archive/maintenance/inventory.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
-import { damageIn } from "../../storage/archive/restore/check-archive.ts";
-import { findMarket, readCurrent } from "../../storage/archive/restore/find-market.ts";
-import { inScratch } from "../../storage/archive/restore/newest-state.ts";
+import { findArchiveDamage } from "../../storage/archive/restore/check-archive.ts";
+import { findMarket, readCurrentMetadata } from "../../storage/archive/restore/find-market.ts";
+import { withScratchStore } from "../../storage/archive/restore/newest-state.ts";
 import { findRelatives } from "../../storage/archive/restore/relatives.ts";
 import {
   type ArchiveRestore,
   fillFromArchive,
-  newest,
   replayToGoal,
   startingCopy,
+  untilNewest,
 } from "../../storage/archive/restore/restore-archive.ts";
-import { readAccepted } from "../../storage/archive/shipping/accepted.ts";
+import { readAcceptedLosses } from "../../storage/archive/shipping/accepted.ts";
 import { BackupDamaged } from "../../storage/backup/chunks.ts";
 import type { Origin } from "../../storage/backup/metadata.ts";
 import { type CheckedBackup, checkBackup, fillStore } from "../../storage/backup/restore.ts";
-import type { Filled } from "../../storage/backup/restored-replicas.ts";
+import type { FilledStoreState } from "../../storage/backup/restored-replicas.ts";
 import { restorationOf } from "../../storage/backup/restored-state.ts";
 import type { Store } from "../../storage/store/port.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
@@ -41,7 +41,7 @@ import { readUndo } from "./undo-flag.ts";
 export interface RestoreSource {
   readonly origin: Origin;
   check(): Promise<void>;
-  fill(store: Store): Promise<Filled>;
+  fill(store: Store): Promise<FilledStoreState>;
   close?(): Promise<void>;
 }
 
@@ -133,7 +133,7 @@ async function archiveSource(
   { print, say, progress }: RestoreOutput,
 ): Promise<RestoreSource> {
   const warn = (line: string): void => say(`Warning: ${line}`);
-  const untilMs = until === undefined ? newest : momentOf(until);
+  const untilMs = until === undefined ? untilNewest : momentOf(until);
   const archive = progress.ofArchive(await findMarket(location));
   const directory = resolve(data);
   const restore: ArchiveRestore = {
@@ -145,19 +145,19 @@ async function archiveSource(
     onFull: fullDiskNotice(directory),
   };
   // Only `--check` reads every object, so only then are gaps from damaged objects known.
-  const damaged = check ? await damageIn(archive) : undefined;
+  const damaged = check ? await findArchiveDamage(archive) : undefined;
   const copies = archive.inventory.copies.filter(({ folder }) => !damaged?.has(folder));
   const segments = archive.inventory.segments.filter(({ key }) => !damaged?.has(key));
   const spans = spansOf({ ...archive.inventory, copies, segments });
   for (const line of spanLines(spans, archive.inventory.segments.at(-1)?.last ?? 0)) print(`${line}\n`);
   /** A new full copy makes the newest state restorable again, but not earlier points in time. */
   const adviseCopy = (error: unknown): never => {
-    if (!(error instanceof CommandFailure) || untilMs !== newest) throw error;
+    if (!(error instanceof CommandFailure) || untilMs !== untilNewest) throw error;
     throw new CommandFailure(error.exitCode, error.message, [copyAdvice, ...error.advice]);
   };
   const copy = await startingCopy(restore).catch(adviseCopy);
   const { tokenHash, ...rest } = copy.backup.origin;
-  const current = await readCurrent(archive.objects);
+  const current = await readCurrentMetadata(archive.objects);
   if (current === undefined)
     warn(
       "The archive's market.json is missing or damaged, so a BAZAAR_TOKEN that was set or changed after the full copy is unknown. Start the restored market with it.",
@@ -168,15 +168,15 @@ async function archiveSource(
     origin,
     async check() {
       const damage = [
-        ...(damaged ?? (await damageIn(archive))).values(),
+        ...(damaged ?? (await findArchiveDamage(archive))).values(),
         ...(current === undefined ? ["market.json"] : []),
       ];
       for (const line of damage) print(`damaged     ${line}\n`);
       const scratch = await mkdtemp(join(tmpdir(), "bazaar-check-"));
       const trial = { ...restore, scratch, onFull: refuseFullDisk(scratch) };
-      const { market, atMs } = await inScratch(trial, (store) => replayToGoal(trial, copy, store)).catch(
-        adviseCopy,
-      );
+      const { market, atMs } = await withScratchStore(trial, (store) =>
+        replayToGoal(trial, copy, store),
+      ).catch(adviseCopy);
       print(describeState(origin, marketState(market), moment(atMs)));
       if (damage.length === 0) return;
       throw new CommandFailure(
@@ -191,7 +191,7 @@ async function archiveSource(
       const onNewest: ArchiveRestore["onNewest"] = ({ market }) => {
         dropped = files.finish(restore.scratch, market.position);
       };
-      const accepted = await readAccepted(archive.objects);
+      const accepted = await readAcceptedLosses(archive.objects);
       const related = await findRelatives(location, origin, accepted, warn);
       const relatives = related.map((each) => ({ ...each, ...progress.ofArchive(each) }));
       const filled = await fillFromArchive(

@@ -5,14 +5,14 @@ import { isoTime } from "../../lib/iso-time.ts";
 import { shellWord } from "../../lib/shell-word.ts";
 import { poll } from "../../lib/waiting.ts";
 import { refuseInterruptedRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
-import { listEnd } from "../../storage/archive/comparison/compare-log.ts";
+import { listArchiveEnd } from "../../storage/archive/comparison/compare-log.ts";
 import { ignoredThrough } from "../../storage/archive/comparison/ignored.ts";
-import { endOf } from "../../storage/archive/maintenance/inventory.ts";
-import { openArchive, patiently } from "../../storage/archive/objects/location.ts";
+import { lastArchivedIndex } from "../../storage/archive/maintenance/inventory.ts";
+import { openArchive, restoreRetries } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
 import { listSegments } from "../../storage/archive/objects/segment.ts";
 import { successorOf, summaryIfNamed } from "../../storage/archive/restore/earlier-markets.ts";
-import { readCurrent } from "../../storage/archive/restore/find-market.ts";
+import { readCurrentMetadata } from "../../storage/archive/restore/find-market.ts";
 import {
   type MarketFolder,
   type MarketSummary,
@@ -89,7 +89,7 @@ interface ArchivedMarkets {
 async function archivedMarkets({ location, name, ignored }: Start): Promise<ArchivedMarkets> {
   const markets: MarketSummary[] = [];
   const ignoredIds: string[] = [];
-  for (const folder of await marketFolders(openArchive(location, process.env, patiently), location)) {
+  for (const folder of await marketFolders(openArchive(location, process.env, restoreRetries), location)) {
     if (await isIgnored(folder, ignored)) {
       // A market at the root of the archive has no folder named after its cluster id, and no restore reads it as a
       // related market.
@@ -105,7 +105,7 @@ async function archivedMarkets({ location, name, ignored }: Start): Promise<Arch
 async function isIgnored({ id, objects }: MarketFolder, ignored: readonly string[]): Promise<boolean> {
   if (ignored.includes(id)) return true;
   const exempt = ignoredThrough(ignored, id);
-  return exempt > 0 && endOf(await listEnd(objects, exempt)) <= exempt;
+  return exempt > 0 && lastArchivedIndex(await listArchiveEnd(objects, exempt)) <= exempt;
 }
 
 async function lostMarket(
@@ -125,7 +125,7 @@ async function lostMarket(
       `Run \`bazaar restore FOLDER --data ${shellWord(data)}\`, or add --ignore-archived ID for each of the others.`,
     );
   }
-  if ((await readCurrent(market.objects)) !== undefined) return market;
+  if ((await readCurrentMetadata(market.objects)) !== undefined) return market;
   throw usageFailure(
     `${market.location}/market.json is missing or damaged, so the market's token is unknown.`,
     `Run \`bazaar restore ${shellWord(market.location)} --data ${shellWord(data)}\`, and start with BAZAAR_TOKEN if it had one.`,

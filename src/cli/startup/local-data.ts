@@ -7,7 +7,7 @@ import { poll } from "../../lib/waiting.ts";
 import { logInFiles, logOnEngine } from "../../processes/inspection/stored-log.ts";
 import { replicasOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import { type OpenedCluster, orderName } from "../../processes/supervisor/data-directory/data-directory.ts";
-import { isForeign } from "../../replication/external/check-history.ts";
+import { isOtherMarketsLog } from "../../replication/external/check-history.ts";
 import type { LogRecord } from "../../replication/external/port/engine.ts";
 import type { LocalData, StoppedMarket } from "../../storage/archive/comparison/compare-folder.ts";
 import { readLocalHistory, type StoredReplica } from "../../storage/archive/comparison/local-history.ts";
@@ -28,7 +28,7 @@ export async function withLocalData(
 ): Promise<void> {
   const { cluster, market, restorations = [] } = file;
   const record = engineUrl === undefined ? undefined : await readRecord(engineUrl);
-  if (engineUrl !== undefined && (record === undefined || isForeign(record, cluster))) return;
+  if (engineUrl !== undefined && (record === undefined || isOtherMarketsLog(record, cluster))) return;
   const sharedLog = engineUrl === undefined ? undefined : logOnEngine(engineUrl);
   const own = replicasOf(file).map(({ id }) => {
     const files = { directory: join(data, orderName(id)), identity: { cluster, replica: replicaId(id) } };

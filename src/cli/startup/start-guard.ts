@@ -15,18 +15,18 @@ import { compareArchive, type Finding } from "../../storage/archive/comparison/c
 import type { LocalData } from "../../storage/archive/comparison/compare-folder.ts";
 import { readStartNote, writeStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
 import {
-  isCertain,
+  hasCountedSales,
   recordFinding,
   salesText,
   warningOf,
 } from "../../storage/archive/comparison/record-findings.ts";
-import { openImpatiently } from "../../storage/archive/objects/impatient-archive.ts";
+import { openArchiveWithTimeout } from "../../storage/archive/objects/impatient-archive.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
 import { marketLines } from "../../storage/archive/restore/market-summary.ts";
-import { lacksCopy } from "../../storage/archive/restore/replay.ts";
+import { noFullCopyReason } from "../../storage/archive/restore/replay.ts";
 import { forgetNotes, notesIn } from "../../storage/archive/shipping/local-notes.ts";
-import { usedDirectory } from "../../storage/archive/shipping/start-archiver.ts";
+import { lastArchiveDirectory } from "../../storage/archive/shipping/start-archiver.ts";
 import { withLocalData } from "./local-data.ts";
 
 const statMs = 1_000;
@@ -61,8 +61,15 @@ async function guard(start: Start, data: LocalData | undefined, warn: Warn): Pro
   const { location, name, ignored } = start;
   const notes = notesIn(start.data);
   const compare = async (place: string): Promise<readonly Finding[]> =>
-    await compareArchive({ storage: openImpatiently(place), location: place, notes, name, ignored, data });
-  const [note, used] = [await readStartNote(notes), await usedDirectory(start.data)];
+    await compareArchive({
+      storage: openArchiveWithTimeout(place),
+      location: place,
+      notes,
+      name,
+      ignored,
+      data,
+    });
+  const [note, used] = [await readStartNote(notes), await lastArchiveDirectory(start.data)];
   const previous = note?.location ?? used ?? location;
   const findings = used !== location && (await willBeCreated(location)) ? [] : await compare(location);
   // A newly configured archive contains no sales yet, so the previous archive is checked one last time.
@@ -126,7 +133,7 @@ const flagsOf = (missing: readonly Finding[]): string =>
     .join(" ");
 
 const hasNoCopy = ({ verdict }: Finding): boolean =>
-  (verdict.kind === "missing" && verdict.sales.problem === lacksCopy) ||
+  (verdict.kind === "missing" && verdict.sales.problem === noFullCopyReason) ||
   (verdict.kind === "unrelated" && verdict.summary.restorations === undefined);
 
 const notRestorable =
@@ -145,7 +152,7 @@ function refuseCreation({ data, name }: Start, missing: readonly Finding[]): Com
 
 function refuseOutdated({ data, engineUrl }: Start, missing: readonly Finding[]): CommandFailure {
   const onEngine = engineUrl === undefined ? "" : " with --log and a new name on the engine";
-  const has = missing.some(({ verdict }) => isCertain(verdict)) ? "has" : "may have";
+  const has = missing.some(({ verdict }) => hasCountedSales(verdict)) ? "has" : "may have";
   const which = missing.length > 1 ? " Name the folder of the market that served your clients last." : "";
   const newArchive = missing.some(({ of }) => of === "own") ? ", and give the market a new --archive" : "";
   return usageFailure(

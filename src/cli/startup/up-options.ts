@@ -5,7 +5,7 @@ import { dialects } from "../../api/dialects/all.ts";
 import { featureSettings } from "../../app/operation.ts";
 import { present } from "../../lib/assert.ts";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
-import { shown } from "../../lib/command-line/flags.ts";
+import { quoteForMessage } from "../../lib/command-line/flags.ts";
 import { readTextFile } from "../../lib/files/text-file.ts";
 import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
 import { hasStockFields, type MarketDefinition } from "../../market/definition/definition.ts";
@@ -116,7 +116,7 @@ export function requireOrigins(given: readonly string[]): void {
     const meant = asBrowsersWriteIt(origin);
     if (meant === origin) continue;
     throw usageFailure(
-      `--allow-origin must be an origin, such as https://shop.example or http://localhost:5173, or '*' for all, not ${shown(origin)}.`,
+      `--allow-origin must be an origin, such as https://shop.example or http://localhost:5173, or '*' for all, not ${quoteForMessage(origin)}.`,
       ...(meant === undefined ? [] : [`Did you mean --allow-origin ${meant}?`]),
     );
   }

@@ -12,7 +12,7 @@ import { askStatus } from "../../processes/supervisor/control/control-client.ts"
 import { compareWhileRunning } from "../../storage/archive/comparison/record-findings.ts";
 import { maintainArchive } from "../../storage/archive/maintenance/maintain-archive.ts";
 import { openArchive } from "../../storage/archive/objects/location.ts";
-import { ArchiveFailure, within } from "../../storage/archive/objects/objects.ts";
+import { ArchiveFailure, objectsInFolder } from "../../storage/archive/objects/objects.ts";
 import { notesIn } from "../../storage/archive/shipping/local-notes.ts";
 import { sourcesOf } from "../../storage/backup/sources.ts";
 import { takeBackup } from "../../storage/backup/take-backup.ts";
@@ -51,7 +51,7 @@ export async function run({
       },
     );
     await maintainArchive({
-      objects: within(openArchive(archive, process.env), `${origin.cluster}/`),
+      objects: objectsInFolder(openArchive(archive, process.env), `${origin.cluster}/`),
       keepDays,
       through,
       surveyor,

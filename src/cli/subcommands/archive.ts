@@ -7,7 +7,7 @@ import {
   exitCodes,
   usageFailure,
 } from "../../lib/command-line/command-failure.ts";
-import { shown } from "../../lib/command-line/flags.ts";
+import { quoteForMessage } from "../../lib/command-line/flags.ts";
 import { isoTime } from "../../lib/iso-time.ts";
 import { askStatus, NotRunning } from "../../processes/supervisor/control/control-client.ts";
 import type { ArchiveStatus } from "../../protocol/archive.ts";
@@ -28,7 +28,7 @@ const patienceMs = 15_000;
 export async function run({ data }: FlagsOf<"archive">, [action = ""]: readonly string[]): Promise<ExitCode> {
   if (action === "copy") await copy(resolve(data));
   else if (action === "acknowledge") await acknowledge(resolve(data));
-  else throw usageFailure(`\`archive\` takes copy or acknowledge, not ${shown(action)}.`);
+  else throw usageFailure(`\`archive\` takes copy or acknowledge, not ${quoteForMessage(action)}.`);
   return exitCodes.ok;
 }
 

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
-import { hidden, type SettingInForce } from "../../lib/command-line/setting.ts";
+import { type SettingInForce, secretPlaceholder } from "../../lib/command-line/setting.ts";
 import { readTextFile } from "../../lib/files/text-file.ts";
 import { askStatus } from "../../processes/supervisor/control/control-client.ts";
 import { rememberedToken } from "../../processes/supervisor/data-directory/access-token.ts";
@@ -78,8 +78,8 @@ function withStored(
       value: running?.access ?? readTextFile(join(directory, "access"))?.trim(),
       wins: running?.access !== undefined,
     },
-    BAZAAR_TOKEN: { value: hasToken ? hidden : undefined },
-    BAZAAR_SECRET: { value: existsSync(join(directory, "secret")) ? hidden : undefined },
+    BAZAAR_TOKEN: { value: hasToken ? secretPlaceholder : undefined },
+    BAZAAR_SECRET: { value: existsSync(join(directory, "secret")) ? secretPlaceholder : undefined },
   };
   return settings.map((setting): Shown => {
     const { name, ...given } = setting;

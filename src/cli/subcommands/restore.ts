@@ -5,7 +5,7 @@ import { shellWord } from "../../lib/shell-word.ts";
 import { keepsOwnLog } from "../../processes/inspection/replica-files.ts";
 import { holdsCluster, prepareForRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { FirstStart } from "../../processes/supervisor/hosts/host-setup.ts";
-import { despitePruning } from "../../storage/archive/objects/pruned.ts";
+import { retryIfPruned } from "../../storage/archive/objects/pruned.ts";
 import { forgetNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { lockDirectory } from "../../storage/sqlite/file/directory-lock.ts";
 import { asInvoked } from "../arguments/invocation.ts";
@@ -25,7 +25,7 @@ export async function run(flags: FlagsOf<"restore">, [path = ""]: readonly strin
   let source: RestoreSource | undefined;
   try {
     if (flags["keep-log"]) return await keepLog(path, flags, output);
-    await despitePruning(async () => {
+    await retryIfPruned(async () => {
       source = await openSource(path, flags, output);
       await (flags.check ? source.check() : createMarket(source, flags, output));
     }, say);

@@ -1,7 +1,7 @@
 /** The subcommands, settings and events of access. */
 
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
-import { choice, integer, shown, texts } from "../../lib/command-line/flags.ts";
+import { choice, integer, quoteForMessage, texts } from "../../lib/command-line/flags.ts";
 import type { Settings } from "../../lib/command-line/setting.ts";
 import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
 import { bad } from "../../lib/event.ts";
@@ -66,7 +66,7 @@ export const accessSettings = {
     parse(name: string, given: string) {
       if (isRange(given)) return proxies.parse(name, given);
       throw usageFailure(
-        `--${name} must be an IP address, or a range such as 10.0.0.0/8, not ${shown(given)}.`,
+        `--${name} must be an IP address, or a range such as 10.0.0.0/8, not ${quoteForMessage(given)}.`,
       );
     },
   },

@@ -5,7 +5,7 @@ import type { Codec, Described } from "../../lib/codec.ts";
 import {
   checked,
   constant,
-  later,
+  extendedMember,
   member,
   optional,
   record,
@@ -46,8 +46,10 @@ const stocks = checked(
 );
 
 const members = [
-  later(member("kind", "add-item", 2, { item: itemDefinition }), 170, { source: optional(1, itemSource) }),
-  later(firstEdit, 55, {
+  extendedMember(member("kind", "add-item", 2, { item: itemDefinition }), 170, {
+    source: optional(1, itemSource),
+  }),
+  extendedMember(firstEdit, 55, {
     ...linkFields,
     stocks: optional(4, stocks),
     source: optional(16, itemSource),

@@ -3,7 +3,7 @@
  * made: units are withheld for as long as they could fill some entry.
  */
 
-import { firstWhere } from "../../lib/binary-search.ts";
+import { firstIndexWhere } from "../../lib/binary-search.ts";
 import type { ValueOf } from "../../lib/codec.ts";
 import { type ItemId, ticks } from "../../lib/units.ts";
 import { isOnSale } from "../../market/items/bundle-terms.ts";
@@ -98,7 +98,7 @@ function* fitting(
     if (lines !== "customer") yield [row, lines];
     const next = group[countThrough(group, rankOf(row))];
     if (next === undefined) continue;
-    const place = firstWhere(0, heads.length, (i) => byRank(heads[i]?.row ?? next, next) < 0);
+    const place = firstIndexWhere(0, heads.length, (i) => byRank(heads[i]?.row ?? next, next) < 0);
     heads.splice(place, 0, { row: next, group });
   }
 }

@@ -1,6 +1,6 @@
 /** The customers who wait for sold-out items. An entry is removed when it becomes an offer. */
 
-import { firstWhere } from "../../lib/binary-search.ts";
+import { firstIndexWhere } from "../../lib/binary-search.ts";
 import { type Described, flag, integer, optional, record, varint } from "../../lib/codec.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import type { ItemId, Position } from "../../lib/units.ts";
@@ -80,7 +80,7 @@ export const byRank = (a: EntryRow, b: EntryRow): number => rankOf(a) - rankOf(b
 
 /** Counts the entries with at most this rank. `entries` must be sorted by rank. */
 export const countThrough = (entries: readonly EntryRow[], rank: number): number =>
-  firstWhere(0, entries.length, (i) => rankOf(entries[i] as EntryRow) > rank);
+  firstIndexWhere(0, entries.length, (i) => rankOf(entries[i] as EntryRow) > rank);
 
 /** Adds an entry to the group with this key, or removes it. Groups ascend by rank, and none is empty. */
 function regroup<Key>(groups: Map<Key, EntryRow[]>, key: Key, row: EntryRow, isAdded: boolean): void {

@@ -2,7 +2,7 @@
  * A census lists the buyers in a queue. Each front-end reports one, and the leader merges them. It lists ranks instead
  * of counting them, so a buyer who polls several front-ends counts once.
  */
-import { firstWhere } from "../../lib/binary-search.ts";
+import { firstIndexWhere } from "../../lib/binary-search.ts";
 import { boolean, type Described, integer, list, record, varint } from "../../lib/codec.ts";
 import { rankedBits } from "./admission.ts";
 
@@ -27,7 +27,7 @@ const ascending = (ranks: readonly number[]): number[] => Array.from(new Float64
 
 /** Counts the ranks below the given rank. `ranks` must be sorted in ascending order. */
 export const countBelow = (ranks: readonly number[], rank: number): number =>
-  firstWhere(0, ranks.length, (i) => (ranks[i] as number) >= rank);
+  firstIndexWhere(0, ranks.length, (i) => (ranks[i] as number) >= rank);
 
 function sampleOf(waiting: readonly number[], level: number): Pick<Census, "sample" | "level"> {
   const mask = (1 << level) - 1;

@@ -1,6 +1,6 @@
 /** The command line for sales. */
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
-import { choice, integer, shown, text, texts } from "../../lib/command-line/flags.ts";
+import { choice, integer, quoteForMessage, text, texts } from "../../lib/command-line/flags.ts";
 import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
 import { isoTimeAdvice, parseIsoTime } from "../../lib/iso-time.ts";
 import { pacings, saleLimits } from "./tables.ts";
@@ -16,7 +16,7 @@ export const saleSubcommands = {
         ...text("TIME", "for `create`: when admissions begin, such as 2027-03-01T09:00:00Z (default: now)"),
         parse(name: string, given: string): string | undefined {
           if (parseIsoTime(given) !== undefined) return given;
-          throw usageFailure(`--${name} ${isoTimeAdvice}, not ${shown(given)}.`);
+          throw usageFailure(`--${name} ${isoTimeAdvice}, not ${quoteForMessage(given)}.`);
         },
       },
       "admission-seconds": integer(

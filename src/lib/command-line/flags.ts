@@ -27,7 +27,7 @@ export type Flags = Readonly<Record<string, Flag>>;
 
 export type FlagValues<Given extends Flags> = { readonly [Name in keyof Given]: Given[Name]["default"] };
 
-export const shown = (word: string): string => JSON.stringify(word.slice(0, 80));
+export const quoteForMessage = (word: string): string => JSON.stringify(word.slice(0, 80));
 
 function parseText(name: string, text: string): string {
   if (text === "") throw usageFailure(`--${name} must not be empty.`);
@@ -67,7 +67,7 @@ export function choice<const Choice extends string, Default extends Choice | und
     if (chosen !== undefined) return chosen;
     const meant = nearest(given, choices);
     throw usageFailure(
-      `--${name} must be one of ${choices.join(", ")}, not ${shown(given)}.`,
+      `--${name} must be one of ${choices.join(", ")}, not ${quoteForMessage(given)}.`,
       ...(meant === undefined ? [] : [`Did you mean --${name} ${meant}?`]),
     );
   };
@@ -78,7 +78,7 @@ export function choice<const Choice extends string, Default extends Choice | und
 type Range = readonly [min: number, max: number];
 
 /** Makes a constructor of numeric flags. If a flag's placeholder ends with `|off`, the word `off` stands for 0. */
-function numeric(kind: "whole number" | "number") {
+function numericFlagFactory(kind: "an integer" | "a number") {
   return <Default extends number | undefined = undefined>(
     placeholder: string,
     [min, max]: Range,
@@ -90,14 +90,16 @@ function numeric(kind: "whole number" | "number") {
       // YAML reads `off` as false.
       if (mayBeOff && (given === "off" || given === "false")) return 0;
       const value = /^-?\d+(\.\d+)?$/.test(given) ? Number(given) : Number.NaN;
-      const isOfKind = kind === "number" || Number.isSafeInteger(value);
+      const isOfKind = kind === "a number" || Number.isSafeInteger(value);
       if (isOfKind && value >= min && value <= max) return value;
       const off = mayBeOff ? ", or off" : "";
-      throw usageFailure(`--${name} must be a ${kind} from ${min} to ${max}${off}, not ${shown(given)}.`);
+      throw usageFailure(
+        `--${name} must be ${kind} from ${min} to ${max}${off}, not ${quoteForMessage(given)}.`,
+      );
     };
     return { help, placeholder, range: [min, max], default: byDefault as Default, parse };
   };
 }
 
-export const integer = numeric("whole number");
-export const number = numeric("number");
+export const integer = numericFlagFactory("an integer");
+export const number = numericFlagFactory("a number");

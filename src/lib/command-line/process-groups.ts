@@ -8,7 +8,11 @@ export interface NamedProcess {
 }
 
 /** Whether `given` is the name of this process, or of a group that it belongs to. */
-export function isNamed(given: string, { name, role }: NamedProcess, leader: string | null): boolean {
+export function matchesProcessName(
+  given: string,
+  { name, role }: NamedProcess,
+  leader: string | null,
+): boolean {
   const group = role === "order" ? (name === leader ? "leader" : "followers") : `${role}s`;
   return given === name || given === group || given === "all";
 }

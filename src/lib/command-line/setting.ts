@@ -25,7 +25,7 @@ export function settingsOf<Own extends Settings>(settings: Own, config: object):
 }
 
 /** The name of the environment variable that corresponds to a flag of `up`. */
-export const variableOf = (flag: string): string => `BAZAAR_${flag.toUpperCase().replaceAll("-", "_")}`;
+export const envVariableOf = (flag: string): string => `BAZAAR_${flag.toUpperCase().replaceAll("-", "_")}`;
 
 /** Environment variables that hold secrets, and have no flag. `NAME_FILE` may name a file with the value instead. */
 export const secretVariables: readonly string[] = [
@@ -41,7 +41,7 @@ export const secretVariables: readonly string[] = [
 export const sourceFileVariable = (name: string): string => `${name}_SOURCE_FILE`;
 
 /** The placeholder that is shown instead of a secret. */
-export const hidden = "(hidden)";
+export const secretPlaceholder = "(hidden)";
 
 /** A setting as `config` shows it. It contains no secret and no password. */
 export interface SettingInForce {

@@ -23,16 +23,16 @@ export function makeDirectory(dir: string, mode?: number): readonly string[] {
   const missing: string[] = [];
   for (let level = resolve(dir); !existsSync(level); level = dirname(level)) missing.unshift(level);
   // Node's recursive `mkdir` never returns if a file system refuses a new directory with ENOENT, as /proc does.
-  for (const level of missing) makeLevel(level, mode);
+  for (const level of missing) makeSingleDirectory(level, mode);
   // This throws if the path exists but is not a directory.
   mkdirSync(dir, { recursive: true });
   const parents = missing.map((level) => dirname(level));
-  for (const parent of parents) syncReadable(parent);
+  for (const parent of parents) syncIfReadable(parent);
   return parents;
 }
 
 /** Creates one directory, which another process may be creating at the same time. */
-function makeLevel(level: string, mode: number | undefined): void {
+function makeSingleDirectory(level: string, mode: number | undefined): void {
   try {
     mkdirSync(level, mode);
   } catch (error) {
@@ -41,7 +41,7 @@ function makeLevel(level: string, mode: number | undefined): void {
 }
 
 /** Syncs a directory if possible. A directory that is writable but not readable cannot be synced. */
-function syncReadable(dir: string): void {
+function syncIfReadable(dir: string): void {
   try {
     syncDirectory(dir);
   } catch (error) {

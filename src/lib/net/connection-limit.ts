@@ -12,7 +12,7 @@ const connectionsMin = 16;
  * @param reserved File descriptors for everything but these connections.
  * @param most The upper limit on the result.
  */
-export function connectionsWithin(openFilesMax: number | undefined, reserved: number, most: number): number {
+export function connectionLimitFor(openFilesMax: number | undefined, reserved: number, most: number): number {
   if (openFilesMax === undefined) return most;
   return Math.max(connectionsMin, Math.min(most, openFilesMax - reserved));
 }

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { test } from "node:test";
 import { Connection } from "./connection.ts";
-import { encoded } from "./frame.ts";
+import { preEncodedFrame } from "./frame.ts";
 import { wireLimits } from "./frame-limits.ts";
 import { Listener } from "./listener.ts";
 
@@ -45,7 +45,7 @@ test("frames arrive complete and in order, however the bytes are split", async (
   });
   try {
     for (const [i, length] of lengths.entries()) {
-      assert.ok(both.dialled.send(encoded({ kind: i + 1 }), new Uint8Array(length).fill(i + 1)));
+      assert.ok(both.dialled.send(preEncodedFrame({ kind: i + 1 }), new Uint8Array(length).fill(i + 1)));
     }
     await done.promise;
     assert.deepEqual(
@@ -74,7 +74,7 @@ test("a frame above the size limit is never sent", async () => {
   const both = await pair();
   try {
     const tooLarge = new Uint8Array(wireLimits.frameBytes + 1);
-    assert.throws(() => both.dialled.send(encoded({ kind: 1 }), tooLarge), /exceeds the limit/);
+    assert.throws(() => both.dialled.send(preEncodedFrame({ kind: 1 }), tooLarge), /exceeds the limit/);
   } finally {
     await both.close();
   }
@@ -84,6 +84,6 @@ test("`send` on a closed connection returns false", async () => {
   const both = await pair();
   both.dialled.close();
   await both.closed;
-  assert.equal(both.dialled.send(encoded({ kind: 1 }), new Uint8Array(0)), false);
+  assert.equal(both.dialled.send(preEncodedFrame({ kind: 1 }), new Uint8Array(0)), false);
   await both.close();
 });

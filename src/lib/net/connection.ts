@@ -202,7 +202,8 @@ export class Connection {
     let at = 0;
     while (bytes.length - at >= headerBytes) {
       const length = bytes.readUInt32LE(at);
-      if (length > wireLimits.frameBytes) throw new DecodeError(`a frame of ${length} bytes`);
+      if (length > wireLimits.frameBytes)
+        throw new DecodeError(`received a frame of ${length} bytes, which exceeds the limit`);
       const start = at + headerBytes;
       if (bytes.length < start + length) {
         this.#frameBytes = headerBytes + length;

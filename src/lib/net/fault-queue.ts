@@ -10,11 +10,11 @@ const resendMs = 200;
 /** The memory for each held chunk besides its bytes, so that many small chunks also reach the limit. */
 const chunkOverheadBytes = 256;
 /** Delivered chunks are removed from the array in groups of this size. */
-const removedAtOnce = 1_024;
+const removalBatchSize = 1_024;
 
 const noFault: DirectionFault = { cut: false, delayMs: 0, loss: 0 };
 
-interface Held {
+interface HeldChunk {
   readonly bytes: Buffer;
   readonly dueMs: number;
 }
@@ -24,7 +24,7 @@ export class FaultQueue {
   readonly #deliver: (bytes: Buffer) => void;
   readonly #random: Random;
   #fault: DirectionFault;
-  #held: Held[] = [];
+  #held: HeldChunk[] = [];
   /** How many elements of `#held` were delivered. */
   #delivered = 0;
   #heldBytes = 0;
@@ -95,7 +95,7 @@ export class FaultQueue {
   }
 
   #removeDelivered(): void {
-    if (this.#delivered < this.#held.length && this.#delivered < removedAtOnce) return;
+    if (this.#delivered < this.#held.length && this.#delivered < removalBatchSize) return;
     this.#held.splice(0, this.#delivered);
     this.#delivered = 0;
   }

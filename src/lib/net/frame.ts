@@ -22,7 +22,7 @@ export function frame<T>(kind: number, content: Codec<T>): Frame<T> {
 }
 
 /** A frame of this kind whose body is already encoded. */
-export function encoded({ kind }: { readonly kind: number }): Outgoing<Uint8Array> {
+export function preEncodedFrame({ kind }: { readonly kind: number }): Outgoing<Uint8Array> {
   return { kind, write: (body, bytes) => body.raw(bytes) };
 }
 
@@ -36,6 +36,6 @@ export type MessageOf<F extends Frames> = {
 /** Reads a frame of one of these kinds. Throws `DecodeError` for any other. */
 export function readMessage<F extends Frames>(frames: F, kind: number, body: ByteReader): MessageOf<F> {
   const [name, known] = Object.entries(frames).find(([, each]) => each.kind === kind) ?? [];
-  if (known === undefined) throw new DecodeError(`an unexpected frame of kind ${kind}`);
+  if (known === undefined) throw new DecodeError(`received an unexpected frame of kind ${kind}`);
   return { kind: name, ...(known.read(body) as object) } as MessageOf<F>;
 }

@@ -5,7 +5,7 @@ import { connect, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { Connection } from "./connection.ts";
 import { type DialedAddress, Dialer } from "./dialer.ts";
-import { encoded } from "./frame.ts";
+import { preEncodedFrame } from "./frame.ts";
 import { wireLimits } from "./frame-limits.ts";
 import { type LinkRules, linkFaults, noLinkRules } from "./link-faults.ts";
 import { Listener } from "./listener.ts";
@@ -79,7 +79,7 @@ async function world(t: TestContext): Promise<World> {
 }
 
 const frame = (connection: Connection, kind: number): boolean =>
-  connection.send(encoded({ kind }), new Uint8Array(0));
+  connection.send(preEncodedFrame({ kind }), new Uint8Array(0));
 
 test("data that is sent over a cut link arrives in order when it is healed", async (t) => {
   const { dial, arrived } = await world(t);
@@ -140,7 +140,7 @@ test("a cut link buffers no more data than a normal connection, and delivers all
   rule(t, { cuts: [aToB] });
   const large = new Uint8Array(8 * 1024 * 1024);
   let taken = 0;
-  while (link.connection.send(encoded({ kind: 1 }), large)) {
+  while (link.connection.send(preEncodedFrame({ kind: 1 }), large)) {
     taken++;
     assert.ok(taken * large.length <= wireLimits.queuedBytes + large.length, "it has no bound");
     await Promise.resolve();
@@ -160,7 +160,7 @@ test("a cut link stops reading from the socket when its buffer is full", async (
   const paused = Promise.withResolvers<void>();
   link.socket.on("pause", () => paused.resolve());
   const large = new Uint8Array(wireLimits.frameBytes);
-  link.accepted.send(encoded({ kind: 1 }), large);
+  link.accepted.send(preEncodedFrame({ kind: 1 }), large);
   frame(link.accepted, 2);
   await paused.promise;
   assert.deepEqual(link.arrived.kinds, []);

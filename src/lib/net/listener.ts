@@ -4,7 +4,7 @@ import { createServer, type Server } from "node:net";
 import type { ByteReader } from "../bytes.ts";
 import type { Address } from "./address.ts";
 import { type ByteStream, Connection } from "./connection.ts";
-import { connectionsWithin } from "./connection-limit.ts";
+import { connectionLimitFor } from "./connection-limit.ts";
 import { memoryPortAt } from "./memory-link.ts";
 import { secureServer } from "./secure-link.ts";
 import { closeServer, listen, portOf } from "./server-socket.ts";
@@ -44,7 +44,7 @@ export class Listener {
   ): Promise<Listener> {
     const server = address.key === undefined ? createServer() : secureServer(address.key);
     const listener = new Listener(server, address);
-    server.maxConnections = connectionsWithin(openFilesMax, reservedFiles, connectionsMax);
+    server.maxConnections = connectionLimitFor(openFilesMax, reservedFiles, connectionsMax);
     const onSocket = (socket: ByteStream): void => {
       let acceptor: Acceptor | undefined;
       const connection = new Connection(socket, {

@@ -14,8 +14,8 @@ import { closeServer, listen } from "./server-socket.ts";
 /** The address on which the processes of a market communicate. */
 export const internalHost = "127.0.0.1";
 
-const lowest = 20_000;
-const highest = 32_000;
+const lowestPort = 20_000;
+const highestPort = 32_000;
 const blockSize = 64;
 const attemptsMax = 500;
 
@@ -32,7 +32,7 @@ export async function portProblem(host: string, port: number): Promise<string | 
 }
 
 /** Occupy the port until this process exits, and close every connection to it. False if the port is in use. */
-async function keepPort(port: number): Promise<boolean> {
+async function reservePort(port: number): Promise<boolean> {
   const server = createServer((socket) => socket.destroy()).unref();
   return await listen(server, { host: internalHost, port }).then(
     () => true,
@@ -45,12 +45,12 @@ async function keepPort(port: number): Promise<boolean> {
  * space.
  */
 function portRange(): readonly [number, number] {
-  // On systems other than Linux, the usual ranges begin at 32768 or 49152, above `highest`.
+  // On systems other than Linux, the usual ranges begin at 32768 or 49152, above `highestPort`.
   const kernelRange = readTextFile("/proc/sys/net/ipv4/ip_local_port_range");
   const kernelLowest = Number.parseInt(kernelRange ?? "", 10);
-  if (kernelLowest > lowest + 1_000) return [lowest, Math.min(highest, kernelLowest - 1)];
+  if (kernelLowest > lowestPort + 1_000) return [lowestPort, Math.min(highestPort, kernelLowest - 1)];
   if (kernelLowest > 10_000) return [5_000, kernelLowest - 1];
-  return [lowest, highest];
+  return [lowestPort, highestPort];
 }
 
 /**
@@ -90,7 +90,7 @@ export class PortBlocks {
     const [low, high] = portRange();
     const blocks = Math.floor((high - low) / blockSize);
     const first = low + blockSize * integerBetween(this.#random, 0, blocks - 1);
-    if (first === except || !(await keepPort(first))) return;
+    if (first === except || !(await reservePort(first))) return;
     this.#untried = Array.from({ length: blockSize - 1 }, (_, i) => first + 1 + i);
   }
 }

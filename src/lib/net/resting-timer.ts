@@ -10,7 +10,7 @@ export interface RestingTimerOwner {
 }
 
 /** A timer may fire this much before the monotonic clock has reached its time. */
-const earlyMs = 1;
+const earlyFiringMs = 1;
 
 export class RestingTimer {
   readonly #everyMs: number;
@@ -48,7 +48,7 @@ export class RestingTimer {
     this.#isResting = false;
     this.#owner.tick();
     if (this.#closed) return;
-    const restMs = Math.ceil(this.#owner.restMs()) + earlyMs;
+    const restMs = Math.ceil(this.#owner.restMs()) + earlyFiringMs;
     this.#isResting = restMs > this.#everyMs;
     this.#timer = setTimeout(this.#tick, Math.max(restMs, this.#everyMs));
   };

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { loadThread, startThread } from "./start-thread.ts";
+import { preloadThreadSources, startThread } from "./start-thread.ts";
 
 test("a thread runs its module and imports as they were when the first such thread was started", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-thread-"));
@@ -44,7 +44,7 @@ test("a preloaded thread starts even after its source files were deleted", async
     join(directory, "part.js"),
     `import { parentPort } from "node:worker_threads"; parentPort.postMessage("started");`,
   );
-  loadThread(entry);
+  preloadThreadSources(entry);
   rmSync(directory, { recursive: true });
   const thread = startThread(entry, undefined, {});
   assert.deepEqual(await once(thread, "message"), ["started"]);

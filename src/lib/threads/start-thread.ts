@@ -44,7 +44,7 @@ const sources = new Map<string, string>();
  * Preloads the source files of a thread that may start much later, because an upgrade may replace the files in the
  * meantime.
  */
-export function loadThread(entry: URL): void {
+export function preloadThreadSources(entry: URL): void {
   addSources(entry.href);
 }
 

@@ -7,8 +7,8 @@ import {
   type AnyFields,
   type Codec,
   checked,
+  extendedMember,
   type Flat,
-  later,
   type Member,
   member,
   type OptionalCodec,
@@ -76,7 +76,7 @@ interface Description<Kind, From, Body, Later, C> {
   readonly from: From;
   /** The fields of the request. Their hash tells whether two requests with the same id are the same request. */
   readonly body: Body;
-  /** A second encoding, for fields that are added after a release if `body` has no flag for them (see `later` in codec.ts). */
+  /** A second encoding, for fields that are added after a release if `body` has no flag for them (see `extendedMember` in codec.ts). */
   readonly later?: { readonly code: number; readonly body: Later };
   /** Validates the fields in combination. Decoding fails if this returns a message. */
   problem?(command: C): string | undefined;
@@ -146,7 +146,7 @@ export function command<
   const encoding = (of: AnyFields): Member<never> => {
     const base = member("kind", kind, code, of) as Member<never>;
     const valid = problem === undefined ? base : { ...base, codec: checked(base.codec, problem) };
-    return (more === undefined ? valid : later(valid, more.code, more.body)) as Member<never>;
+    return (more === undefined ? valid : extendedMember(valid, more.code, more.body)) as Member<never>;
   };
   const decide = behaviour.decide as CommandKind<unknown>["decide"];
   return { ...behaviour, decide, ...encoding(fields), body: encoding(Object.fromEntries(bodyOnly)) };

@@ -1,8 +1,8 @@
 /** Builds a revenue report from sums by quarters of an hour (revenue-sums.ts). */
 
 import { present } from "../../lib/assert.ts";
-import { firstWhere } from "../../lib/binary-search.ts";
-import { added, checked, type Described, list, record, string, varint } from "../../lib/codec.ts";
+import { firstIndexWhere } from "../../lib/binary-search.ts";
+import { checked, type Described, list, optionalAtEnd, record, string, varint } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
 import { addCash, type CashTotals, cashTotals, noCash } from "./cash-totals.ts";
 import { exactSum } from "./exact-sum.ts";
@@ -28,9 +28,9 @@ export const revenueReport = record("a report of sales", {
     record("a best seller", { id: varint(), name: string, units: exactSum, revenueMinor: exactSum }),
   ),
   /** The cash totals of each period. They are sent only to a front-end that asks for it. */
-  cash: added(list(cashTotals)),
+  cash: optionalAtEnd(list(cashTotals)),
   /** The tax totals. They are sent only to a front-end that asks for them, and only with `cash`. */
-  taxes: added(list(reportedTax)),
+  taxes: optionalAtEnd(list(reportedTax)),
 });
 export type RevenueReport = Described<typeof revenueReport>;
 
@@ -54,7 +54,7 @@ export class RevenueReportBuilder {
 
   /** The quarter-hour must lie within the report. */
   #indexOf(quarter: number): number {
-    return firstWhere(0, this.#bounds.length, (i) => (this.#bounds[i] as number) > quarter) - 1;
+    return firstIndexWhere(0, this.#bounds.length, (i) => (this.#bounds[i] as number) > quarter) - 1;
   }
 
   #periodOf<T>(periods: readonly T[], quarter: number): T {

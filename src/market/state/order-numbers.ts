@@ -1,5 +1,5 @@
 /** Which numbers a market's orders have. They ascend, and have gaps only after a restore (skipped-orders.ts). */
-import { firstWhere } from "../../lib/binary-search.ts";
+import { firstIndexWhere } from "../../lib/binary-search.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import type { OrderRow } from "../tables/rows.ts";
 import { isSkipped, ordersBelow, skippedOrdersTable } from "../tables/skipped-orders.ts";
@@ -16,7 +16,7 @@ export const orderCount = (market: Market): number =>
 
 /** Returns the index of the first order with at least this number. `orders` must be sorted by number. */
 export const orderIndex = (orders: readonly OrderRow[], number: number): number =>
-  firstWhere(0, orders.length, (i) => (orders[i] as OrderRow).number >= number);
+  firstIndexWhere(0, orders.length, (i) => (orders[i] as OrderRow).number >= number);
 
 /** `orders` must be sorted by number. */
 export function findOrder(orders: readonly OrderRow[], number: number): OrderRow | undefined {

@@ -5,8 +5,8 @@
 import {
   type AnyFields,
   type Codec,
+  extendedMember,
   type Flat,
-  later,
   type Member,
   member,
   type OptionalCodec,
@@ -83,12 +83,12 @@ export function refusal<const Reason extends string, F extends AnyFields>(
   return { ...(member("reason", reason, code, fields) as Member<never>), ...(describe && { describe }) };
 }
 
-/** A refusal that has gained optional fields after a release (see `later` in codec.ts). */
+/** A refusal that has gained optional fields after a release (see `extendedMember` in codec.ts). */
 export function laterRefusal<
   T extends AnyRefusal,
   F extends Readonly<Record<string, OptionalCodec<unknown>>>,
 >(kind: RefusalKind<T>, code: number, fields: F): RefusalKind<Flat<T & RecordOf<F>>> {
-  return later(kind, code, fields);
+  return extendedMember(kind, code, fields);
 }
 
 export const transient = <T>(kind: RefusalKind<T>): RefusalKind<T> => ({ ...kind, isTransient: true });

@@ -7,7 +7,7 @@
 import { ByteReader } from "../../lib/bytes.ts";
 import type { Connection } from "../../lib/net/connection.ts";
 import type { Outgoing } from "../../lib/net/frame.ts";
-import { encoded } from "../../lib/net/frame.ts";
+import { preEncodedFrame } from "../../lib/net/frame.ts";
 import type { LogIndex, Position } from "../../lib/units.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { itemsTable } from "../../market/tables/rows.ts";
@@ -16,7 +16,7 @@ import type { LeadershipNotice } from "../../protocol/service.ts";
 import { serviceFrames } from "../../protocol/service.ts";
 import { applyRestMs } from "./apply-pace.ts";
 
-const encodedChange = encoded(serviceFrames.change);
+const encodedChange = preEncodedFrame(serviceFrames.change);
 
 const limits = {
   /** The number of item rows in one part of a snapshot: a few milliseconds of work. */

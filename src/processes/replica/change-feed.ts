@@ -5,7 +5,7 @@
 
 import { latestRules } from "../../app/schema.ts";
 import { ByteWriter } from "../../lib/bytes.ts";
-import { encoded } from "../../lib/net/frame.ts";
+import { preEncodedFrame } from "../../lib/net/frame.ts";
 import type { LogIndex } from "../../lib/units.ts";
 import { allItems, isBootstrapped, type Market } from "../../market/state/market.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
@@ -17,7 +17,7 @@ import type { AppliedProgress } from "./applied-progress.ts";
 import type { CatalogLink } from "./catalog-link.ts";
 import type { LeaseTable } from "./lease-table.ts";
 
-const encodedChange = encoded(serviceFrames.change);
+const encodedChange = preEncodedFrame(serviceFrames.change);
 
 /** A change larger than this is not sent as one frame; see `publish`. About 100,000 items of ordinary size. */
 const changeBytesMax = 8 * 1024 * 1024;

@@ -13,7 +13,7 @@
 import { ByteWriter } from "../../lib/bytes.ts";
 import { ignoreOperatingFailure } from "../../lib/failure.ts";
 import type { Outgoing } from "../../lib/net/frame.ts";
-import { encoded } from "../../lib/net/frame.ts";
+import { preEncodedFrame } from "../../lib/net/frame.ts";
 import { type LogIndex, logIndex, type Position } from "../../lib/units.ts";
 import { type ClaimableItem, type ClaimKey, isClaimed } from "../../market/items/claimed-items.ts";
 import type {
@@ -44,8 +44,8 @@ export interface LeaseTableHost {
   onEvent(event: Extract<ProcessEvent, { kind: "lease-granted" | "lease-ended" }>): void;
 }
 
-const encodedInvalidation = encoded(serviceFrames.invalidation);
-const encodedCoveredInvalidation = encoded(serviceFrames.coveredInvalidation);
+const encodedInvalidation = preEncodedFrame(serviceFrames.invalidation);
+const encodedCoveredInvalidation = preEncodedFrame(serviceFrames.coveredInvalidation);
 
 /** The connection to a front-end. A front-end that does not read is disconnected. */
 type LeaseLink = Pick<FrontendLink, "name" | "send" | "sendWithNext">;

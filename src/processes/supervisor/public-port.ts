@@ -17,7 +17,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { present } from "../../lib/assert.ts";
 import { systemCode } from "../../lib/failure.ts";
 import type { Address } from "../../lib/net/address.ts";
-import { connectionsWithin } from "../../lib/net/connection-limit.ts";
+import { connectionLimitFor } from "../../lib/net/connection-limit.ts";
 import { listen, portOf } from "../../lib/net/server-socket.ts";
 import type { ConnectionTarget } from "./children/connection-target.ts";
 import { publicPortRefusal } from "./children/port-refusal.ts";
@@ -46,7 +46,7 @@ const publicPortLimits: PublicPortLimits = { waiting: 1_024, waitMs: 2_000 };
 
 /** The limits of a supervisor with this limit on open files. */
 export function limitsWithin(openFilesMax: number | undefined): PublicPortLimits {
-  const waiting = connectionsWithin(openFilesMax, reservedFiles, publicPortLimits.waiting);
+  const waiting = connectionLimitFor(openFilesMax, reservedFiles, publicPortLimits.waiting);
   return { ...publicPortLimits, waiting };
 }
 

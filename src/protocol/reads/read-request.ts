@@ -7,15 +7,15 @@ import {
   boolean,
   choice,
   constant,
-  later,
+  extendedMember,
   list,
-  marked,
+  listUntilEnd,
   member,
   optional,
+  optionalWithMarker,
   record,
   string,
   union,
-  untilEnd,
   varint,
 } from "../../lib/codec.ts";
 import { frame } from "../../lib/net/frame.ts";
@@ -39,7 +39,7 @@ const freshnessKinds = [
 export type Freshness = OneOf<typeof freshnessKinds>;
 
 const kindOf = ({ kind }: { readonly kind: string }): string => kind;
-const [text, count] = [marked(string), marked(varint())];
+const [text, count] = [optionalWithMarker(string), optionalWithMarker(varint())];
 
 const itemByName = member("kind", "item", 0, { item: string });
 const itemById = member("kind", "item", 1, { item: varint() });
@@ -56,7 +56,7 @@ const itemQueries = [
     other: { ...itemById, applies: ({ item }) => typeof item === "number" },
   } as Member<{ readonly kind: "item"; readonly item: string | number }>,
   /** Items above the id `after` whose name or title contains `q`. */
-  later(
+  extendedMember(
     member("kind", "items", 2, { topic: text, q: text, after: varint(), limit: varint() }),
     50,
     laterFilters,
@@ -65,7 +65,7 @@ const itemQueries = [
   member("kind", "sku", 6, { sku: string }),
   /** All items that have one of these ids, names or skus. Since version 4 of the rules, like the next query. */
   member("kind", "matching", 11, { ids: list(varint()), names: list(string), skus: list(string) }),
-  later(
+  extendedMember(
     member("kind", "ranked-items", 12, {
       sort: choice(["id", "name", "stock", "sales"]),
       topic: text,
@@ -103,11 +103,14 @@ const withinMs = varint();
 const time = record("conditions", {
   since: count,
   until: count,
-  status: marked(choice(["filled", "cancelled"])),
+  status: optionalWithMarker(choice(["filled", "cancelled"])),
 });
 
 /** This filter needs version 9 of the rules. */
-const search = record("a search", { q: text, fulfillment: marked(list(choice(fulfillmentStates), 1)) });
+const search = record("a search", {
+  q: text,
+  fulfillment: optionalWithMarker(list(choice(fulfillmentStates), 1)),
+});
 
 /** This filter needs version 10 of the rules. */
 const uses = record("a used item", { item: string, shippingMissed: optional(1, constant(true)) });
@@ -125,11 +128,11 @@ const orderLists = [
   firstOrders,
   member("kind", "orders", 7, { withinMs, ...orderFilter }),
   member("kind", "orders", 13, { time, withinMs, ...orderFilter }),
-  member("kind", "orders", 240, { search, time: marked(time), withinMs, ...orderFilter }),
+  member("kind", "orders", 240, { search, time: optionalWithMarker(time), withinMs, ...orderFilter }),
   member("kind", "orders", 251, {
     uses,
-    search: marked(search),
-    time: marked(time),
+    search: optionalWithMarker(search),
+    time: optionalWithMarker(time),
     withinMs,
     ...orderFilter,
   }),
@@ -138,7 +141,7 @@ const orderLists = [
 const storeQueries = [
   member("kind", "order", 3, { number: varint() }),
   /** Changes after a position. Since version 4 of the rules. The reply has `next`, unless there is no such item or order. */
-  later(
+  extendedMember(
     member("kind", "changes", 9, { item: text, customer: text, after: varint(), limit: varint(), withinMs }),
     120,
     // `key` needs version 8 of the rules, and `order` needs version 4 of the protocol.
@@ -148,7 +151,7 @@ const storeQueries = [
    * This query needs version 4 of the protocol, and `withCash` version 9 of the rules. The reply has one row, a
    * `revenueReport`.
    */
-  later(member("kind", "sales-report", 14, { bounds: periodBounds, withinMs }), 241, {
+  extendedMember(member("kind", "sales-report", 14, { bounds: periodBounds, withinMs }), 241, {
     withCash: optional(1, constant(true)),
     /** This field needs version 10 of the rules, and `withCash`. */
     withTaxes: optional(2, constant(true)),
@@ -182,7 +185,7 @@ const readRequest = record("a read request", {
 /** A read request from a front-end to a replica or a catalog. Only the leader can answer `latest`, and catalogs have only items. */
 export type ReadRequest = Described<typeof readRequest>;
 
-export const readRequests = frame(17, untilEnd(readRequest));
+export const readRequests = frame(17, listUntilEnd(readRequest));
 
 /** Whether a replica with this version of the protocol can decode the request, if need be after `inFirstProtocol`. */
 export function isUnderstood({ query }: ReadRequest, protocol: number): boolean {

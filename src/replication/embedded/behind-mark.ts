@@ -7,23 +7,24 @@ import { readRecord, removeRecord, writeRecord } from "../wal/checked-record.ts"
 import { WalDamaged } from "../wal/damage.ts";
 import type { LogDirectory } from "../wal/log-directory.ts";
 
-const name = "behind.json";
+const markFileName = "behind.json";
 
 export async function markBehind(directory: LogDirectory, through: number): Promise<void> {
-  await writeRecord(directory, name, { through });
+  await writeRecord(directory, markFileName, { through });
 }
 
 /**
  * Reads the mark: the index up to which the log lacks entries, or `undefined` if there is no mark. Throws `WalDamaged`
  * if it cannot be read.
  */
-export async function markedBehind(directory: LogDirectory): Promise<number | undefined> {
-  const record = (await readRecord(directory, name)) as { readonly through: unknown } | undefined;
+export async function readBehindMark(directory: LogDirectory): Promise<number | undefined> {
+  const record = (await readRecord(directory, markFileName)) as { readonly through: unknown } | undefined;
   if (record === undefined) return undefined;
-  if (typeof record.through !== "number") throw new WalDamaged(name, 0, "it does not contain a valid number");
+  if (typeof record.through !== "number")
+    throw new WalDamaged(markFileName, 0, "it does not contain a valid number");
   return record.through;
 }
 
-export async function clearBehind(directory: LogDirectory): Promise<void> {
-  if ((await markedBehind(directory)) !== undefined) await removeRecord(directory, name);
+export async function clearBehindMark(directory: LogDirectory): Promise<void> {
+  if ((await readBehindMark(directory)) !== undefined) await removeRecord(directory, markFileName);
 }

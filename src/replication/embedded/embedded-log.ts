@@ -34,7 +34,7 @@ import { addressText, Peers, peersToDial, type ReplicaAddress } from "./peers.ts
 import { RaftStorage } from "./raft-storage.ts";
 import { Reader } from "./reader.ts";
 import { SpareFollowers } from "./spare-followers.ts";
-import { type Started, startLog } from "./start.ts";
+import { type StartedLog, startLog } from "./start.ts";
 
 export class EmbeddedLog implements ReplicatedLog {
   readonly #options: EmbeddedLogOptions;
@@ -78,7 +78,7 @@ export class EmbeddedLog implements ReplicatedLog {
   private constructor(
     options: EmbeddedLogOptions,
     directory: LogDirectory,
-    { wal, recovered, incarnation }: Started,
+    { wal, recovered, incarnation }: StartedLog,
   ) {
     this.#options = options;
     this.#wal = wal;
@@ -326,7 +326,7 @@ export class EmbeddedLog implements ReplicatedLog {
     );
     const raft = this.#raft;
     if (this.#closed || raft.term !== fence || !mayAppend(raft)) {
-      throw notLeading();
+      throw notLeaderFailure();
     }
     // The core learns of new disk space slightly later than this class, and appends nothing until it has.
     if (!this.hasRoom || raft.diskSpace !== "available" || !majorityHasDiskSpace(raft))
@@ -335,7 +335,10 @@ export class EmbeddedLog implements ReplicatedLog {
         "The leader's disk, or the disks of a majority of the replicas, are full.",
       );
     if (this.#pendingAppends.bytes + payload.length > logLimits.uncommittedBytes) {
-      throw new OperatingFailure("unavailable", "Too many bytes wait to be committed. Try again later.");
+      throw new OperatingFailure(
+        "unavailable",
+        "Too many writes are waiting to be committed. Try again later.",
+      );
     }
     const index = logIndex(raft.log.lastIndex + 1);
     this.#pendingAppends.add(index, { term: raft.term, token, bytes: payload.length });
@@ -345,7 +348,7 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   barrier(): Promise<LogIndex> {
-    if (this.#closed) return Promise.reject(notLeading());
+    if (this.#closed) return Promise.reject(notLeaderFailure());
     const barrier = Promise.withResolvers<LogIndex>();
     const id = ++this.#lastBarrier;
     this.#barriers.set(id, barrier);
@@ -393,7 +396,7 @@ export class EmbeddedLog implements ReplicatedLog {
     this.#ticker.close();
     this.#spareFollowers.close();
     this.#peers.close();
-    for (const barrier of this.#barriers.values()) barrier.reject(notLeading());
+    for (const barrier of this.#barriers.values()) barrier.reject(notLeaderFailure());
     this.#barriers.clear();
     this.#reader.close();
     this.#oncePersisted.resolve();
@@ -457,7 +460,7 @@ export class EmbeddedLog implements ReplicatedLog {
         for (const id of effect.ids) this.#takeBarrier(id).resolve(effect.index);
         return;
       case "read-refused":
-        for (const id of effect.ids) this.#takeBarrier(id).reject(notLeading());
+        for (const id of effect.ids) this.#takeBarrier(id).reject(notLeaderFailure());
         return;
       case "truncated":
         this.#pendingAppends.forgetFrom(effect.from);
@@ -524,6 +527,6 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 }
 
-function notLeading(): OperatingFailure {
+function notLeaderFailure(): OperatingFailure {
   return new OperatingFailure("not-leader", "This replica is not the leader, or no longer is.");
 }

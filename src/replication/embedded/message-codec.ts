@@ -11,8 +11,8 @@ import {
   choice,
   constant,
   type Fields,
+  listUntilEnd,
   record,
-  untilEnd,
   varint,
 } from "../../lib/codec.ts";
 import { frame, type Outgoing } from "../../lib/net/frame.ts";
@@ -25,7 +25,7 @@ const index = varint<LogIndex>();
 const term = varint<Term>();
 
 /** Entries fill the rest of the frame. Their indexes are not sent, because they directly follow `prevIndex`. */
-const entries = untilEnd(
+const entries = listUntilEnd(
   record("an entry", {
     index: constant(logIndex(0)),
     term,
@@ -83,7 +83,7 @@ const formats: {
   wake: [43, {}],
 };
 
-const byFrame = new Map(
+const formatsByFrameKind = new Map(
   Object.entries(formats).map(([kind, [code, fields]]) => {
     const content: Codec<object> = record(kind, { kind: constant(kind), term, ...fields });
     return [code, frame(code, content)];
@@ -92,7 +92,7 @@ const byFrame = new Map(
 
 /** The frame in which this message is sent. */
 export function frameOf({ kind }: Message): Outgoing<Message> {
-  return present(byFrame.get(formats[kind][0]), kind);
+  return present(formatsByFrameKind.get(formats[kind][0]), kind);
 }
 
 export interface Sender {
@@ -102,7 +102,7 @@ export interface Sender {
 
 /** Throws `DecodeError` if the frame is not a valid Raft message. */
 export function readMessage(kind: number, body: ByteReader, from: Sender, to: ReplicaId): Message {
-  const content = byFrame.get(kind)?.read(body);
+  const content = formatsByFrameKind.get(kind)?.read(body);
   if (content === undefined) throw new DecodeError(`unknown frame kind ${kind}`);
   const message = Object.assign(content, { from: from.id, to, incarnation: from.incarnation }) as Message;
   return message.kind === "append" ? { ...message, entries: checkedEntries(message) } : message;

@@ -14,9 +14,9 @@ import type { LogDirectory } from "../wal/log-directory.ts";
 import type { WriteAheadLog } from "../wal/write-ahead-log.ts";
 import { writeVote } from "./vote-record.ts";
 
-type Of<Kind extends Effect["kind"]> = Extract<Effect, { readonly kind: Kind }>;
+type EffectOfKind<Kind extends Effect["kind"]> = Extract<Effect, { readonly kind: Kind }>;
 
-export type StorageEffect = Of<
+export type StorageEffect = EffectOfKind<
   "persist" | "reset" | "fetch" | "recovered" | "doubt-cleared" | "stale-incarnation"
 >;
 
@@ -78,7 +78,7 @@ export class RaftStorage {
     task.catch((error: unknown) => this.#host.onFatal(error));
   }
 
-  #persist({ ticket, hardState, entries }: Of<"persist">): void {
+  #persist({ ticket, hardState, entries }: EffectOfKind<"persist">): void {
     const members = entries.findLast(({ kind }) => kind === "membership");
     if (hardState === undefined && members === undefined) {
       this.#wal.write({ entries }, () => this.#done(ticket));
@@ -94,7 +94,7 @@ export class RaftStorage {
   }
 
   /** Later writes wait until the log has been reset. */
-  async #reset({ ticket, base, hardState }: Of<"reset">): Promise<void> {
+  async #reset({ ticket, base, hardState }: EffectOfKind<"reset">): Promise<void> {
     this.#votes.add(ticket);
     this.#hardState = hardState;
     await this.#wal.reset(base, hardState);
@@ -132,7 +132,7 @@ export class RaftStorage {
     });
   }
 
-  async #fetch({ peer, from }: Of<"fetch">): Promise<void> {
+  async #fetch({ peer, from }: EffectOfKind<"fetch">): Promise<void> {
     // If the entries were compacted meanwhile, the core finds out by itself.
     const entries = (await this.#wal.read(from, logLimits.appendBytes)) ?? [];
     this.#host.step({ kind: "fetched", peer, from, entries });

@@ -10,7 +10,7 @@ import type { Entry } from "../raft/message.ts";
 import type { Raft } from "../raft/raft.ts";
 import type { LogDirectory } from "../wal/log-directory.ts";
 import type { WriteAheadLog } from "../wal/write-ahead-log.ts";
-import { clearBehind, markBehind } from "./behind-mark.ts";
+import { clearBehindMark, markBehind } from "./behind-mark.ts";
 
 /** A member stops being eligible to lead when its reader is `most` entries behind, until the lag falls below `again`. */
 const readerLag = { most: 1_000, again: 100 } as const;
@@ -140,7 +140,7 @@ export class Reader {
   /** Resumes delivery, once the log has been durably reset to continue after the store's snapshot. */
   async catchUp(): Promise<void> {
     const { directory, wal } = this.#host;
-    if (await wal.space.retry(() => clearBehind(directory))) this.#behind = undefined;
+    if (await wal.space.retry(() => clearBehindMark(directory))) this.#behind = undefined;
   }
 
   close(): void {

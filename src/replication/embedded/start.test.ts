@@ -10,9 +10,9 @@ import { zeroBase } from "../raft/log-view.ts";
 import { bootstrapMembership, encodeMembership } from "../raft/membership.ts";
 import type { Entry } from "../raft/message.ts";
 import { LogDirectory } from "../wal/log-directory.ts";
-import { markBehind, markedBehind } from "./behind-mark.ts";
+import { markBehind, readBehindMark } from "./behind-mark.ts";
 import { EmbeddedLog } from "./embedded-log.ts";
-import { type Started, type StartOptions, startLog } from "./start.ts";
+import { type StartedLog, type StartOptions, startLog } from "./start.ts";
 import { writeVote } from "./vote-record.ts";
 
 let root = "";
@@ -25,7 +25,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(root, { recursive: true, force: true }));
 
-function start(options: Partial<StartOptions> = {}): Promise<Started> {
+function start(options: Partial<StartOptions> = {}): Promise<StartedLog> {
   return startLog({
     directory,
     cluster: "test",
@@ -138,7 +138,7 @@ test("a log that was behind continues after the copied snapshot, in the snapshot
   assert.equal(recovered.recovering, false);
   assert.deepEqual(recovered.base, base(9, 4));
   assert.deepEqual(recovered.hardState, { term: 4, votedFor: undefined });
-  assert.equal(await markedBehind(directory), undefined);
+  assert.equal(await readBehindMark(directory), undefined);
   await wal.close();
 });
 
@@ -155,7 +155,7 @@ test("a stale behind mark does not make a lost log look like a copied snapshot",
   await written([1, 1, 2], 3);
   await markBehind(directory, 2);
   await (await start({ applied: base(3, 2) })).wal.close();
-  assert.equal(await markedBehind(directory), undefined);
+  assert.equal(await readBehindMark(directory), undefined);
   const { wal, recovered } = await start({ applied: base(7, 2) });
   assert.equal(recovered.recovering, true);
   await wal.close();
@@ -165,7 +165,7 @@ test("the behind mark remains while a snapshot is being copied", async () => {
   await written([1, 1, 2], 3);
   await markBehind(directory, 9);
   await (await start({ applied: base(3, 2), copying: true })).wal.close();
-  assert.equal(await markedBehind(directory), 9);
+  assert.equal(await readBehindMark(directory), 9);
 });
 
 test("if the vote record is newer than the log, the vote is kept and the log's tail counts as lost", async () => {

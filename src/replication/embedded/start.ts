@@ -17,8 +17,8 @@ import { isFormatted } from "../wal/format-record.ts";
 import { nextIncarnation } from "../wal/incarnation.ts";
 import type { LogDirectory } from "../wal/log-directory.ts";
 import { formatRecovering, setAside } from "../wal/set-aside.ts";
-import { type Recovered, WriteAheadLog } from "../wal/write-ahead-log.ts";
-import { clearBehind, markedBehind } from "./behind-mark.ts";
+import { type RecoveredLog, WriteAheadLog } from "../wal/write-ahead-log.ts";
+import { clearBehindMark, readBehindMark } from "./behind-mark.ts";
 import type { EmbeddedLogOptions } from "./embedded-log-options.ts";
 import { isMissingFrom, isOlder, readMembershipEntry, readVote, writeVote } from "./vote-record.ts";
 
@@ -36,9 +36,9 @@ export interface StartOptions extends LogOptions {
   readonly onRoom: (room: boolean) => void;
 }
 
-export interface Started {
+export interface StartedLog {
   readonly wal: WriteAheadLog;
-  readonly recovered: Recovered;
+  readonly recovered: RecoveredLog;
   readonly incarnation: number;
   /**
    * Why the log was replaced by an empty one, and where the old files are. Set if that happened at this start, or at an
@@ -51,7 +51,7 @@ export interface Started {
  * Opens the log. Throws `OperatingFailure("wrong-data")` if the directory belongs to another replica, and `LostLog` if
  * the log is lost and there are no peers.
  */
-export async function startLog(options: StartOptions): Promise<Started> {
+export async function startLog(options: StartOptions): Promise<StartedLog> {
   let reported = true;
   // Every attempt opens the log and detects a full disk anew. Report only changes.
   const onRoom = (room: boolean): void => {
@@ -59,7 +59,7 @@ export async function startLog(options: StartOptions): Promise<Started> {
     reported = room;
     options.onRoom(room);
   };
-  let started: Started | undefined;
+  let started: StartedLog | undefined;
   const run = async (): Promise<void> => {
     started = await start({ ...options, onRoom });
   };
@@ -70,22 +70,22 @@ export async function startLog(options: StartOptions): Promise<Started> {
 }
 
 /** The process may have ended before it could report the loss. */
-const lostBefore = {
+const earlierLoss = {
   reason: "The log was lost before an earlier start, and the replica has not recovered since.",
   setAside: undefined,
 } as const;
 
 /** One attempt to open the log. It is safe to repeat if the disk fills up half-way through. */
-async function start(options: StartOptions): Promise<Started> {
+async function start(options: StartOptions): Promise<StartedLog> {
   const { directory, applied, segmentBytes, random } = options;
   try {
     if (!(await isFormatted(directory))) {
-      throw new MissingPart("The replica's log is gone: its directory was emptied.");
+      throw new IncompleteLogError("The replica's log is gone: its directory was emptied.");
     }
     const opened = await openLog(options);
-    return { ...opened, lost: opened.recovered.recovering ? lostBefore : undefined };
+    return { ...opened, lost: opened.recovered.recovering ? earlierLoss : undefined };
   } catch (error) {
-    if (!(error instanceof WalDamaged) && !(error instanceof MissingPart)) throw error;
+    if (!(error instanceof WalDamaged) && !(error instanceof IncompleteLogError)) throw error;
     if (options.hasNoPeers) {
       const alone = "There is no other replica from which it could be recovered.";
       throw new LostLog(`In ${directory.path}: ${error.message} ${alone}`, error);
@@ -99,8 +99,8 @@ async function start(options: StartOptions): Promise<Started> {
 }
 
 /** The log is missing, or a part of it is. */
-class MissingPart extends Error {
-  override readonly name = "MissingPart";
+class IncompleteLogError extends Error {
+  override readonly name = "IncompleteLogError";
 }
 
 const identityOf = ({ cluster, id }: StartOptions) => ({ cluster, replica: id });
@@ -110,11 +110,11 @@ function openWal(options: StartOptions): ReturnType<typeof WriteAheadLog.open> {
   return WriteAheadLog.open(options.directory, identityOf(options), { ...options, tailBytes });
 }
 
-async function openLog(options: StartOptions): Promise<Omit<Started, "lost">> {
+async function openLog(options: StartOptions): Promise<Omit<StartedLog, "lost">> {
   const { directory } = options;
   const { wal, recovered } = await openWal(options);
   try {
-    if (!(await completeLog(options, wal, recovered))) {
+    if (!(await reconcileLog(options, wal, recovered))) {
       return { wal, recovered, incarnation: await nextIncarnation(directory) };
     }
   } catch (error) {
@@ -127,13 +127,13 @@ async function openLog(options: StartOptions): Promise<Omit<Started, "lost">> {
 }
 
 /**
- * Compares the log with the records beside it and with the store. Throws `MissingPart` if a part is missing that only
+ * Compares the log with the records beside it and with the store. Throws `IncompleteLogError` if a part is missing that only
  * the peers have. Returns whether it had to change the log.
  */
-async function completeLog(
+async function reconcileLog(
   options: StartOptions,
   wal: WriteAheadLog,
-  recovered: Recovered,
+  recovered: RecoveredLog,
 ): Promise<boolean> {
   const { directory, applied, copying } = options;
   const { hardState, newestMembership, lastIndex } = recovered;
@@ -142,7 +142,9 @@ async function completeLog(
   // If the entry is missing, the log must contain an entry of a later leader, or show that the entry was
   // there and was replaced.
   if (mark !== undefined && isOlder(endOf(recovered), mark) && isOlder(newestMembership, mark)) {
-    throw new MissingPart("The end of the log is missing, including the newest list of the group's members.");
+    throw new IncompleteLogError(
+      "The end of the log is missing, including the newest list of the group's members.",
+    );
   }
   if (voted !== undefined && isMissingFrom(hardState, voted)) {
     // The end of the log is missing without a trace. The vote is not lost, but entries that were acknowledged
@@ -159,12 +161,12 @@ async function completeLog(
   if (containsApplied(recovered, applied)) {
     // Remove an old mark: otherwise a later loss of the log's end would look like the result of copying a
     // snapshot.
-    if (!copying) await clearBehind(directory);
+    if (!copying) await clearBehindMark(directory);
     return false;
   }
-  const through = await markedBehind(directory);
+  const through = await readBehindMark(directory);
   if (through === undefined || through > applied.index) {
-    throw new MissingPart(
+    throw new IncompleteLogError(
       `The log ends at entry ${lastIndex}, but entry ${applied.index} of term ${applied.term} was applied from it.`,
     );
   }
@@ -172,7 +174,7 @@ async function completeLog(
   // continue after that snapshot. Do it now. Membership entries from before the reset no longer matter.
   await wal.reset(applied, hardState);
   await writeVote(directory, hardState, applied);
-  await clearBehind(directory);
+  await clearBehindMark(directory);
   return true;
 }
 
@@ -182,21 +184,21 @@ async function completeLog(
  */
 async function hasAppliedCutEntries(
   { directory, applied, copying, hasNoPeers }: StartOptions,
-  recovered: Recovered,
+  recovered: RecoveredLog,
 ): Promise<boolean> {
   if (recovered.cut === undefined || applied.index <= recovered.lastIndex) return false;
   if (hasNoPeers) return true;
   // A snapshot may include changes of members, and a log that ends in another term may show members that were replaced.
-  const isFromSnapshot = copying || (await markedBehind(directory)) !== undefined;
+  const isFromSnapshot = copying || (await readBehindMark(directory)) !== undefined;
   return !isFromSnapshot && endOf(recovered).term === applied.term;
 }
 
-function endOf({ base, terms, lastIndex }: Recovered): EntryId {
+function endOf({ base, terms, lastIndex }: RecoveredLog): EntryId {
   return { index: lastIndex, term: terms.at(-1)?.term ?? base.term };
 }
 
 /** Whether the log contains the entry that was applied last, or may have had it in a tail that was cut. */
-function containsApplied({ base, terms, lastIndex, cut }: Recovered, { index, term }: LogBase): boolean {
+function containsApplied({ base, terms, lastIndex, cut }: RecoveredLog, { index, term }: LogBase): boolean {
   if (cut !== undefined || index < base.index) return true;
   if (index > lastIndex) return false;
   return (terms.findLast((run) => run.from <= index)?.term ?? base.term) === term;

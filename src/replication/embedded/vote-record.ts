@@ -20,19 +20,19 @@ import type { WalFile } from "../wal/files.ts";
 import type { LogDirectory } from "../wal/log-directory.ts";
 import { readUint64, viewOf, writeUint64 } from "../wal/segment-format.ts";
 
-const name = "vote";
-const slots = 2;
+const voteFileName = "vote";
+const slotCount = 2;
 /** A sector, which is written completely or not at all. */
 const slotBytes = 512;
-const fileBytes = slots * slotBytes;
+const fileBytes = slotCount * slotBytes;
 
 /**
  * The layout of a slot, little-endian: checksum of the rest; the voted-for id + 1, or 0; the number of the
  * write; the term; index and term of the newest membership entry, or 0.
  */
-const field = { checksum: 0, votedFor: 4, write: 8, term: 16, members: 24, membersTerm: 32 } as const;
+const fieldOffsets = { checksum: 0, votedFor: 4, write: 8, term: 16, members: 24, membersTerm: 32 } as const;
 
-const noMark: EntryId = { index: logIndex(0), term: term(0) };
+const noMembershipEntry: EntryId = { index: logIndex(0), term: term(0) };
 
 interface Vote extends HardState {
   readonly members: EntryId;
@@ -49,19 +49,19 @@ export async function writeVote(
   hardState: HardState,
   members?: EntryId,
 ): Promise<void> {
-  if (!(await directory.has(name))) {
-    await (await directory.open(name, "new")).close();
+  if (!(await directory.has(voteFileName))) {
+    await (await directory.open(voteFileName, "new")).close();
     await directory.sync();
   }
-  await directory.withFile(name, async (file) => {
+  await directory.withFile(voteFileName, async (file) => {
     if ((await file.size()) < fileBytes) {
       await file.pwrite(new Uint8Array(fileBytes), 0);
       await file.fsync();
     }
-    const before = newest(await readSlots(file));
+    const before = newestVote(await readSlots(file));
     const write = (before?.write ?? 0) + 1;
-    const vote = { ...hardState, write, members: members ?? before?.members ?? noMark };
-    await file.pwrite(encode(vote), (write % slots) * slotBytes);
+    const vote = { ...hardState, write, members: members ?? before?.members ?? noMembershipEntry };
+    await file.pwrite(encode(vote), (write % slotCount) * slotBytes);
     await file.fdatasync();
   });
 }
@@ -71,18 +71,19 @@ export async function writeVote(
  * be read.
  */
 export async function readVote(directory: LogDirectory): Promise<HardState | undefined> {
-  if (!(await directory.has(name))) return undefined;
-  const read = await directory.withFile(name, readSlots);
-  const vote = newest(read);
+  if (!(await directory.has(voteFileName))) return undefined;
+  const read = await directory.withFile(voteFileName, readSlots);
+  const vote = newestVote(read);
   if (vote !== undefined) return { term: vote.term, votedFor: vote.votedFor };
-  if (read.includes("damaged")) throw new WalDamaged(name, 0, "it does not contain a valid term and vote");
+  if (read.includes("damaged"))
+    throw new WalDamaged(voteFileName, 0, "it does not contain a valid term and vote");
   return undefined;
 }
 
 /** The newest membership entry on record; `undefined` if there is none, or if it cannot be read. */
 export async function readMembershipEntry(directory: LogDirectory): Promise<EntryId | undefined> {
-  if (!(await directory.has(name))) return undefined;
-  const vote = newest(await directory.withFile(name, readSlots));
+  if (!(await directory.has(voteFileName))) return undefined;
+  const vote = newestVote(await directory.withFile(voteFileName, readSlots));
   return vote === undefined || vote.members.index === 0 ? undefined : vote.members;
 }
 
@@ -97,7 +98,7 @@ export function isMissingFrom(log: HardState, voted: HardState): boolean {
   return voted.votedFor !== undefined && voted.votedFor !== log.votedFor;
 }
 
-function newest(read: readonly (Vote | "empty" | "damaged")[]): Vote | undefined {
+function newestVote(read: readonly (Vote | "empty" | "damaged")[]): Vote | undefined {
   const votes = read.filter((slot) => typeof slot === "object");
   return votes.toSorted((a, b) => b.write - a.write)[0];
 }
@@ -105,33 +106,36 @@ function newest(read: readonly (Vote | "empty" | "damaged")[]): Vote | undefined
 async function readSlots(file: WalFile): Promise<(Vote | "empty" | "damaged")[]> {
   const bytes = new Uint8Array(fileBytes);
   await file.pread(bytes, 0);
-  return Array.from({ length: slots }, (_, i) => decode(bytes.subarray(i * slotBytes, (i + 1) * slotBytes)));
+  return Array.from({ length: slotCount }, (_, i) =>
+    decode(bytes.subarray(i * slotBytes, (i + 1) * slotBytes)),
+  );
 }
 
 function encode({ term: inTerm, votedFor, write, members }: Vote): Uint8Array {
   const slot = new Uint8Array(slotBytes);
   const view = viewOf(slot);
-  view.setUint32(field.votedFor, votedFor === undefined ? 0 : votedFor + 1, true);
-  writeUint64(view, field.write, write);
-  writeUint64(view, field.term, inTerm);
-  writeUint64(view, field.members, members.index);
-  writeUint64(view, field.membersTerm, members.term);
-  view.setUint32(field.checksum, crc32(slot.subarray(field.votedFor)), true);
+  view.setUint32(fieldOffsets.votedFor, votedFor === undefined ? 0 : votedFor + 1, true);
+  writeUint64(view, fieldOffsets.write, write);
+  writeUint64(view, fieldOffsets.term, inTerm);
+  writeUint64(view, fieldOffsets.members, members.index);
+  writeUint64(view, fieldOffsets.membersTerm, members.term);
+  view.setUint32(fieldOffsets.checksum, crc32(slot.subarray(fieldOffsets.votedFor)), true);
   return slot;
 }
 
 function decode(slot: Uint8Array): Vote | "empty" | "damaged" {
   if (slot.every((byte) => byte === 0)) return "empty";
   const view = viewOf(slot);
-  if (view.getUint32(field.checksum, true) !== crc32(slot.subarray(field.votedFor))) return "damaged";
-  const voted = view.getUint32(field.votedFor, true);
+  if (view.getUint32(fieldOffsets.checksum, true) !== crc32(slot.subarray(fieldOffsets.votedFor)))
+    return "damaged";
+  const voted = view.getUint32(fieldOffsets.votedFor, true);
   return {
-    term: term(readUint64(view, field.term)),
+    term: term(readUint64(view, fieldOffsets.term)),
     votedFor: voted === 0 ? undefined : replicaId(voted - 1),
-    write: readUint64(view, field.write),
+    write: readUint64(view, fieldOffsets.write),
     members: {
-      index: logIndex(readUint64(view, field.members)),
-      term: term(readUint64(view, field.membersTerm)),
+      index: logIndex(readUint64(view, fieldOffsets.members)),
+      term: term(readUint64(view, fieldOffsets.membersTerm)),
     },
   };
 }

@@ -10,9 +10,9 @@ import type { Engine, LogRecord } from "./port/engine.ts";
 import { engineTimes } from "./port/engine-times.ts";
 
 /** Some of the engine's machines may be down: each attempt asks another one. */
-const attempts = 20;
+const attemptsMax = 20;
 
-const beginning: EntryId = { index: logIndex(0), term: term(0) };
+const emptyLogBase: EntryId = { index: logIndex(0), term: term(0) };
 
 /**
  * Creates the log, which continues after `base`, an entry that the members' stores include. An existing log that never
@@ -22,7 +22,7 @@ const beginning: EntryId = { index: logIndex(0), term: term(0) };
 export async function bootstrapLog(
   engine: Engine,
   cluster: string,
-  base: EntryId = beginning,
+  base: EntryId = emptyLogBase,
 ): Promise<void> {
   const record: Omit<LogRecord, "sequence"> = {
     cluster,
@@ -36,7 +36,7 @@ export async function bootstrapLog(
     bytes: 0,
     baseBytes: 0,
   };
-  for (let left = attempts; ; left--) {
+  for (let left = attemptsMax; ; left--) {
     try {
       const stored = await engine.read();
       // An earlier attempt wrote the record, but its response was lost.

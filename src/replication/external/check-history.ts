@@ -4,11 +4,12 @@ import { LostLog } from "../log/lost-log.ts";
 import type { EntryId } from "../log/port.ts";
 import { type Engine, type LogRecord, lastIndexOf } from "./port/engine.ts";
 
-const causes = "The engine has lost data or was restored from a backup, or its address names another log.";
-const forked =
+const possibleCausesText =
+  "The engine has lost data or was restored from a backup, or its address names another log.";
+const divergedAdvice =
   "Other replicas have continued on it, so each side may have orders that the other lacks: compare `bazaar export NAME` of both.";
 
-export const isForeign = (record: LogRecord, cluster: string): boolean =>
+export const isOtherMarketsLog = (record: LogRecord, cluster: string): boolean =>
   (record.cluster ?? cluster) !== cluster;
 
 /**
@@ -17,16 +18,17 @@ export const isForeign = (record: LogRecord, cluster: string): boolean =>
  */
 export async function checkHistory(engine: Engine, cluster: string, applied: EntryId): Promise<LogRecord> {
   const record = await engine.read();
-  if (record === undefined) throw new LostLog(`The log on the engine is gone. ${causes}`);
-  if (isForeign(record, cluster))
-    throw new LostLog(`The log on the engine is that of another market. ${causes}`);
+  if (record === undefined) throw new LostLog(`The log on the engine is gone. ${possibleCausesText}`);
+  if (isOtherMarketsLog(record, cluster))
+    throw new LostLog(`The log on the engine is that of another market. ${possibleCausesText}`);
   const { index } = applied;
   const { base, last } = record;
   if (index < base.index || index === 0) return record;
-  const which = `entry ${index}, which this replica has applied. ${causes}`;
+  const which = `entry ${index}, which this replica has applied. ${possibleCausesText}`;
   if (index > last) throw new LostLog(`The log on the engine ends before ${which}`);
   const found = index === base.index ? base.term : await termAt(engine, index);
-  if (found !== applied.term) throw new LostLog(`The log on the engine differs at ${which} ${forked}`);
+  if (found !== applied.term)
+    throw new LostLog(`The log on the engine differs at ${which} ${divergedAdvice}`);
   return record;
 }
 
@@ -34,5 +36,5 @@ async function termAt(engine: Engine, index: number): Promise<Term> {
   const [chunk] = await engine.chunks(logIndex(index - 1), 1);
   if (chunk !== undefined && chunk.first <= index && lastIndexOf(chunk) >= index) return chunk.term;
   // The engine node that answered may not have the entry yet, or the leader has just removed it.
-  throw new Error(`the engine does not show entry ${index} yet`);
+  throw new Error(`entry ${index} of the log cannot be read from the engine yet`);
 }

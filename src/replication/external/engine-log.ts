@@ -14,7 +14,7 @@ import { LostLog } from "../log/lost-log.ts";
 import type { OperatedLog } from "../log/operated-log.ts";
 import { PendingAppends } from "../log/pending-appends.ts";
 import type { CommittedEntry, EntryId, Leadership, Leases, LogEntry } from "../log/port.ts";
-import { checkHistory, isForeign } from "./check-history.ts";
+import { checkHistory, isOtherMarketsLog } from "./check-history.ts";
 import { EngineLeader } from "./engine-leader.ts";
 import { EngineReader } from "./engine-reader.ts";
 import { type ObservedEngine, observeEngine } from "./observed-engine.ts";
@@ -202,9 +202,12 @@ export class EngineLog implements OperatedLog {
 
   append(payload: Uint8Array, fence: Term, token: number): LogIndex {
     const leader = this.#leader;
-    if (leader === undefined || leader.term !== fence || this.#closed) throw notLeading();
+    if (leader === undefined || leader.term !== fence || this.#closed) throw notLeaderFailure();
     if (this.#pendingAppends.bytes + payload.length > engineLimits.pendingBytes)
-      throw new OperatingFailure("unavailable", "Too many bytes wait to be committed. Try again later.");
+      throw new OperatingFailure(
+        "unavailable",
+        "Too many writes are waiting to be committed. Try again later.",
+      );
     const index = leader.append(payload);
     this.#pendingAppends.add(index, { term: fence, token, bytes: payload.length });
     this.#reader.add({ index, term: fence, payload });
@@ -214,9 +217,9 @@ export class EngineLog implements OperatedLog {
   /** Every member delivers only what its leader released. So it is enough to see that this member still leads. */
   async barrier(): Promise<LogIndex> {
     const leader = this.#leader;
-    if (leader === undefined || this.#closed) throw notLeading();
+    if (leader === undefined || this.#closed) throw notLeaderFailure();
     const answered = await this.#checkLeadership();
-    if (this.#leader !== leader) throw notLeading();
+    if (this.#leader !== leader) throw notLeaderFailure();
     if (!answered)
       throw new OperatingFailure("unavailable", "The engine that keeps the log does not answer.");
     const { released } = this.#reader;
@@ -318,7 +321,7 @@ export class EngineLog implements OperatedLog {
   /** Handles a record that another member has written. */
   #news(record: LogRecord): void {
     // Another member may have led on a rolled-back log before this member noticed the rollback.
-    if (record.last < this.#reader.released || isForeign(record, this.#options.cluster)) {
+    if (record.last < this.#reader.released || isOtherMarketsLog(record, this.#options.cluster)) {
       this.#wentBack();
       return;
     }
@@ -464,6 +467,6 @@ export class EngineLog implements OperatedLog {
  */
 const termStepMax = 1_000_000;
 
-function notLeading(): OperatingFailure {
+function notLeaderFailure(): OperatingFailure {
   return new OperatingFailure("not-leader", "This replica is not the leader.");
 }

@@ -8,7 +8,7 @@ const reportAgainMs = 60_000;
 /** At most this many distinct messages are reported in a minute. Further ones differ mostly in the server's address. */
 const messagesMax = 8;
 /** A call that has failed for this long is a problem, not a lost message or an election of the engine. */
-const lastingMs = 2_000;
+const persistentFailureMs = 2_000;
 
 /**
  * Failures further apart than this belong to separate streaks. Even the rarest call, which trims the log, is more
@@ -17,7 +17,7 @@ const lastingMs = 2_000;
 const gapMsMax = 15_000;
 
 /** The failures of one method since its last success. */
-interface Streak {
+interface FailureStreak {
   readonly message: string;
   readonly firstAt: number;
   readonly lastAt: number;
@@ -34,10 +34,11 @@ export interface ObservedEngine extends Engine {
  * A streak ends if no failure follows for long: the method is no longer being called, for example after a change of
  * leader.
  */
-const isOver = ({ lastAt, gapMs }: Streak, now: number): boolean => now - lastAt > 2 * gapMs + 1_000;
+const isStreakOver = ({ lastAt, gapMs }: FailureStreak, now: number): boolean =>
+  now - lastAt > 2 * gapMs + 1_000;
 
 export function observeEngine(engine: Engine, report: (message: string) => void): ObservedEngine {
-  const streaks = new Map<keyof Engine, Streak>();
+  const streaks = new Map<keyof Engine, FailureStreak>();
   const reportedAt = new Map<string, number>();
   let isClosed = false;
 
@@ -90,7 +91,7 @@ export function observeEngine(engine: Engine, report: (message: string) => void)
     problem: () => {
       const now = performance.now();
       const lasting = [...streaks.values()].filter(
-        (one) => one.lastAt - one.firstAt >= lastingMs && !isOver(one, now),
+        (one) => one.lastAt - one.firstAt >= persistentFailureMs && !isStreakOver(one, now),
       );
       return lasting[0]?.message;
     },

@@ -7,7 +7,7 @@ import { describe, it } from "node:test";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { type LogIndex, logIndex, type Term, term } from "../../lib/units.ts";
 import { bytes, type LogGroup, take, text } from "./group.test-support.ts";
-import { itKeepsLeases } from "./leases.test-support.ts";
+import { defineLeaseTests } from "./leases.test-support.ts";
 import type { ReplicatedLog } from "./port.ts";
 import { type Rule, tryRule } from "./trial.test-support.ts";
 
@@ -190,6 +190,6 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
       assert.equal(await reading, "ended");
     });
 
-    itKeepsLeases(keeps);
+    defineLeaseTests(keeps);
   });
 }

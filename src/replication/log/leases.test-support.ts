@@ -14,7 +14,7 @@ import type { Rule, Trial } from "./trial.test-support.ts";
 let lastHolder = 0;
 
 /** A lease from the point of view of its holder. */
-class Holder {
+class LeaseHolder {
   readonly #log: ReplicatedLog;
   readonly #number: number;
   /** The holder may rely on the lease until then. */
@@ -27,12 +27,12 @@ class Holder {
   }
 
   /** Get a new lease as soon as the leader grants any. */
-  static fresh(group: Trial, leader: ReplicatedLog): Promise<Holder> {
+  static fresh(group: Trial, leader: ReplicatedLog): Promise<LeaseHolder> {
     return group.until(() => {
       const number = ++lastHolder;
       const askedAt = performance.now();
       const remainingMs = leader.leases.grant(number, true);
-      return remainingMs === undefined ? undefined : new Holder(leader, number, askedAt + remainingMs);
+      return remainingMs === undefined ? undefined : new LeaseHolder(leader, number, askedAt + remainingMs);
     });
   }
 
@@ -65,7 +65,7 @@ class Holder {
 }
 
 /** When the member delivers its next entry after `after`. */
-async function givenAt(member: ReplicatedLog, after = logIndex(0)): Promise<number> {
+async function nextDeliveryTime(member: ReplicatedLog, after = logIndex(0)): Promise<number> {
   await take(member, 1, after);
   return performance.now();
 }
@@ -74,14 +74,14 @@ function append(leader: ReplicatedLog, payload: string): LogIndex {
   return leader.append(bytes(payload), leader.leadership.term, 1);
 }
 
-export function itKeepsLeases(keeps: (what: string, rule: Rule) => void): void {
+export function defineLeaseTests(keeps: (what: string, rule: Rule) => void): void {
   keeps(
     "delivers no entry before a live lease has acknowledged it, however often the lease is renewed",
     async (group) => {
       const leader = await group.leader();
-      const holder = await Holder.fresh(group, leader);
+      const holder = await LeaseHolder.fresh(group, leader);
       const index = append(leader, "a");
-      const given = group.members().map((member) => givenAt(member));
+      const given = group.members().map((member) => nextDeliveryTime(member));
       await holder.keep(Promise.race(given), 10);
       const acknowledgedAt = performance.now();
       holder.acknowledge(index);
@@ -95,9 +95,9 @@ export function itKeepsLeases(keeps: (what: string, rule: Rule) => void): void {
     "waits until an unacknowledged lease has expired, and does not renew it afterwards",
     async (group) => {
       const leader = await group.leader();
-      const holder = await Holder.fresh(group, leader);
+      const holder = await LeaseHolder.fresh(group, leader);
       append(leader, "a");
-      const given = group.members().map((member) => givenAt(member));
+      const given = group.members().map((member) => nextDeliveryTime(member));
       for (const at of await Promise.all(given)) {
         assert.ok(at >= holder.until, `given ${holder.until - at} ms too early`);
       }
@@ -107,20 +107,20 @@ export function itKeepsLeases(keeps: (what: string, rule: Rule) => void): void {
 
   keeps("does not apply an acknowledgement to later entries", async (group) => {
     const leader = await group.leader();
-    const holder = await Holder.fresh(group, leader);
+    const holder = await LeaseHolder.fresh(group, leader);
     const first = append(leader, "a");
     append(leader, "b");
-    const second = givenAt(leader, first);
+    const second = nextDeliveryTime(leader, first);
     holder.acknowledge(first);
     assert.ok((await second) >= holder.until);
   });
 
   keeps("needs no acknowledgement from a fresh holder for earlier entries", async (group) => {
     const leader = await group.leader();
-    const former = await Holder.fresh(group, leader);
+    const former = await LeaseHolder.fresh(group, leader);
     const index = append(leader, "a");
-    const given = givenAt(leader);
-    const fresh = await Holder.fresh(group, leader);
+    const given = nextDeliveryTime(leader);
+    const fresh = await LeaseHolder.fresh(group, leader);
     former.acknowledge(index);
     // Renew for as long as this takes: if the entry had to wait for the fresh holder, this would never end.
     await fresh.keep(given, Number.POSITIVE_INFINITY);
@@ -133,11 +133,11 @@ export function itKeepsLeases(keeps: (what: string, rule: Rule) => void): void {
     // If the entry comes after the lease would have expired anyway, it proves nothing. On a busy machine that
     // happens, so try again.
     while (!isInTime) {
-      const holder = await Holder.fresh(group, leader);
+      const holder = await LeaseHolder.fresh(group, leader);
       const index = append(leader, "a");
       holder.end();
       assert.equal(holder.renew(), false);
-      isInTime = (await givenAt(leader, logIndex(index - 1))) < holder.until;
+      isInTime = (await nextDeliveryTime(leader, logIndex(index - 1))) < holder.until;
     }
   });
 
@@ -145,12 +145,12 @@ export function itKeepsLeases(keeps: (what: string, rule: Rule) => void): void {
     "does not deliver the entry under a later leader either before the lease has expired",
     async (group) => {
       const leader = await group.leader();
-      const holder = await Holder.fresh(group, leader);
+      const holder = await LeaseHolder.fresh(group, leader);
       append(leader, "a");
       await group.crash(leader);
       const next = await group.leader();
       append(next, "b");
-      for (const at of await Promise.all(group.members().map((member) => givenAt(member)))) {
+      for (const at of await Promise.all(group.members().map((member) => nextDeliveryTime(member)))) {
         assert.ok(at >= holder.until, `given ${holder.until - at} ms too early`);
       }
     },
@@ -160,7 +160,7 @@ export function itKeepsLeases(keeps: (what: string, rule: Rule) => void): void {
     "answers a later leader's barrier with an index that covers all remaining entries of earlier terms",
     async (group) => {
       const leader = await group.leader();
-      await Holder.fresh(group, leader);
+      await LeaseHolder.fresh(group, leader);
       append(leader, "a");
       await group.crash(leader);
       const next = await group.leader();

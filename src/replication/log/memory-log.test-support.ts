@@ -9,7 +9,7 @@ import { type LogIndex, logIndex, type ReplicaId, type Term, term } from "../../
 import { leaseTimes } from "../raft/lease-times.ts";
 import type { CommittedEntry, Leadership, Leases, ReplicatedLog } from "./port.ts";
 
-interface Stored {
+interface StoredEntry {
   readonly term: Term;
   readonly payload: Uint8Array;
   readonly by: MemoryLog;
@@ -26,12 +26,12 @@ interface Lease {
   acknowledged: number;
 }
 
-const committedBatch = 1_000;
+const entriesPerBatch = 1_000;
 
 /** The state that the members of a group share. */
 export class MemoryLogGroup {
   readonly #now: () => number;
-  readonly #entries: Stored[] = [];
+  readonly #entries: StoredEntry[] = [];
   readonly #members = new Set<MemoryLog>();
   /** Includes leases of former leaders, which hold back commits too. */
   readonly #leases = new Set<Lease>();
@@ -90,8 +90,8 @@ export class MemoryLogGroup {
   }
 
   /** Committed entries after the first `after`, at most one batch. */
-  read(after: number): readonly Stored[] {
-    return this.#entries.slice(after, Math.min(after + committedBatch, this.#commit));
+  read(after: number): readonly StoredEntry[] {
+    return this.#entries.slice(after, Math.min(after + entriesPerBatch, this.#commit));
   }
 
   grant(by: MemoryLog, holder: number, fresh: boolean): number | undefined {
@@ -186,7 +186,7 @@ export class MemoryLog implements ReplicatedLog {
   append(payload: Uint8Array, fence: Term, token: number): LogIndex {
     assert(payload.length > 0, "a command must have a payload");
     const { leading, term: current } = this.leadership;
-    if (this.#closed || !leading || current !== fence) throw notLeading();
+    if (this.#closed || !leading || current !== fence) throw notLeaderFailure();
     return this.#group.add(payload, this, token);
   }
 
@@ -194,7 +194,7 @@ export class MemoryLog implements ReplicatedLog {
     const { term: asked } = this.leadership;
     for (;;) {
       const { leading, term: current } = this.leadership;
-      if (this.#closed || !leading || current !== asked) throw notLeading();
+      if (this.#closed || !leading || current !== asked) throw notLeaderFailure();
       if (this.#group.termStarted) return this.commitIndex;
       await this.#more.promise;
     }
@@ -225,7 +225,7 @@ export class MemoryLog implements ReplicatedLog {
     }
   }
 
-  #takeToken(stored: Stored): number | undefined {
+  #takeToken(stored: StoredEntry): number | undefined {
     if (stored.by !== this) return undefined;
     const { token } = stored;
     stored.token = undefined;
@@ -261,6 +261,6 @@ export class MemoryLog implements ReplicatedLog {
   }
 }
 
-function notLeading(): OperatingFailure {
+function notLeaderFailure(): OperatingFailure {
   return new OperatingFailure("not-leader", "This replica is not the leader.");
 }

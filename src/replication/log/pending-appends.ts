@@ -2,21 +2,21 @@
 import type { LogIndex, Term } from "../../lib/units.ts";
 import type { CommittedEntry } from "./port.ts";
 
-interface Appended {
+interface PendingAppend {
   readonly term: Term;
   readonly token: number;
   readonly bytes: number;
 }
 
 export class PendingAppends {
-  readonly #appended = new Map<LogIndex, Appended>();
+  readonly #appended = new Map<LogIndex, PendingAppend>();
   #bytes = 0;
 
   get bytes(): number {
     return this.#bytes;
   }
 
-  add(index: LogIndex, appended: Appended): void {
+  add(index: LogIndex, appended: PendingAppend): void {
     this.#appended.set(index, appended);
     this.#bytes += appended.bytes;
   }
@@ -39,7 +39,7 @@ export class PendingAppends {
     for (const [at, appended] of this.#appended) if (at <= index) this.#forget(at, appended);
   }
 
-  #forget(index: LogIndex, appended: Appended): void {
+  #forget(index: LogIndex, appended: PendingAppend): void {
     this.#appended.delete(index);
     this.#bytes -= appended.bytes;
   }

@@ -32,7 +32,12 @@ const noTerm = term(0);
 /** The base of a log from which nothing was removed. */
 export const zeroBase: LogBase = { index: logIndex(0), term: noTerm };
 /** Takes the place of an entry that was dropped from the tail, so that its payload can be freed. */
-const dropped: Entry = { index: logIndex(0), term: noTerm, kind: "command", payload: new Uint8Array(0) };
+const droppedEntryPlaceholder: Entry = {
+  index: logIndex(0),
+  term: noTerm,
+  kind: "command",
+  payload: new Uint8Array(0),
+};
 
 function memoryBytes(entry: Entry): number {
   return entry.payload.length + logLimits.entryOverheadBytes;
@@ -239,7 +244,7 @@ export class LogView {
 
   #dropFirst(): void {
     this.#bytes -= memoryBytes(this.#tail[this.#head] as Entry);
-    this.#tail[this.#head] = dropped;
+    this.#tail[this.#head] = droppedEntryPlaceholder;
     this.#head++;
   }
 }

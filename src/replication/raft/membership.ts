@@ -58,16 +58,16 @@ export function applyChange(members: Membership, change: MembershipChange): Memb
   switch (change.kind) {
     case "add": {
       if (before !== undefined || members.length === membershipLimits.members) return undefined;
-      return sorted([...others, { id, role: "learner", address: change.address }]);
+      return sortById([...others, { id, role: "learner", address: change.address }]);
     }
     case "promote":
-      return before?.role === "learner" ? sorted([...others, { ...before, role: "voter" }]) : undefined;
+      return before?.role === "learner" ? sortById([...others, { ...before, role: "voter" }]) : undefined;
     case "remove":
       return before === undefined || voterCount(others) === 0 ? undefined : others;
   }
 }
 
-function sorted(members: readonly Member[]): Membership {
+function sortById(members: readonly Member[]): Membership {
   return members.toSorted((a, b) => a.id - b.id);
 }
 

@@ -15,7 +15,7 @@ import { type Raft, send } from "./raft.ts";
 
 /** Send the message once the current term and vote are durable. */
 export function sendAfterHardState(raft: Raft, message: Message): void {
-  hold(raft, message, raft.hardStateChanged ? raft.lastTicket + 1 : raft.hardStateTicket);
+  holdMessage(raft, message, raft.hardStateChanged ? raft.lastTicket + 1 : raft.hardStateTicket);
 }
 
 export function isHardStateDurable(raft: Raft): boolean {
@@ -29,10 +29,10 @@ export function sendAfterEntries(raft: Raft, message: Message, index: LogIndex):
     return;
   }
   const changed = raft.hardStateChanged || raft.firstUnwritten <= raft.log.lastIndex;
-  hold(raft, message, changed ? raft.lastTicket + 1 : raft.lastTicket);
+  holdMessage(raft, message, changed ? raft.lastTicket + 1 : raft.lastTicket);
 }
 
-function hold(raft: Raft, message: Message, ticket: number): void {
+function holdMessage(raft: Raft, message: Message, ticket: number): void {
   if (ticket <= raft.persistedTicket) {
     send(raft, message);
     return;
@@ -116,7 +116,7 @@ function nextTicket(raft: Raft): number {
  * Mark a write as durable, except entries that a later write replaces. Comparing terms would not be enough: entries
  * can be truncated and then written again unchanged while a write is pending (etcd's append ABA race).
  */
-export function persisted(raft: Raft, ticket: number): void {
+export function handlePersisted(raft: Raft, ticket: number): void {
   assert(
     ticket > raft.persistedTicket && ticket <= raft.lastTicket,
     () => `ticket ${ticket} completed out of order`,
@@ -130,12 +130,12 @@ export function persisted(raft: Raft, ticket: number): void {
     done++;
   }
   raft.pendingWrites.splice(0, done);
-  releaseHeld(raft);
+  releaseHeldMessages(raft);
   advanceCommit(raft);
 }
 
 /** Send the messages that waited for writes that are now durable. Drop those of older terms. */
-function releaseHeld(raft: Raft): void {
+function releaseHeldMessages(raft: Raft): void {
   if (raft.heldMessages.length === 0) return;
   const waiting: typeof raft.heldMessages = [];
   let accepted: Message | undefined;

@@ -24,7 +24,7 @@ import { acknowledgeLease, grantLease, releaseLease } from "./leases.ts";
 import { voterCount } from "./membership.ts";
 import { changeMembership, promoteLearner } from "./membership-changes.ts";
 import type { Message } from "./message.ts";
-import { isHardStateDurable, persisted, restoreLog, writeChanges } from "./persistence.ts";
+import { handlePersisted, isHardStateDurable, restoreLog, writeChanges } from "./persistence.ts";
 import { handleQuiesce, quiesceIfIdle, wake } from "./quiescence.ts";
 import {
   envelope,
@@ -83,7 +83,7 @@ function dispatch(raft: Raft, input: Input): void {
       return wake(raft);
     case "persisted": {
       const wasDurable = isHardStateDurable(raft);
-      persisted(raft, input.ticket);
+      handlePersisted(raft, input.ticket);
       if (!wasDurable && isHardStateDurable(raft)) extendElectionTimeout(raft, raft.now - raft.hardStateAt);
       return decideIfCandidate(raft);
     }
@@ -132,7 +132,7 @@ function tick(raft: Raft): void {
   // are handled after this tick.
   const ranMs = Math.min(passedMs, raftTimes.heartbeatMs);
   watchDisk(raft, Math.min(ranMs, raft.now - raft.disk.busySince));
-  if (raft.leaderState !== undefined) lead(raft, raft.leaderState, ranMs < passedMs);
+  if (raft.leaderState !== undefined) tickLeader(raft, raft.leaderState, ranMs < passedMs);
   else if (raft.recovery !== undefined) requestBarrier(raft, raft.recovery);
   else if (!mayCampaign(raft) || !isHardStateDurable(raft) || diskHangs(raft)) forgetLeader(raft);
   else if (raft.now >= raft.electionAt) startPreVote(raft);
@@ -154,7 +154,7 @@ function reportMembership(raft: Raft): void {
  * Called at every tick of a leader: check-quorum (thesis 6.2), heartbeats, transfers, promotions. `isLate`: this
  * process did not run for a while.
  */
-function lead(raft: Raft, leaderState: LeaderState, isLate: boolean): void {
+function tickLeader(raft: Raft, leaderState: LeaderState, isLate: boolean): void {
   const alone = voterCount(present(raft.log.members, "a leader knows the members")) === 1;
   const isSilent = raft.now - silentSince(leaderState) >= raftTimes.electionTimeoutMinMs;
   // After a pause the followers may still follow this leader, so they get one heartbeat interval to answer.

@@ -12,7 +12,7 @@ import { readRecord, writeRecord } from "./checked-record.ts";
 import { WalDamaged } from "./damage.ts";
 import type { LogDirectory } from "./log-directory.ts";
 
-export const baseName = "base.json";
+export const baseFileName = "base.json";
 
 /** The log continues after the entry with this index and term. */
 export interface BaseRecord extends LogBase {
@@ -32,44 +32,44 @@ export interface BaseRecord extends LogBase {
 export type ResetBase = LogBase & Partial<Pick<BaseRecord, "members">>;
 
 /** The base of a log from which nothing was ever removed. */
-const original: BaseRecord = { ...zeroBase, segment: 1, sequence: 0, members: undefined };
+const uncompactedBase: BaseRecord = { ...zeroBase, segment: 1, sequence: 0, members: undefined };
 
 /** The base record of a new log that continues after `base`. `members`: the bootstrap members of a new group. */
-export function originalBase(base: LogBase, members: Membership | undefined): BaseRecord {
-  return { ...original, index: base.index, term: base.term, members };
+export function initialBaseRecord(base: LogBase, members: Membership | undefined): BaseRecord {
+  return { ...uncompactedBase, index: base.index, term: base.term, members };
 }
 
 /** Writes the base record, and resolves when it is durable. After a failure, either the old or the new record is in force. */
 export function writeBase(directory: LogDirectory, base: BaseRecord): Promise<void> {
   const { index, term, segment, sequence, members } = base;
   const said = members === undefined ? {} : { members };
-  return writeRecord(directory, baseName, { index, term, segment, sequence, ...said });
+  return writeRecord(directory, baseFileName, { index, term, segment, sequence, ...said });
 }
 
 /** Reads the base record. Throws `WalDamaged` if it is invalid. */
 export async function readBase(directory: LogDirectory): Promise<BaseRecord> {
-  const record = await readRecord(directory, baseName);
-  if (record === undefined) return original;
+  const record = await readRecord(directory, baseFileName);
+  if (record === undefined) return uncompactedBase;
   const { index, term: ofTerm, segment, sequence, members } = record as Record<string, unknown>;
   return {
-    index: logIndex(count(index)),
-    term: term(count(ofTerm)),
-    segment: count(segment),
-    sequence: count(sequence),
+    index: logIndex(checkedCount(index)),
+    term: term(checkedCount(ofTerm)),
+    segment: checkedCount(segment),
+    sequence: checkedCount(sequence),
     members: members === undefined ? undefined : membersOf(members),
   };
 }
 
 function membersOf(value: unknown): Membership {
-  const wrong = new WalDamaged(baseName, 0, "it does not contain a valid list of members");
+  const wrong = new WalDamaged(baseFileName, 0, "it does not contain a valid list of members");
   if (!Array.isArray(value)) throw wrong;
   return value.map(({ id, role, address }: Record<string, unknown>) => {
     if ((role !== "voter" && role !== "learner") || typeof address !== "string") throw wrong;
-    return { id: replicaId(count(id)), role, address };
+    return { id: replicaId(checkedCount(id)), role, address };
   });
 }
 
-function count(value: unknown): number {
+function checkedCount(value: unknown): number {
   if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
-  throw new WalDamaged(baseName, 0, "it does not contain a valid log position");
+  throw new WalDamaged(baseFileName, 0, "it does not contain a valid log position");
 }

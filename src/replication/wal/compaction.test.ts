@@ -10,7 +10,14 @@ import { seededRandom } from "../../lib/random.ts";
 import { logIndex, term } from "../../lib/units.ts";
 import { WalDamaged } from "./damage.ts";
 import { CrashFiles } from "./doubles/crash-files.ts";
-import { copyOf, dir, ended, expectOneOf, fixture, segmentBytes } from "./fixture.test-support.ts";
+import {
+  completesBeforeCrash,
+  copyOf,
+  dir,
+  expectOneOf,
+  fixture,
+  segmentBytes,
+} from "./fixture.test-support.ts";
 import { LogDirectory } from "./log-directory.ts";
 import { check, compact, entry, identity, LogModel, open, write } from "./model.test-support.ts";
 import { segmentName } from "./segment-format.ts";
@@ -140,34 +147,37 @@ test("after a compaction, cutting a torn tail removes entries but never the term
   assert.equal(singles, 16);
 });
 
-longTest("a flipped bit in a remaining segment or in the base record is still detected as damage", async () => {
-  const { files, model } = await fixture(1, 60);
-  const { wal } = await open(files, dir, segmentBytes);
-  assert.ok((await compact(wal, model, model.lastIndex - 60)) !== undefined);
-  await wal.close();
-  const image = files.image();
-  const paths = [...image.keys()]
-    .filter((path) => path.endsWith(".wal") || path.endsWith("base.json"))
-    .sort();
-  let flips = 0;
-  // The last segment in use ends with a group that may be torn.
-  const whole = paths.filter((path) => image.get(path)?.some((byte) => byte !== 0)).slice(0, -1);
-  for (const path of whole) {
-    const end = image.get(path)?.findLastIndex((byte) => byte !== 0) ?? 0;
-    for (let at = 0; at < end; at += 23) {
-      files.restore(image);
-      const bytes = files.bytes(path);
-      bytes[at] = (bytes[at] ?? 0) ^ (1 << (at % 8));
-      await assert.rejects(open(files, dir, segmentBytes), WalDamaged, `${path} at ${at}`);
-      flips++;
+longTest(
+  "a flipped bit in a remaining segment or in the base record is still detected as damage",
+  async () => {
+    const { files, model } = await fixture(1, 60);
+    const { wal } = await open(files, dir, segmentBytes);
+    assert.ok((await compact(wal, model, model.lastIndex - 60)) !== undefined);
+    await wal.close();
+    const image = files.image();
+    const paths = [...image.keys()]
+      .filter((path) => path.endsWith(".wal") || path.endsWith("base.json"))
+      .sort();
+    let flips = 0;
+    // The last segment in use ends with a group that may be torn.
+    const whole = paths.filter((path) => image.get(path)?.some((byte) => byte !== 0)).slice(0, -1);
+    for (const path of whole) {
+      const end = image.get(path)?.findLastIndex((byte) => byte !== 0) ?? 0;
+      for (let at = 0; at < end; at += 23) {
+        files.restore(image);
+        const bytes = files.bytes(path);
+        bytes[at] = (bytes[at] ?? 0) ^ (1 << (at % 8));
+        await assert.rejects(open(files, dir, segmentBytes), WalDamaged, `${path} at ${at}`);
+        flips++;
+      }
     }
-  }
-  assert.ok(flips > 100, `${flips} bits were flipped`);
-  for (const path of whole) {
-    files.restore(new Map([...image].filter(([name]) => name !== path)));
-    await assert.rejects(open(files, dir, segmentBytes), WalDamaged, `${path} is missing`);
-  }
-});
+    assert.ok(flips > 100, `${flips} bits were flipped`);
+    for (const path of whole) {
+      files.restore(new Map([...image].filter(([name]) => name !== path)));
+      await assert.rejects(open(files, dir, segmentBytes), WalDamaged, `${path} is missing`);
+    }
+  },
+);
 
 test("a compaction reports damage that it finds, and does not change the log", async () => {
   const { files, model } = await fixture(1);
@@ -191,7 +201,7 @@ test("a crash at any file operation of a compaction leaves the log either as bef
       files.restore(image);
       const { wal } = await open(files, dir, segmentBytes);
       const now = copyOf(model);
-      const whole = await ended(files, calls, () => compact(wal, now, model.lastIndex - 9));
+      const whole = await completesBeforeCrash(files, calls, () => compact(wal, now, model.lastIndex - 9));
       if (seed % 2 === 0) files.losePower();
       else files.die();
       const again = await open(files, dir, segmentBytes);

@@ -12,7 +12,7 @@ import type { LogBase } from "../raft/log-view.ts";
 import { CrashFiles } from "./doubles/crash-files.ts";
 import { LogDirectory } from "./log-directory.ts";
 import { check, compact, entry, identity, LogModel, open, writeOf } from "./model.test-support.ts";
-import { type Recovered, type WalWrite, WriteAheadLog } from "./write-ahead-log.ts";
+import { type RecoveredLog, type WalWrite, WriteAheadLog } from "./write-ahead-log.ts";
 
 const dir = "/wal";
 const segmentBytes = 3_000;
@@ -79,7 +79,7 @@ class Histories {
   }
 
   /** Check what survived, and continue from there. It was reported, so a later crash must not lose it. */
-  async survived(wal: WriteAheadLog, recovered: Recovered): Promise<void> {
+  async survived(wal: WriteAheadLog, recovered: RecoveredLog): Promise<void> {
     const possible = this.#models.slice(this.#acknowledged);
     for (const model of possible) {
       const same =

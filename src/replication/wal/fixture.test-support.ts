@@ -41,7 +41,11 @@ export async function fixture(seed: number, groups = 30): Promise<Fixture> {
 export const copyOf = (model: LogModel): LogModel => Object.assign(new LogModel(), model);
 
 /** Whether `act` completes before the process dies after `calls` more calls. */
-export async function ended(files: CrashFiles, calls: number, act: () => Promise<unknown>): Promise<boolean> {
+export async function completesBeforeCrash(
+  files: CrashFiles,
+  calls: number,
+  act: () => Promise<unknown>,
+): Promise<boolean> {
   const died = files.dieAfter(calls).then(() => false);
   const done = await Promise.race([act().then(() => true), died]);
   if (done) void files.dieAfter(Number.POSITIVE_INFINITY);

@@ -7,24 +7,24 @@
  * without this record, so that fact cannot be lost separately.
  */
 import { OperatingFailure } from "../../lib/failure.ts";
-import { baseName } from "./base-record.ts";
+import { baseFileName } from "./base-record.ts";
 import { readRecord, writeRecord } from "./checked-record.ts";
 import type { LogDirectory } from "./log-directory.ts";
-import { cutName } from "./recover.ts";
+import { cutFileName } from "./recover.ts";
 import { formatVersion, segmentHeaderBytes, segmentName, type WalIdentity } from "./segment-format.ts";
 import { inspectTail } from "./segment-tail.ts";
 import { createFirstSegment, firstSegmentBytes, listSegments } from "./segments.ts";
 
-const formatName = "format.json";
+const formatFileName = "format.json";
 /**
  * Replaces the format record once the replica has recovered. It is created beforehand, because the disk may
  * be full by then.
  */
-const recoveredName = "recovered.json";
+const recoveredFileName = "recovered.json";
 
 /** Whether the directory has a format record, of any replica. Without one, the replica's disk was emptied. */
 export function isFormatted(directory: LogDirectory): Promise<boolean> {
-  return directory.has(formatName);
+  return directory.has(formatFileName);
 }
 
 /**
@@ -51,13 +51,13 @@ export async function formatDirectory(
   await prepare();
   const { cluster, replica } = identity;
   const record = { version: formatVersion, cluster, replica };
-  if (recovering) await writeRecord(directory, recoveredName, record);
-  await writeRecord(directory, formatName, recovering ? { ...record, recovering } : record);
+  if (recovering) await writeRecord(directory, recoveredFileName, record);
+  await writeRecord(directory, formatFileName, recovering ? { ...record, recovering } : record);
 }
 
 /** Mark the replica as recovered. Durable when it resolves; call it again after a failure. */
 export async function clearRecovering(directory: LogDirectory): Promise<void> {
-  if (await directory.has(recoveredName)) await directory.rename(recoveredName, formatName);
+  if (await directory.has(recoveredFileName)) await directory.rename(recoveredFileName, formatFileName);
   await directory.sync();
 }
 
@@ -81,12 +81,13 @@ async function removeLeftovers(directory: LogDirectory): Promise<void> {
   if (segment !== undefined) {
     throw new OperatingFailure(
       "wrong-data",
-      `${directory.path} has no ${formatName}, but ${segment} holds entries, which formatting would lose. ` +
+      `${directory.path} has no ${formatFileName}, but ${segment} holds entries, which formatting would lose. ` +
         "Move its files away, or choose another directory.",
     );
   }
   const segments = (await listSegments(directory)).map(segmentName);
-  for (const name of [...segments, baseName, cutName, recoveredName]) await directory.remove(name);
+  for (const name of [...segments, baseFileName, cutFileName, recoveredFileName])
+    await directory.remove(name);
   await directory.sync();
 }
 
@@ -95,13 +96,15 @@ export async function checkFormat(
   directory: LogDirectory,
   identity: WalIdentity,
 ): Promise<{ readonly recovering: boolean }> {
-  const record = (await readRecord(directory, formatName)) as Readonly<Record<string, unknown>> | undefined;
+  const record = (await readRecord(directory, formatFileName)) as
+    | Readonly<Record<string, unknown>>
+    | undefined;
   const refuse = (what: string, next: string): never => {
     throw new OperatingFailure("wrong-data", `${directory.path} ${what} ${next}`);
   };
   if (record === undefined) {
     return refuse(
-      `has no ${formatName}: it was never formatted, or its files were lost. A replica that lost its votes must not vote.`,
+      `has no ${formatFileName}: it was never formatted, or its files were lost. A replica that lost its votes must not vote.`,
       "The other replicas continue without it until its log is formatted again as that of a recovering replica.",
     );
   }
@@ -114,7 +117,7 @@ export async function checkFormat(
   if (record.cluster !== identity.cluster || record.replica !== identity.replica) {
     return refuse(
       `belongs to replica ${record.replica} of cluster ${record.cluster}, not to replica ${identity.replica} of cluster ${identity.cluster}.`,
-      "Start with the --data directory that is this replica's.",
+      "Start with the --data directory that belongs to this replica.",
     );
   }
   return { recovering: record.recovering === true };

@@ -23,13 +23,13 @@ import {
   writeUint64,
 } from "./segment-format.ts";
 
-const start = segmentHeaderBytes;
+const groupStartOffset = segmentHeaderBytes;
 const initialBytes = 64 * 1024;
 
 export class Group {
   #bytes = new Uint8Array(initialBytes);
   #view = new DataView(this.#bytes.buffer);
-  #length = start + groupHeaderBytes;
+  #length = groupStartOffset + groupHeaderBytes;
   /** The index of the first entry; undefined while `entries` is 0. */
   first: LogIndex = logIndex(0);
   entries = 0;
@@ -46,7 +46,7 @@ export class Group {
 
   /** The size of the group on disk, without a segment header. */
   get length(): number {
-    return this.#length - start;
+    return this.#length - groupStartOffset;
   }
 
   /** The size of the buffer. */
@@ -89,21 +89,24 @@ export class Group {
     this.#bytes.fill(0, this.#length, padded);
     this.#length = padded;
     const view = this.#view;
-    view.setUint32(start + groupField.magic, groupMagic, true);
-    view.setUint32(start + groupField.length, padded - start - groupHeaderBytes, true);
-    writeUint64(view, start + groupField.sequence, from.sequence);
-    writeUint64(view, start + groupField.firstIndex, this.entries === 0 ? 0 : this.first);
-    view.setUint32(start + groupField.entries, this.entries, true);
+    view.setUint32(groupStartOffset + groupField.magic, groupMagic, true);
+    view.setUint32(groupStartOffset + groupField.length, padded - groupStartOffset - groupHeaderBytes, true);
+    writeUint64(view, groupStartOffset + groupField.sequence, from.sequence);
+    writeUint64(view, groupStartOffset + groupField.firstIndex, this.entries === 0 ? 0 : this.first);
+    view.setUint32(groupStartOffset + groupField.entries, this.entries, true);
     view.setUint32(
-      start + groupField.votedFor,
+      groupStartOffset + groupField.votedFor,
       hardState.votedFor === undefined ? 0 : hardState.votedFor + 1,
       true,
     );
-    writeUint64(view, start + groupField.term, hardState.term);
-    const self = crc32(this.#bytes.subarray(start + groupField.magic, start + groupHeaderBytes), seed);
-    view.setUint32(start + groupField.self, self, true);
-    const chain = crc32(this.#bytes.subarray(start + groupField.self, padded), from.chain);
-    view.setUint32(start + groupField.chain, chain, true);
+    writeUint64(view, groupStartOffset + groupField.term, hardState.term);
+    const self = crc32(
+      this.#bytes.subarray(groupStartOffset + groupField.magic, groupStartOffset + groupHeaderBytes),
+      seed,
+    );
+    view.setUint32(groupStartOffset + groupField.self, self, true);
+    const chain = crc32(this.#bytes.subarray(groupStartOffset + groupField.self, padded), from.chain);
+    view.setUint32(groupStartOffset + groupField.chain, chain, true);
     return chain;
   }
 
@@ -113,14 +116,14 @@ export class Group {
       | { readonly identity: WalIdentity; readonly number: number; readonly from: ChainPoint }
       | undefined,
   ): Uint8Array {
-    if (segment === undefined) return this.#bytes.subarray(start, this.#length);
+    if (segment === undefined) return this.#bytes.subarray(groupStartOffset, this.#length);
     writeSegmentHeader(this.#bytes, this.#view, segment.identity, segment.number, segment.from);
     return this.#bytes.subarray(0, this.#length);
   }
 
   /** Empty the group for reuse. */
   reset(): void {
-    this.#length = start + groupHeaderBytes;
+    this.#length = groupStartOffset + groupHeaderBytes;
     this.entries = 0;
     this.closed = false;
     this.base = undefined;

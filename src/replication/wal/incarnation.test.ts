@@ -3,7 +3,12 @@ import { test } from "node:test";
 import { seededRandom } from "../../lib/random.ts";
 import { WalDamaged } from "./damage.ts";
 import { CrashFiles } from "./doubles/crash-files.ts";
-import { firstIncarnation, nextIncarnation, seedIncarnation, skipPastIncarnation } from "./incarnation.ts";
+import {
+  initializeIncarnation,
+  nextIncarnation,
+  seedIncarnation,
+  skipPastIncarnation,
+} from "./incarnation.ts";
 import { LogDirectory } from "./log-directory.ts";
 
 const directory = "/replica";
@@ -13,7 +18,7 @@ test("every start gets a higher incarnation than all earlier starts, despite cra
   for (let seed = 1; seed <= 50; seed++) {
     const random = seededRandom(seed);
     const files = new CrashFiles(random);
-    await firstIncarnation(new LogDirectory(directory, files));
+    await initializeIncarnation(new LogDirectory(directory, files));
     let last = 0;
     for (let boot = 1; boot <= 12; boot++) {
       const died = files.dieAfter(Math.floor(random() * 14));
@@ -32,7 +37,7 @@ test("every start gets a higher incarnation than all earlier starts, despite cra
 
 test("a damaged incarnation number is an error: counting does not restart from 1", async () => {
   const files = new CrashFiles(seededRandom(1));
-  await firstIncarnation(new LogDirectory(directory, files));
+  await initializeIncarnation(new LogDirectory(directory, files));
   await nextIncarnation(new LogDirectory(directory, files));
   const bytes = files.bytes(`${directory}/incarnation`);
   bytes[5] = (bytes[5] ?? 0) ^ 1;

@@ -8,24 +8,26 @@ import { readRecord, writeRecord } from "./checked-record.ts";
 import { WalDamaged } from "./damage.ts";
 import type { LogDirectory } from "./log-directory.ts";
 
-const name = "incarnation";
+const incarnationFileName = "incarnation";
 
 /** The number of incarnations per millisecond of wall-clock time. No replica restarts that often. */
-const numbersPerMs = 1_000;
+const incarnationsPerMs = 1_000;
 
 /** The number of the last start. Throws `WalDamaged` if it is missing or cannot be read. */
 async function lastIncarnation(directory: LogDirectory): Promise<number> {
-  const record = (await readRecord(directory, name)) as { readonly incarnation: unknown } | undefined;
+  const record = (await readRecord(directory, incarnationFileName)) as
+    | { readonly incarnation: unknown }
+    | undefined;
   const last = record?.incarnation;
   if (typeof last !== "number" || !Number.isSafeInteger(last)) {
-    throw new WalDamaged(name, 0, "it does not contain a valid number");
+    throw new WalDamaged(incarnationFileName, 0, "it does not contain a valid number");
   }
   return last;
 }
 
 /** Prepare a new replica, whose first start will have number 1. */
-export async function firstIncarnation(directory: LogDirectory): Promise<void> {
-  await writeRecord(directory, name, { incarnation: 0 });
+export async function initializeIncarnation(directory: LogDirectory): Promise<void> {
+  await writeRecord(directory, incarnationFileName, { incarnation: 0 });
 }
 
 /**
@@ -34,7 +36,7 @@ export async function firstIncarnation(directory: LogDirectory): Promise<void> {
  */
 export async function nextIncarnation(directory: LogDirectory): Promise<number> {
   const last = await lastIncarnation(directory);
-  await writeRecord(directory, name, { incarnation: last + 1 });
+  await writeRecord(directory, incarnationFileName, { incarnation: last + 1 });
   return last + 1;
 }
 
@@ -55,11 +57,13 @@ export class IncarnationOutdated extends OperatingFailure {
 function incarnationAtTime(wallClockMs: number, random: Random): number {
   // Two starts that appear to happen at the same time, because the clock was set back, are unlikely to get
   // the same number.
-  return Math.max(0, Math.floor(wallClockMs)) * numbersPerMs + integerBetween(random, 1, numbersPerMs);
+  return (
+    Math.max(0, Math.floor(wallClockMs)) * incarnationsPerMs + integerBetween(random, 1, incarnationsPerMs)
+  );
 }
 
 /** The minimum number of incarnations to skip, which corresponds to about half an hour. At most twice as many are skipped. */
-const skipped = 1_000_000 * numbersPerMs;
+const skippedIncarnationsMin = 1_000_000 * incarnationsPerMs;
 
 /**
  * Make the next start use a number well above `known`, by a random distance. The peers know that incarnation,
@@ -71,8 +75,8 @@ export async function skipPastIncarnation(
   known: number,
   random: Random,
 ): Promise<void> {
-  await writeRecord(directory, name, {
-    incarnation: known + integerBetween(random, skipped, 2 * skipped),
+  await writeRecord(directory, incarnationFileName, {
+    incarnation: known + integerBetween(random, skippedIncarnationsMin, 2 * skippedIncarnationsMin),
   });
 }
 
@@ -105,5 +109,5 @@ export async function seedIncarnation(
   const last = Math.max(known, await lastIncarnationOr0(directory));
   const now = incarnationAtTime(wallClockMs, random);
   if (now <= last) await skipPastIncarnation(directory, last, random);
-  else await writeRecord(directory, name, { incarnation: now - 1 });
+  else await writeRecord(directory, incarnationFileName, { incarnation: now - 1 });
 }

@@ -21,7 +21,7 @@ import { readSegmentHeader, segmentHeaderBytes, segmentName, type WalIdentity } 
 import { listSegments } from "./segments.ts";
 
 /** If the log is compacted this often while it is being opened, something else is wrong. */
-const opensMax = 20;
+const openAttemptsMax = 20;
 
 interface OpenLog {
   readonly base: BaseRecord;
@@ -47,7 +47,7 @@ async function openOnce(directory: LogDirectory): Promise<OpenLog | undefined> {
 }
 
 async function openLog(directory: LogDirectory): Promise<OpenLog> {
-  for (let i = 0; i < opensMax; i++) {
+  for (let i = 0; i < openAttemptsMax; i++) {
     const log = await openOnce(directory);
     if (log !== undefined) return log;
   }
@@ -98,7 +98,7 @@ async function skipSegments(log: OpenLog, identity: WalIdentity, from: number): 
 }
 
 /** For each group in order, its last entry that was not replaced by a later group; 0 if there is none. */
-async function lastOfGroups(log: SkippedLog, identity: WalIdentity): Promise<readonly number[]> {
+async function lastValidIndexPerGroup(log: SkippedLog, identity: WalIdentity): Promise<readonly number[]> {
   const groups: (readonly [first: number, last: number] | undefined)[] = [];
   let last = log.skippedThrough;
   await scanChain(log, identity, ({ firstIndex, entries, place }) => {
@@ -133,7 +133,7 @@ export async function readLog(
   const whole = await openLog(new LogDirectory(path));
   try {
     const log = await skipSegments(whole, identity, from);
-    const lasts = await lastOfGroups(log, identity);
+    const lasts = await lastValidIndexPerGroup(log, identity);
     let at = 0;
     await scanChain(log, identity, (group) => {
       const last = lasts[at++];

@@ -9,7 +9,7 @@ import { EntryIndex } from "./entry-index.ts";
 import { forEachTermRun, type GroupPosition, hardStateOf, membershipsOf, type ScannedGroup } from "./scan.ts";
 import { segmentHeaderBytes } from "./segment-format.ts";
 import { SegmentList } from "./segment-list.ts";
-import type { Cut } from "./wal-types.ts";
+import type { TailCut } from "./wal-types.ts";
 
 export class LogState {
   base: BaseRecord;
@@ -26,7 +26,7 @@ export class LogState {
   place: GroupPosition = { offset: 0, sequence: 0, chain: 0 };
   /** The bytes from here on may not be on the disk yet. */
   unsyncedFrom = 0;
-  cut: Cut | undefined;
+  cut: TailCut | undefined;
 
   constructor(base: BaseRecord) {
     this.base = base;

@@ -11,7 +11,7 @@ import type { Entry } from "../raft/message.ts";
 import type { WalFiles } from "./files.ts";
 import { LogDirectory } from "./log-directory.ts";
 import type { WalIdentity } from "./segment-format.ts";
-import { type Recovered, type WalWrite, WriteAheadLog } from "./write-ahead-log.ts";
+import { type RecoveredLog, type WalWrite, WriteAheadLog } from "./write-ahead-log.ts";
 
 export const identity: WalIdentity = { cluster: "test", replica: replicaId(3) };
 
@@ -104,7 +104,7 @@ export class LogModel {
     return this.#upTo(index).at(-1)?.term ?? this.base.term;
   }
 
-  termsBehind(index: number): Recovered["terms"] {
+  termsBehind(index: number): RecoveredLog["terms"] {
     const entries = this.behind(index);
     return entries
       .filter((each, i) => each.term !== entries[i - 1]?.term)
@@ -187,7 +187,7 @@ export async function run(wal: WriteAheadLog, model: LogModel, step: Step): Prom
 }
 
 /** Checks that the recovered state and the readable entries match the model, from a permitted base on. */
-export async function check(wal: WriteAheadLog, recovered: Recovered, model: LogModel): Promise<void> {
+export async function check(wal: WriteAheadLog, recovered: RecoveredLog, model: LogModel): Promise<void> {
   assert.deepEqual(recovered.hardState, model.hardState);
   const { base } = recovered;
   assert.ok(base.index >= model.base.index && base.index <= model.committed, `a base at ${base.index}`);

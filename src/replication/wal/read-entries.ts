@@ -103,7 +103,11 @@ async function readFromPoint(
     }),
   );
   if (entries[0]?.index !== from || (bytes <= enough && entries.length !== last - from + 1)) {
-    throw new WalDamaged(name, end.offset, `entries up to ${last} were valid before and no longer are`);
+    throw new WalDamaged(
+      name,
+      end.offset,
+      `entries up to ${last} were valid earlier, but can no longer be read`,
+    );
   }
   return entries;
 }

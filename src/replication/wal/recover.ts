@@ -30,9 +30,9 @@ import {
 } from "./segment-format.ts";
 import { inspectTail } from "./segment-tail.ts";
 import { listSegments, writeZeros } from "./segments.ts";
-import type { Cut } from "./wal-types.ts";
+import type { TailCut } from "./wal-types.ts";
 
-export const cutName = "cut.json";
+export const cutFileName = "cut.json";
 
 /**
  * Reads the log, cuts a torn tail, and makes the rest durable. If it throws `WalDamaged`, it has changed
@@ -41,9 +41,9 @@ export const cutName = "cut.json";
 export async function recover(directory: LogDirectory, identity: WalIdentity): Promise<LogState> {
   const state = await scanLog(directory, identity);
   const { cut } = state;
-  const earlier = (await readRecord(directory, cutName)) as Cut | undefined;
+  const earlier = (await readRecord(directory, cutFileName)) as TailCut | undefined;
   if (cut !== undefined) {
-    await writeRecord(directory, cutName, cut);
+    await writeRecord(directory, cutFileName, cut);
     await directory.withFile(cut.segment, async (file) => {
       await writeZeros(file, cut.offset, cut.offset + cut.bytes);
       await file.fdatasync();
@@ -105,7 +105,7 @@ async function scanSegment(
   const from = readSegmentHeader(header, identity, number);
   if (from === undefined) {
     if (state.segment === 0) throw new WalDamaged(name, 0, "the segment's header is invalid");
-    return inspectRest(file, state, identity, name, size, 0, before);
+    return inspectTrailingData(file, state, identity, name, size, 0, before);
   }
   if (before !== undefined) throw new WalDamaged(before.segment, before.offset, before.found);
   const continues = from.sequence === state.place.sequence && from.chain === state.place.chain;
@@ -123,11 +123,11 @@ async function scanSegment(
       throw new WalDamaged(name, group.place.offset, "entries are missing before this group");
     return true;
   });
-  return inspectRest(file, state, identity, name, size, state.place.offset, undefined);
+  return inspectTrailingData(file, state, identity, name, size, state.place.offset, undefined);
 }
 
 /** Check the data after the last valid group. Unless it is all zeros, it is a torn tail or damage. */
-async function inspectRest(
+async function inspectTrailingData(
   file: WalFile,
   state: LogState,
   identity: WalIdentity,

@@ -4,7 +4,14 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { logIndex, replicaId, term } from "../../lib/units.ts";
 import { WalDamaged } from "./damage.ts";
-import { copyOf, dir, ended, expectOneOf, fixture, segmentBytes } from "./fixture.test-support.ts";
+import {
+  completesBeforeCrash,
+  copyOf,
+  dir,
+  expectOneOf,
+  fixture,
+  segmentBytes,
+} from "./fixture.test-support.ts";
 import { LogDirectory } from "./log-directory.ts";
 import { check, entry, open, reset, write, writeOf } from "./model.test-support.ts";
 import { segmentName } from "./segment-format.ts";
@@ -79,7 +86,7 @@ test("a crash at any file operation of a reset leaves the old log or the new one
       files.restore(image);
       const { wal } = await open(files, dir, segmentBytes);
       let told = false;
-      const whole = await ended(files, calls, async () => {
+      const whole = await completesBeforeCrash(files, calls, async () => {
         const after = wal.reset(base, hardState).then(() => {
           told = true;
         });

@@ -8,7 +8,7 @@
  */
 import type { Random } from "../../lib/random.ts";
 import type { LogBase } from "../raft/log-view.ts";
-import { originalBase, writeBase } from "./base-record.ts";
+import { initialBaseRecord, writeBase } from "./base-record.ts";
 import { formatDirectory, isFormatted, segmentWithGroups } from "./format-record.ts";
 import { highestIncarnation, seedIncarnation } from "./incarnation.ts";
 import { LogDirectory } from "./log-directory.ts";
@@ -22,17 +22,17 @@ import { defaultSegmentBytes } from "./segments.ts";
 export async function setAside(directory: LogDirectory): Promise<string | undefined> {
   if (!(await isFormatted(directory)) && (await segmentWithGroups(directory)) === undefined) return undefined;
   const { name, parent } = directory;
-  const aside = `${asidePrefix(directory)}${Math.max(0, ...(await numbersTaken(directory))) + 1}`;
+  const aside = `${quarantinePrefix(directory)}${Math.max(0, ...(await usedQuarantineNumbers(directory))) + 1}`;
   await parent.rename(name, aside);
   await parent.sync();
   return `${parent.path}/${aside}`;
 }
 
-const asidePrefix = ({ name }: LogDirectory): string => `${name}.set-aside-`;
+const quarantinePrefix = ({ name }: LogDirectory): string => `${name}.set-aside-`;
 
 /** The numbers of the directories that were quarantined earlier. */
-async function numbersTaken(directory: LogDirectory): Promise<readonly number[]> {
-  const prefix = asidePrefix(directory);
+async function usedQuarantineNumbers(directory: LogDirectory): Promise<readonly number[]> {
+  const prefix = quarantinePrefix(directory);
   return (await directory.parent.list())
     .filter((name) => name.startsWith(prefix))
     .map((name) => Number(name.slice(prefix.length)))
@@ -59,11 +59,11 @@ export async function formatRecovering(
 ): Promise<void> {
   const { segmentBytes = defaultSegmentBytes, wallClockMs = Date.now(), random } = options;
   const prepare = async (): Promise<void> => {
-    const kept = (await numbersTaken(directory)).map(
+    const kept = (await usedQuarantineNumbers(directory)).map(
       (number) => new LogDirectory(`${directory.path}.set-aside-${number}`, directory.files),
     );
     await seedIncarnation(directory, await highestIncarnation(kept), wallClockMs, random);
-    await writeBase(directory, originalBase(base, undefined));
+    await writeBase(directory, initialBaseRecord(base, undefined));
   };
   await formatDirectory(directory, identity, segmentBytes, { recovering: true, prepare });
 }

@@ -18,13 +18,13 @@ export interface WalWrite {
 }
 
 /** A torn tail that was overwritten: `bytes` bytes from `offset` on. */
-export interface Cut {
+export interface TailCut {
   readonly segment: string;
   readonly offset: number;
   readonly bytes: number;
 }
 
-export interface Recovered {
+export interface RecoveredLog {
   /** The stored term and vote. The term is at least that of the base, even if no vote was ever written. */
   readonly hardState: HardState;
   /** The entry before the first one. */
@@ -48,7 +48,7 @@ export interface Recovered {
    * Set if a torn tail was cut, which may have contained an acknowledged write: at this start, or at an
    * earlier one without a `clearCut` since.
    */
-  readonly cut: Cut | undefined;
+  readonly cut: TailCut | undefined;
   /**
    * The log was created for a replica that had lost its own, and `clearRecovering` has not been called
    * since. The replica must neither vote nor be counted.

@@ -20,7 +20,7 @@ import type { HardState } from "../raft/effect.ts";
 import { type LogBase, zeroBase } from "../raft/log-view.ts";
 import { decodeMembership, type Membership } from "../raft/membership.ts";
 import type { Entry } from "../raft/message.ts";
-import { originalBase, writeBase } from "./base-record.ts";
+import { initialBaseRecord, writeBase } from "./base-record.ts";
 import { removeRecord, writeRecord } from "./checked-record.ts";
 import { Compactor } from "./compactor.ts";
 import { WalDamaged } from "./damage.ts";
@@ -29,18 +29,18 @@ import { checkFormat, clearRecovering, formatDirectory } from "./format-record.t
 import type { Group } from "./group.ts";
 import { GroupQueue } from "./group-queue.ts";
 import { GroupWriter } from "./group-writer.ts";
-import { firstIncarnation } from "./incarnation.ts";
+import { initializeIncarnation } from "./incarnation.ts";
 import type { LogDirectory } from "./log-directory.ts";
 import type { LogState } from "./log-state.ts";
 import { readEntries, readTail } from "./read-entries.ts";
-import { cutName, recover } from "./recover.ts";
+import { cutFileName, recover } from "./recover.ts";
 import type { GroupPosition } from "./scan.ts";
 import { segmentName, type WalIdentity } from "./segment-format.ts";
 import { defaultSegmentBytes, type Segment } from "./segments.ts";
-import type { Cut, Recovered, WalOptions, WalStats, WalWrite } from "./wal-types.ts";
+import type { RecoveredLog, TailCut, WalOptions, WalStats, WalWrite } from "./wal-types.ts";
 
 export type { WalIdentity } from "./segment-format.ts";
-export type { Recovered, WalOptions, WalStats, WalWrite } from "./wal-types.ts";
+export type { RecoveredLog, WalOptions, WalStats, WalWrite } from "./wal-types.ts";
 
 export class WriteAheadLog {
   /** Waits for free disk space, for the log and for the records beside it. It is closed together with the log. */
@@ -112,8 +112,8 @@ export class WriteAheadLog {
   ): Promise<void> {
     const { segmentBytes = defaultSegmentBytes, members, base = zeroBase } = options;
     const prepare = async (): Promise<void> => {
-      await firstIncarnation(directory);
-      if (members !== undefined) await writeBase(directory, originalBase(base, members));
+      await initializeIncarnation(directory);
+      if (members !== undefined) await writeBase(directory, initialBaseRecord(base, members));
     };
     await formatDirectory(directory, identity, segmentBytes, { recovering: false, prepare });
   }
@@ -127,7 +127,7 @@ export class WriteAheadLog {
     directory: LogDirectory,
     identity: WalIdentity,
     options: WalOptions,
-  ): Promise<{ readonly wal: WriteAheadLog; readonly recovered: Recovered }> {
+  ): Promise<{ readonly wal: WriteAheadLog; readonly recovered: RecoveredLog }> {
     const { recovering } = await checkFormat(directory, identity);
     const log = await recover(directory, identity);
     const tail = await readTail(directory, log.index, options.tailBytes);
@@ -260,15 +260,15 @@ export class WriteAheadLog {
   }
 
   /** Record durably that the end of the log is missing, as after cutting a torn tail, until `clearCut`. */
-  async recordCut(): Promise<Cut> {
-    const cut: Cut = { ...this.#writer.end, bytes: 0 };
-    await writeRecord(this.#directory, cutName, cut);
+  async recordCut(): Promise<TailCut> {
+    const cut: TailCut = { ...this.#writer.end, bytes: 0 };
+    await writeRecord(this.#directory, cutFileName, cut);
     return cut;
   }
 
   /** The replica has caught up after a cut. Later starts no longer report it. */
   async clearCut(): Promise<void> {
-    await removeRecord(this.#directory, cutName);
+    await removeRecord(this.#directory, cutFileName);
   }
 
   /** The replica has recovered. From now on this log is like any other, durably. */

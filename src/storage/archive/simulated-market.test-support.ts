@@ -28,7 +28,7 @@ import { takeInventory } from "./maintenance/inventory.ts";
 import { maintainArchive } from "./maintenance/maintain-archive.ts";
 import { MemoryObjects } from "./objects/objects.test-support.ts";
 import type { MarketObjects } from "./objects/objects.ts";
-import { replay, soundCopy } from "./restore/replay.ts";
+import { findIntactCopy, replay } from "./restore/replay.ts";
 import { Archiver, type ArchiverHost } from "./shipping/archiver.ts";
 
 const stepMs = 200;
@@ -192,7 +192,7 @@ export class SimulatedMarket {
  */
 export async function restoredOrders(objects: MarketObjects): Promise<number> {
   const archive = { objects, inventory: await takeInventory(objects) };
-  const copy = await soundCopy(archive, Number.POSITIVE_INFINITY, () => {});
+  const copy = await findIntactCopy(archive, Number.POSITIVE_INFINITY, () => {});
   if (copy === undefined) return -1;
   const { market, problem } = await replay(archive, copy, Number.POSITIVE_INFINITY, openMemoryStore());
   return problem === undefined ? market.nextOrder : -1;

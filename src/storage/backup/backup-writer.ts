@@ -33,7 +33,7 @@ export class RowsOfOtherState extends Error {
   override readonly name = "RowsOfOtherState";
 }
 
-const nothing: CopyProgress = { orders: 0, cancellations: 0, journal: 0, answers: 0 };
+const zeroPerTable: CopyProgress = { orders: 0, cancellations: 0, journal: 0, answers: 0 };
 
 /** Writes one backup. If a copy fails midway, the next one continues where it stopped. */
 export class BackupWriter implements IncomingCopy {
@@ -45,9 +45,9 @@ export class BackupWriter implements IncomingCopy {
   #states = 0;
   /** The sum of the hashes of all rows written so far. */
   #sum = new HashSum();
-  #progress: CopyProgress = nothing;
+  #progress: CopyProgress = zeroPerTable;
   /** The number of rows written so far. */
-  #counts = nothing;
+  #counts = zeroPerTable;
   #contents: Contents | undefined;
 
   constructor(output: BackupOutput, origin: Origin) {
@@ -95,7 +95,8 @@ export class BackupWriter implements IncomingCopy {
         `The market is still being bootstrapped: ${items.length} of its ${state.definition.itemCount} items are there. Back it up once \`up\` says that it is ready.`,
       );
     }
-    if (this.#isNewerThan(counters)) throw new RowsOfOtherState("the rows belong to a later state");
+    if (this.#isNewerThan(counters))
+      throw new RowsOfOtherState("the rows copied so far are newer than this replica's snapshot");
     if (!this.#matches(state)) {
       const states = this.#states;
       await this.#restart(
@@ -103,7 +104,10 @@ export class BackupWriter implements IncomingCopy {
           ? "A customer was erased while the backup was being written"
           : "The rows of the copied replica do not match its state hash",
       );
-      if (states > 1) throw new RowsOfOtherState("a customer may have been erased between two states");
+      if (states > 1)
+        throw new RowsOfOtherState(
+          "a customer may have been erased between the snapshots that the backup copied",
+        );
       throw new OperatingFailure(
         "wrong-data",
         "the backup was rejected: its rows do not match the state's hash",
@@ -142,8 +146,8 @@ export class BackupWriter implements IncomingCopy {
     await this.#output.restart(why);
     this.#states = 0;
     this.#sum = new HashSum();
-    this.#counts = nothing;
-    this.#progress = nothing;
+    this.#counts = zeroPerTable;
+    this.#progress = zeroPerTable;
     this.#started = false;
   }
 

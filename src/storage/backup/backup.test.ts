@@ -8,7 +8,13 @@ import { OperatingFailure } from "../../lib/failure.ts";
 import { logIndex } from "../../lib/units.ts";
 import { orderRow } from "../../market/tables/rows.ts";
 import { rowsIn } from "../../market/tables/table.ts";
-import { freezingAs, openSource, ordersOf, sorted, storeOf } from "../state-copy/copy.test-support.ts";
+import {
+  openSource,
+  ordersOf,
+  sortedState,
+  storeOf,
+  withAlteredSnapshots,
+} from "../state-copy/copy.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import type { Snapshot, Store } from "../store/port.ts";
 import { encodeRange } from "../store/row-ranges.ts";
@@ -34,7 +40,7 @@ async function restored(t: TestContext, bytes: Uint8Array): Promise<Store> {
 /** The state without the fields that a restore changes on purpose. */
 async function comparable(store: Store): Promise<unknown> {
   const { state, index, term } = await store.load();
-  const { sessions: _, counters, ...rest } = sorted(state) as { sessions: unknown; counters: object };
+  const { sessions: _, counters, ...rest } = sortedState(state) as { sessions: unknown; counters: object };
   const webhooks = state && rowsIn(state, webhooksTable).map(({ claim: __, failure: ___, ...row }) => row);
   const orders = await store.orders({ limit: 1_000_000 });
   // The hash includes the webhooks. `digest` checks it.
@@ -92,7 +98,7 @@ test("a market that lacks some of its initial items cannot be backed up", async 
     const state = { ...rest, definition: { ...definition, itemCount: 5_000 } };
     return { ...frozen, state };
   };
-  const sources = [await openSource(t, 1, freezingAs(storeOf(3), duringBootstrap))];
+  const sources = [await openSource(t, 1, withAlteredSnapshots(storeOf(3), duringBootstrap))];
   await assert.rejects(
     backUp(new MemoryOutput(), sources),
     /still being bootstrapped: \d+ of its 5000 items/,
@@ -104,7 +110,7 @@ test("when a source fails, the next one continues the backup", async (t) => {
   const dying = await openSource(
     t,
     1,
-    freezingAs(model, (frozen) => failingAfter(frozen, 3)),
+    withAlteredSnapshots(model, (frozen) => failingAfter(frozen, 3)),
   );
   const output = new MemoryOutput();
   await backUp(output, [dying, await openSource(t, 2, model), await openSource(t, 3, model)]);
@@ -118,7 +124,7 @@ test("if the copied rows are newer than a source's state, a newer state is reque
   const dying = await openSource(
     t,
     1,
-    freezingAs(storeOf(60), (frozen) => ({
+    withAlteredSnapshots(storeOf(60), (frozen) => ({
       ...frozen,
       rows: (table, cursor, maxBytes) =>
         table === "orders"
@@ -151,7 +157,7 @@ test("if the rows do not match the state's hash, the backup starts over from ano
       return encodeRange(later, orderRow.write, Number.POSITIVE_INFINITY);
     },
   });
-  const damaged = await openSource(t, 1, freezingAs(model, otherTimes));
+  const damaged = await openSource(t, 1, withAlteredSnapshots(model, otherTimes));
   const output = new MemoryOutput();
   const warnings: unknown[] = [];
   await backUp(output, [damaged, await openSource(t, 2, model)], {
@@ -167,7 +173,7 @@ test("the leader is copied only when no follower sends anything", async (t) => {
   const refusing = await openSource(
     t,
     1,
-    freezingAs(model, () => {
+    withAlteredSnapshots(model, () => {
       throw new OperatingFailure("unavailable", "not now");
     }),
   );

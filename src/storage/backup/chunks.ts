@@ -71,7 +71,7 @@ export class ChunkEncoder {
   }
 
   chunk({ kind, bytes }: Chunk): Uint8Array {
-    assert(bytes.length <= chunkBytesMax, () => `a chunk of ${bytes.length} bytes`);
+    assert(bytes.length <= chunkBytesMax, () => `a chunk of ${bytes.length} bytes exceeds the limit`);
     const packed = deflateRawSync(bytes, { level: constants.Z_BEST_SPEED });
     const header = Buffer.alloc(headerBytes);
     header.writeUInt8(kinds.indexOf(kind));

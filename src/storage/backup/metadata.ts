@@ -39,14 +39,14 @@ export interface Contents {
   readonly term: number;
 }
 
-type Types<Value> = {
+type FieldTypes<Value> = {
   readonly [Name in keyof Value & string as object extends Pick<Value, Name> ? never : Name]:
     | "string"
     | "number"
     | "object";
 };
 
-const originTypes: Types<Origin> = {
+const originTypes: FieldTypes<Origin> = {
   begun: "string",
   market: "string",
   cluster: "string",
@@ -55,7 +55,7 @@ const originTypes: Types<Origin> = {
   restorations: "object",
 };
 
-const contentsTypes: Types<Contents> = {
+const contentsTypes: FieldTypes<Contents> = {
   position: "number",
   rules: "number",
   items: "number",
@@ -76,7 +76,7 @@ export const readContents = (bytes: Uint8Array): Contents => readJson(bytes, con
 /**
  * The bytes passed their checksum, so errors here mean that another program wrote them. Unknown members are ignored.
  */
-function readJson<Value extends Origin | Contents>(bytes: Uint8Array, types: Types<Value>): Value {
+function readJson<Value extends Origin | Contents>(bytes: Uint8Array, types: FieldTypes<Value>): Value {
   let value: Value;
   try {
     value = Object(JSON.parse(Buffer.from(bytes).toString("utf8")));

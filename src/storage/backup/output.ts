@@ -15,33 +15,33 @@ export interface OpenedOutput extends BackupOutput {
   discard(): Promise<void>;
 }
 
-const exists = (path: string): CommandFailure =>
+const fileExistsFailure = (path: string): CommandFailure =>
   usageFailure(`${path} exists already.`, "Choose another name, or overwrite the file with --force.");
 
 /**
  * The file is synced each time this much was written. One sync of a large backup would block the syncs of the
  * replicas' logs on the same disk, and with them orders.
  */
-const syncedBytes = 8 * 1024 * 1024;
+const syncEveryBytes = 8 * 1024 * 1024;
 
 /** Readable by the owner alone: a backup contains customers' texts and the market's secret. */
 const mode = 0o600;
 
 export async function openFileOutput(file: string, force: boolean): Promise<OpenedOutput> {
   const path = resolve(file);
-  if (!force && existsSync(path)) throw exists(path);
+  if (!force && existsSync(path)) throw fileExistsFailure(path);
   const directory = dirname(path);
   const temporary = join(directory, `.${basename(path)}.${randomBytes(4).toString("hex")}.part`);
   let handle: FileHandle;
   try {
     handle = await open(temporary, "ax", mode);
   } catch (error) {
-    throw unwritable(path, error);
+    throw unwritableFailure(path, error);
   }
   return new FileOutput(path, temporary, handle, force);
 }
 
-function unwritable(path: string, error: unknown): unknown {
+function unwritableFailure(path: string, error: unknown): unknown {
   if (systemCode(error) === undefined) return error;
   return new CommandFailure(exitCodes.failure, `${path} cannot be written: ${(error as Error).message}.`);
 }
@@ -66,11 +66,11 @@ class FileOutput implements OpenedOutput {
       await this.#handle.appendFile(bytes);
       this.#bytes += bytes.length;
       this.#unsynced += bytes.length;
-      if (this.#unsynced < syncedBytes) return;
+      if (this.#unsynced < syncEveryBytes) return;
       this.#unsynced = 0;
       await this.#handle.datasync();
     } catch (error) {
-      throw unwritable(this.#path, error);
+      throw unwritableFailure(this.#path, error);
     }
   }
 
@@ -86,7 +86,7 @@ class FileOutput implements OpenedOutput {
       await this.#giveName();
       syncDirectory(dirname(this.#path));
     } catch (error) {
-      throw unwritable(this.#path, error);
+      throw unwritableFailure(this.#path, error);
     }
     return this.#bytes;
   }
@@ -97,7 +97,7 @@ class FileOutput implements OpenedOutput {
       // Unlike a rename, a link never replaces a file that was created in the meantime.
       await link(this.#temporary, this.#path);
     } catch (error) {
-      if (systemCode(error) === "EEXIST") throw exists(this.#path);
+      if (systemCode(error) === "EEXIST") throw fileExistsFailure(this.#path);
       // Not every file system supports hard links.
       return await rename(this.#temporary, this.#path);
     }
@@ -126,7 +126,7 @@ export function openStandardOutput(): OpenedOutput {
       new Promise((resolveWritten, reject) => {
         written += bytes.length;
         stdout.write(bytes, (error) => {
-          if (error) reject(unwritable("Standard output", error));
+          if (error) reject(unwritableFailure("Standard output", error));
           else resolveWritten();
         });
       }),

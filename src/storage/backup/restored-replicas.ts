@@ -17,7 +17,7 @@ import type { Store } from "../store/port.ts";
 import { withNewStore } from "./new-store.ts";
 
 /** Describes the state that a restore has written into a store. */
-export interface Filled {
+export interface FilledStoreState {
   readonly state: MarketState;
   /** The last log entry that the store includes. */
   readonly base: EntryId;
@@ -38,10 +38,10 @@ export interface RestoredReplica {
  */
 export async function buildReplicas(
   replicas: readonly RestoredReplica[],
-  fill: (store: Store) => Promise<Filled>,
+  fill: (store: Store) => Promise<FilledStoreState>,
   onFull: (full: boolean) => void,
   engineUrl?: string,
-): Promise<Filled> {
+): Promise<FilledStoreState> {
   const [first, ...others] = replicas;
   const { directory, cluster, replica } = present(first, "a replica");
   const filled = await withNewStore(directory, { cluster, replica }, onFull, fill);

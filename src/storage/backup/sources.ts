@@ -46,7 +46,7 @@ function refuseIfStuck(replicas: readonly Row[]): void {
     exitCodes.failure,
     `${failed.name} cannot apply entry ${entry} of the log, and no running replica has applied it.`,
     [
-      `Back up the state before that entry with --from ${failed.name}${where}. \`bazaar status\` shows the ways back.`,
+      `Back up the state before that entry with --from ${failed.name}${where}. \`bazaar status\` shows how to recover.`,
     ],
   );
 }

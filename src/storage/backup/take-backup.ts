@@ -42,8 +42,8 @@ export const backupTimeouts = {
 } as const;
 
 /** The sources have sent nothing for too long. */
-class Stalled extends Error {
-  override readonly name = "Stalled";
+class SourcesStalled extends Error {
+  override readonly name = "SourcesStalled";
 }
 
 /**
@@ -87,7 +87,7 @@ export async function takeBackup(options: TakeBackupOptions): Promise<Contents> 
       }
       followersDamaged = true;
       const message =
-        "The rows of every follower fail to match its state's hash (see `check --deep`). The leader is copied instead.";
+        "No follower's rows match its state hash (see `check --deep`). The leader is copied instead.";
       options.onEvent({ kind: "warning", message });
     }
   }
@@ -106,7 +106,7 @@ async function copyFrom(
   let timer: NodeJS.Timeout | undefined;
   const checkTime = (): void => {
     const left = leftMs();
-    if (left <= 0) stalled.abort(new Stalled());
+    if (left <= 0) stalled.abort(new SourcesStalled());
     else timer = setTimeout(checkTime, left);
   };
   checkTime();
@@ -130,7 +130,7 @@ async function copyFrom(
     });
   } catch (error) {
     // The rows written so far are kept, and the next source is asked only for the rest.
-    if (!(error instanceof Stalled || error instanceof RowsOfOtherState)) throw error;
+    if (!(error instanceof SourcesStalled || error instanceof RowsOfOtherState)) throw error;
   } finally {
     clearTimeout(timer);
   }

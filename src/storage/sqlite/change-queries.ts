@@ -3,7 +3,7 @@
 import type Database from "better-sqlite3";
 import { schema } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
-import { firstWhere } from "../../lib/binary-search.ts";
+import { firstIndexWhere } from "../../lib/binary-search.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { Position } from "../../lib/units.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
@@ -45,7 +45,7 @@ export function changeQueries(
 
   /** The number of the first order after the position. Numbers and positions ascend together, so no index is needed. */
   const firstAfter = (position: number, nextOrder: number): number =>
-    firstWhere(
+    firstIndexWhere(
       0,
       nextOrder,
       (number) => present(positionOf.get(number) as number | undefined, `order ${number}`) > position,

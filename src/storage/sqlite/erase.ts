@@ -17,10 +17,10 @@ import {
 } from "./tables/columns.ts";
 
 /** Called for each changed row, with its hash before and after. */
-type Changed = (before: Hash128, after: Hash128) => void;
+type RowChangeListener = (before: Hash128, after: Hash128) => void;
 
 /** An SQL expression for filler text with the same length in bytes as the column's value. */
-const filler = (column: string): string =>
+const fillerSql = (column: string): string =>
   `replace(hex(zeroblob(length(CAST(${column} AS BLOB)))), '00', 'x')`;
 
 /**
@@ -30,24 +30,24 @@ const filler = (column: string): string =>
  * When rows become shorter, SQLite moves others on the page, and leaves copies of their texts in its unused part. So all
  * texts are first overwritten in place.
  */
-export function eraser(
+export function customerEraser(
   database: Database.Database,
-): (journal: readonly JournalRow[], changed?: Changed) => void {
+): (journal: readonly JournalRow[], changed?: RowChangeListener) => void {
   const selectOrder = database.prepare(`SELECT * FROM orders ${joinDetails} WHERE number = +?`);
   const overwriteOrder = database.prepare(
-    `UPDATE orders SET customer = ${filler("customer")}, reference = ${filler("reference")} WHERE number = +?`,
+    `UPDATE orders SET customer = ${fillerSql("customer")}, reference = ${fillerSql("reference")} WHERE number = +?`,
   );
   const eraseOrder = database.prepare(
     "UPDATE orders SET customer = NULL, reference = NULL WHERE number = +?",
   );
   const overwriteDetails = database.prepare(
-    `UPDATE order_details SET details = ${filler("details")} WHERE number = +?`,
+    `UPDATE order_details SET details = ${fillerSql("details")} WHERE number = +?`,
   );
   const eraseDetails = database.prepare("UPDATE order_details SET details = ? WHERE number = +?");
   const removeDetails = database.prepare("DELETE FROM order_details WHERE number = +?");
   const selectRow = database.prepare("SELECT * FROM journal WHERE position = +?");
   const overwriteRow = database.prepare(
-    `UPDATE journal SET entries = ${filler("entries")} WHERE position = +?`,
+    `UPDATE journal SET entries = ${fillerSql("entries")} WHERE position = +?`,
   );
   const eraseRow = database.prepare("UPDATE journal SET entries = ? WHERE position = +?");
   const removeSpelling = spellingRemover(database);

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { Snapshot } from "../store/port.ts";
 import { storeFile } from "./file/damage.ts";
-import { type Identity, openFromOutside } from "./file/database.ts";
+import { type Identity, openFromOtherProcess } from "./file/database.ts";
 import { readFailure } from "./file/file-failure.ts";
 import { prepareQueries } from "./queries.ts";
 import { collectState } from "./snapshots.ts";
@@ -23,7 +23,7 @@ export async function openFileSnapshot(dir: string, identity: Identity): Promise
       throw readFailure(file, error, true);
     }
   };
-  const database = reading(() => openFromOutside(file, identity));
+  const database = reading(() => openFromOtherProcess(file, identity));
   try {
     const queries = reading(() => prepareQueries(database));
     return {

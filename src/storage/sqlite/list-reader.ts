@@ -17,7 +17,7 @@ import { Turns } from "./turns.ts";
 const waitingMax = 32;
 
 /** The thread is started once lists have taken this long in total. A few short lists cost less than its start. */
-const sharedMsMax = 500;
+const sharedThreadMsMax = 500;
 
 /** Starts a thread and registers a callback for its failure. */
 type StartThread = (onFailure: () => void) => ReadThread;
@@ -67,7 +67,7 @@ export class ListReader {
       const beganMs = this.#now();
       const page = await read(this.#shared);
       this.#sharedMs += this.#now() - beganMs;
-      if (this.#sharedMs >= sharedMsMax && !this.#closed) this.#thread ??= this.#startThread();
+      if (this.#sharedMs >= sharedThreadMsMax && !this.#closed) this.#thread ??= this.#startThread();
       return page;
     } finally {
       this.#count--;

@@ -31,7 +31,7 @@ const itemsPerRange = 5_000;
 
 /** Loads the state, and must be called in a transaction. Throws any kind of error if the tables are inconsistent. */
 export function loadState(database: Database.Database): LoadedState {
-  const loaded = readLoaded(database);
+  const loaded = readLoadedState(database);
   // Asserts everything that a market relies on, such as names, ids, counts and the sessions of answers.
   if (loaded.state !== undefined) restoreMarket(loaded.state);
   return loaded;
@@ -39,7 +39,7 @@ export function loadState(database: Database.Database): LoadedState {
 
 /** Loads the state without its items. The caller adds them, and must check that a market can be restored. */
 export const loadWithoutItems = (database: Database.Database): LoadedState =>
-  readLoaded(database, itemsTable);
+  readLoadedState(database, itemsTable);
 
 /** The next items, as a range (row-ranges.ts): bytes pass between threads much faster than objects. */
 export function itemsAfter(database: Database.Database, after: number): Uint8Array {
@@ -47,7 +47,7 @@ export function itemsAfter(database: Database.Database, after: number): Uint8Arr
   return encodeRange(rows, itemsTable.row.write, Number.POSITIVE_INFINITY);
 }
 
-function readLoaded(database: Database.Database, leftEmpty?: Table): LoadedState {
+function readLoadedState(database: Database.Database, leftEmpty?: Table): LoadedState {
   const copying = readCopyMark(database) !== undefined;
   const row = readState(database);
   const definition = database.prepare("SELECT definition FROM market").pluck().get() as string | null;

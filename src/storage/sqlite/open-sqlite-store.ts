@@ -10,9 +10,9 @@ import { decodeRange } from "../store/row-ranges.ts";
 import {
   damageFoundEarlier,
   markDamaged,
+  type QuarantinedFile,
+  quarantineFiles,
   readRefillNote,
-  renameAside,
-  type SetAside,
   StoreDamage,
   storeFile,
 } from "./file/damage.ts";
@@ -56,7 +56,7 @@ export interface OpenedStore extends LoadedStore {
    * The damaged file that was quarantined, by this process or an earlier one. The store is then being refilled. Set on
    * every start until `endRefilling` is called.
    */
-  readonly setAside: SetAside | undefined;
+  readonly setAside: QuarantinedFile | undefined;
 }
 
 /**
@@ -76,7 +76,7 @@ export async function openSqliteStore(options: SqliteStoreOptions): Promise<Open
       if (left === undefined) markDamaged(dir, opened);
       throw opened;
     }
-    const setAside = renameAside(dir, opened);
+    const setAside = quarantineFiles(dir, opened);
     return { ...(await openFile(options, lock)), setAside: setAside ?? readRefillNote(dir) };
   } catch (error) {
     lock.release();

@@ -5,7 +5,7 @@
 
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { firstWhere } from "../../lib/binary-search.ts";
+import { firstIndexWhere } from "../../lib/binary-search.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { orderNumber } from "../../lib/units.ts";
 import { ordersBelow } from "../../market/tables/skipped-orders.ts";
@@ -52,7 +52,7 @@ function countAt(view: ReadOnlyView, at: number, from: number): OrderCount {
     low += step;
     step *= 2;
   }
-  low = firstWhere(low, low + step - 1, isLater);
+  low = firstIndexWhere(low, low + step - 1, isLater);
   const last = low === 0 ? undefined : view.orderFrom(orderNumber(low - 1));
   return { at, orders: ordersBelow(view.skippedOrders, low), position: last?.position ?? 0 };
 }

@@ -22,7 +22,7 @@ import { changesFinder } from "./tables/tables.ts";
  * Reads the next item's id together with each order, so that both belong to the same state. Omitted during a copy,
  * when orders may be newer than the items.
  */
-const orderStates = `SELECT *, (SELECT next_item FROM state WHERE NOT EXISTS (SELECT 1 FROM copying)) AS next_item FROM order_states ${joinDetails}`;
+const orderStatesSql = `SELECT *, (SELECT next_item FROM state WHERE NOT EXISTS (SELECT 1 FROM copying)) AS next_item FROM order_states ${joinDetails}`;
 
 interface CheckedColumns extends OrderStateColumns {
   readonly next_item: number | null;
@@ -58,8 +58,8 @@ export function orderQueries(
   database: Database.Database,
   now: () => number = () => performance.now(),
 ): OrderQueries {
-  const one = database.prepare(`${orderStates} WHERE number = +?`);
-  const newest = database.prepare(`${orderStates} WHERE number > +? AND number < +? ORDER BY number DESC`);
+  const one = database.prepare(`${orderStatesSql} WHERE number = +?`);
+  const newest = database.prepare(`${orderStatesSql} WHERE number > +? AND number < +? ORDER BY number DESC`);
   // A single statement, so that it sees one state: the order may have been written since the first look-up.
   const missingOrder = database.prepare(
     "SELECT 1 FROM state WHERE next_order > +$number AND NOT EXISTS (SELECT 1 FROM orders WHERE number = +$number) " +

@@ -14,7 +14,7 @@ import type { WriteBuffer } from "./write-buffer.ts";
 type ReadPage = (filter: OrderFilter) => Promise<OrdersPage>;
 
 /** Reads the orders with these numbers from the file. */
-type ReadNumbered = (numbers: readonly OrderNumber[]) => Promise<readonly (OrderState | undefined)[]>;
+type ReadOrdersByNumber = (numbers: readonly OrderNumber[]) => Promise<readonly (OrderState | undefined)[]>;
 
 export async function readOrders(
   buffer: WriteBuffer,
@@ -27,9 +27,9 @@ export async function readOrders(
   return joinPages(page, withBufferedChanges(await readPage(remaining), changesOf, filter));
 }
 
-export async function readOrdersNumbered(
+export async function readOrdersByNumber(
   buffer: WriteBuffer,
-  readNumbered: ReadNumbered,
+  readNumbered: ReadOrdersByNumber,
   numbers: readonly OrderNumber[],
 ): Promise<readonly (OrderState | undefined)[]> {
   const changesOf = buffer.changes();

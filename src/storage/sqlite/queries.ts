@@ -85,7 +85,7 @@ export function prepareQueries(database: Database.Database) {
     openSnapshot() {
       erasures = countErasures.get();
       const { index, term, state, copying } = load();
-      if (copying || state === undefined) throw withoutState(copying);
+      if (copying || state === undefined) throw noStateFailure(copying);
       const { definition, counters, sessionAnswers } = state;
       snapshot = counters;
       unsent = partsOf(state);
@@ -99,18 +99,18 @@ export function prepareQueries(database: Database.Database) {
     snapshotRows<Table extends AppendOnlyTable>(table: Table, cursor: number, maxBytes: number): Uint8Array {
       const rows = rowsFrom(database, table, cursor, present(snapshot, "a snapshot"));
       const range = encodeRange(rows, rowFormats[table].write, maxBytes);
-      if (countErasures.get() !== erasures) throw customerErased;
+      if (countErasures.get() !== erasures) throw customerErasedFailure;
       return range;
     },
   };
 }
 
-const customerErased = new OperatingFailure(
+const customerErasedFailure = new OperatingFailure(
   "unavailable",
   "A customer was erased while the state was being read. Try again.",
 );
 
-function withoutState(copying: boolean): OperatingFailure {
+function noStateFailure(copying: boolean): OperatingFailure {
   const reason = copying ? "another replica's state is being copied into the store" : "the store is empty";
   return new OperatingFailure("unavailable", reason);
 }
@@ -160,7 +160,7 @@ function digest(database: Database.Database, attempts = 3): Digest {
   const state = database.transaction(() => {
     const row = readState(database);
     const copying = readCopyMark(database) !== undefined;
-    if (copying || row === undefined) throw withoutState(copying);
+    if (copying || row === undefined) throw noStateFailure(copying);
     return { counters: countersFromColumns(row), ...readStateRows(database) };
   })();
   const computed = recompute({
@@ -170,6 +170,6 @@ function digest(database: Database.Database, attempts = 3): Digest {
     answers: rowsFrom(database, "answers", 0, state.counters),
   });
   if (countErasures.get() === erasures) return computed;
-  if (attempts === 1) throw customerErased;
+  if (attempts === 1) throw customerErasedFailure;
   return digest(database, attempts - 1);
 }

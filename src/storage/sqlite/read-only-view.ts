@@ -6,13 +6,13 @@
 
 import { existsSync } from "node:fs";
 import type Database from "better-sqlite3";
-import { firstWhere } from "../../lib/binary-search.ts";
+import { firstIndexWhere } from "../../lib/binary-search.ts";
 import { type ItemId, type LogIndex, logIndex, type OrderNumber, type Position } from "../../lib/units.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { type SkippedRange, skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
 import { storeFile } from "./file/damage.ts";
-import { openFromOutside, setUp } from "./file/database.ts";
+import { openFromOtherProcess, setUpOrClose } from "./file/database.ts";
 import { readFailure } from "./file/file-failure.ts";
 import { readTable } from "./tables/described-tables.ts";
 import { allOrderStates, countersFromColumns, readCopyMark, readState } from "./tables/tables.ts";
@@ -51,7 +51,7 @@ export function openReadOnlyView(dir: string): ReadOnlyView | undefined {
   const file = storeFile(dir);
   if (!existsSync(file)) return undefined;
   try {
-    return setUp(openFromOutside(file), (database) => {
+    return setUpOrClose(openFromOtherProcess(file), (database) => {
       const view = database.transaction(readView)(database);
       if (view === undefined) database.close();
       return view;
@@ -72,7 +72,7 @@ function readView(database: Database.Database): ReadOnlyView | undefined {
   const orderFrom = (number: number) => selectOrder.get(number, nextOrder - 1) as PlacedOrder | undefined;
   const timeAt = (wanted: number): number | undefined => {
     const order = orderFrom(
-      firstWhere(0, nextOrder, (number) => (orderFrom(number)?.position ?? 0) >= wanted),
+      firstIndexWhere(0, nextOrder, (number) => (orderFrom(number)?.position ?? 0) >= wanted),
     );
     if (order?.position === wanted) return order.at;
     const select =

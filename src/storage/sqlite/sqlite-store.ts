@@ -46,7 +46,7 @@ import type { DirectoryLock } from "./file/directory-lock.ts";
 import type { StateSize } from "./file/thread-messages.ts";
 import { KnownKeys } from "./indexes/known-keys.ts";
 import { ListReader } from "./list-reader.ts";
-import { readOrders, readOrdersNumbered } from "./order-reads.ts";
+import { readOrders, readOrdersByNumber } from "./order-reads.ts";
 import { SnapshotPool } from "./snapshots.ts";
 import { type ReadThread, startReader, type WriteThread } from "./store-thread.ts";
 import { putHash } from "./tables/columns.ts";
@@ -60,7 +60,7 @@ const pauseMs = 400;
  * A longer pause follows a transaction with this many bytes of orders. Under load most of the work is to write the same
  * items and pages of indexes again, so fewer transactions save a quarter of the work.
  */
-const underLoad = { orderBytes: 32 * 1024, pauseMs: 2_000 } as const;
+const pauseUnderLoad = { orderBytes: 32 * 1024, pauseMs: 2_000 } as const;
 
 /** Entries that change only the counters, such as most ticks, are written once this many wait. The log has them meanwhile. */
 const emptyEntriesMax = 30;
@@ -69,7 +69,7 @@ const isEmpty = ({ counters: _, ...rows }: RowChanges): boolean =>
   Object.values(rows).every((each) => Array.isArray(each) && each.length === 0);
 
 /** The pause after searching a large write buffer, as a multiple of the search's duration. */
-const searchRest = 2;
+const searchPauseFactor = 2;
 
 /** Rows encoded at once when a copied state is installed. It takes some milliseconds. */
 const rowsPerTurn = 2_000;
@@ -94,7 +94,7 @@ export interface OpenedFile {
   readonly extent: ReturnType<WriterCalls["open"]>;
 }
 
-interface Waiting extends PromiseWithResolvers<void> {
+interface FlushWaiter extends PromiseWithResolvers<void> {
   readonly index: LogIndex;
 }
 
@@ -126,8 +126,8 @@ export class SqliteStore implements Store {
   #full = false;
 
   /** Callers that wait for a flush, in ascending order of log index. */
-  #flushWaiters: Waiting[] = [];
-  #capacityWaiters: Waiting[] = [];
+  #flushWaiters: FlushWaiter[] = [];
+  #capacityWaiters: FlushWaiter[] = [];
   #pauseTimer: NodeJS.Timeout | undefined;
   #pausedUntil = Number.NEGATIVE_INFINITY;
   #failure: OperatingFailure | undefined;
@@ -209,7 +209,7 @@ export class SqliteStore implements Store {
     this.#pauseTimer = undefined;
     this.#writing = true;
     const group = this.#buffer.sealOldest();
-    const nextPauseMs = group.orders.length < underLoad.orderBytes ? pauseMs : underLoad.pauseMs;
+    const nextPauseMs = group.orders.length < pauseUnderLoad.orderBytes ? pauseMs : pauseUnderLoad.pauseMs;
     this.#writer.call("write", group).then(
       () => this.#written(nextPauseMs),
       (failure) => this.fail(failure),
@@ -271,7 +271,7 @@ export class SqliteStore implements Store {
     return flushed;
   }
 
-  #wait(list: Waiting[]): Promise<void> {
+  #wait(list: FlushWaiter[]): Promise<void> {
     const waiting = { index: this.#appended, ...Promise.withResolvers<void>() };
     list.push(waiting);
     return waiting.promise;
@@ -279,7 +279,7 @@ export class SqliteStore implements Store {
 
   async order(number: OrderNumber): Promise<OrderState | undefined> {
     const read = (numbers: readonly OrderNumber[]) => this.#reader.call("ordersNumbered", numbers);
-    return (await readOrdersNumbered(this.#buffer, read, [number]))[0];
+    return (await readOrdersByNumber(this.#buffer, read, [number]))[0];
   }
 
   /**
@@ -304,7 +304,7 @@ export class SqliteStore implements Store {
     }
     const page = search();
     // The buffer is searched already; the rest of the page comes from the file.
-    setTimeout(endTurn, searchRest * (performance.now() - beganMs));
+    setTimeout(endTurn, searchPauseFactor * (performance.now() - beganMs));
     return page;
   }
 
@@ -324,7 +324,7 @@ export class SqliteStore implements Store {
 
   ordersNumbered(numbers: readonly OrderNumber[]): Promise<readonly (OrderState | undefined)[]> {
     const read = (older: readonly OrderNumber[]) => this.#applyingReader().call("ordersNumbered", older);
-    return readOrdersNumbered(this.#buffer, read, numbers);
+    return readOrdersByNumber(this.#buffer, read, numbers);
   }
 
   /** Reads only the file, so buffered entries are written first. */

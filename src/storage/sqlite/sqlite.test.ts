@@ -12,7 +12,7 @@ import { OperatingFailure as Failure } from "../../lib/failure.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { logIndex, term, ticks } from "../../lib/units.ts";
 import { findOrders } from "../store/all-pages.test-support.ts";
-import { describeStore, type StoreSubject, sorted } from "../store/conformance.test-support.ts";
+import { describeStore, type StoreSubject, sortedState } from "../store/conformance.test-support.ts";
 import { copyAll, describeCopying } from "../store/copying.test-support.ts";
 import { describeErasing } from "../store/erasing.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
@@ -254,7 +254,7 @@ describe("the SQLite store's file", () => {
       const model = openMemoryStore();
       const entries = sampleEntries({ seed: 3, ordersPerEntry: 3 });
       for (let at = 1; at <= index; at++) model.append(logIndex(at), term(1), entries.next().value);
-      assert.deepEqual(sorted(state), sorted((await model.load()).state));
+      assert.deepEqual(sortedState(state), sortedState((await model.load()).state));
       const digest = await store.digest();
       assert.deepEqual(digest, await model.digest());
       assert.deepEqual(digest.problems, []);

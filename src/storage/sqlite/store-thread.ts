@@ -76,7 +76,9 @@ export class StoreThread<Calls extends Functions<Calls>> {
   ): Promise<ReturnType<Calls[Name]>> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     if (this.#pending.size >= callsMax)
-      return Promise.reject(new OperatingFailure("unavailable", "too many requests wait for the store"));
+      return Promise.reject(
+        new OperatingFailure("unavailable", "too many requests are waiting for the store"),
+      );
     const call: Call = { id: this.#nextId++, name, args };
     const result = Promise.withResolvers<never>();
     this.#pending.set(call.id, result);

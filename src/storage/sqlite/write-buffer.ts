@@ -27,9 +27,9 @@ const limits = {
 } as const;
 
 /** How many bytes of encoded orders are searched for one page. That takes a few milliseconds. */
-const searchedBytes = 256 * 1024;
+const searchedBytesPerPage = 256 * 1024;
 
-const unchanged: OrderChanges = { cancellation: undefined };
+const noBufferedChanges: OrderChanges = { cancellation: undefined };
 
 export class WriteBuffer {
   readonly #groups: EntryGroup[] = [new EntryGroup()];
@@ -139,13 +139,13 @@ export class WriteBuffer {
       for (let place = group.ordersBelow(below) - 1; place >= 0; place--) {
         const number = group.orderNumbers[place] as OrderNumber;
         if (number <= after) return { page: page.complete(), remaining: undefined };
-        if (page.isFull || bytes > searchedBytes)
+        if (page.isFull || bytes > searchedBytesPerPage)
           return { page: page.partial(number + 1), remaining: undefined };
         const encoded = group.encodedOrder(place);
         bytes += encoded.length;
         const changes = changesOf(number);
         if (isAnything && changes === undefined) {
-          page.addWritten(number, encoded, unchanged);
+          page.addWritten(number, encoded, noBufferedChanges);
           continue;
         }
         const written = { order: orderRow.read(new ByteReader(encoded)), cancellation: undefined };

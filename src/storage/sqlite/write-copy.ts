@@ -19,7 +19,7 @@ import type { MarketState } from "../../market/state/state.ts";
 import type { Table } from "../../market/tables/table.ts";
 import type { CopyProgress } from "../store/port.ts";
 import { type AppendOnlyTable, decodeRange, readRange, rowFormats } from "../store/row-ranges.ts";
-import { eraser } from "./erase.ts";
+import { customerEraser } from "./erase.ts";
 import { trimFulfillments } from "./indexes/fulfillment-index.ts";
 import { itemOrdersTrimmer } from "./indexes/item-orders.ts";
 import type { OrderIndexWriter } from "./indexes/order-index-writer.ts";
@@ -79,7 +79,7 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
   return {
     begin: inTransaction(() => {
       if (readCopyMark(database) !== undefined) return;
-      writeMark(database, ownSum(database));
+      writeMark(database, ownRowsHashSum(database));
       // Upgrade first, so that all orders of the store's own state are in the earlier index. They are never removed.
       const state = readState(database);
       if (state === undefined || state.rules !== undefined) orderIndex.upgradeFile();
@@ -87,7 +87,7 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
     }),
     add: inTransaction(<Table extends AppendOnlyTable>(table: Table, range: Uint8Array) => {
       const { hash } = rowFormats[table];
-      const sum = markedSum(database);
+      const sum = copyMarkHashSum(database);
       const writer = tables[table];
       readRange(table, range, progress(database)[table], (row) => {
         writer.add(row);
@@ -157,7 +157,7 @@ function ownBounds(database: Database.Database): StateBounds {
  * The hash sum of the append-only tables in the store's own state: the state hash minus the hashes of all other
  * rows.
  */
-function ownSum(database: Database.Database): Hash128 {
+function ownRowsHashSum(database: Database.Database): Hash128 {
   const state = readState(database);
   if (state === undefined) return new HashSum().value();
   const sum = new HashSum(countersFromColumns(state).hash);
@@ -171,7 +171,7 @@ function writeMark(database: Database.Database, sum: Hash128): void {
   database.prepare("INSERT OR REPLACE INTO copying VALUES (1, ?)").run(formatHash(sum));
 }
 
-const markedSum = (database: Database.Database): HashSum =>
+const copyMarkHashSum = (database: Database.Database): HashSum =>
   new HashSum(present(readCopyMark(database), "the row in `copying`"));
 
 function stateInstaller(
@@ -181,13 +181,13 @@ function stateInstaller(
   const writeState = stateWriter(database, orderIndex);
   const described = schema.tables.map((table) => [table, tableWriter(database, table)] as const);
   const sessionAnswers = sessionAnswersWriter(database);
-  const erase = eraser(database);
+  const erase = customerEraser(database);
   /**
    * Some rows may be from before a customer was erased: the store's own, and those that were copied from an older
    * state. They are erased only once the whole copy is verified, because the store's own state includes their texts.
    */
   const eraseNewly = (): void => {
-    const sum = markedSum(database);
+    const sum = copyMarkHashSum(database);
     erase([...erasuresAfter(database, ownBounds(database).position)], (before, after) => {
       sum.subtract(before);
       sum.add(after);
@@ -197,14 +197,14 @@ function stateInstaller(
   return (installed) => {
     const { index, term, state } = installed;
     const { counters, definition } = state;
-    refuseOlder(database, installed);
+    refuseOlderState(database, installed);
     removeBeyond(database, counters);
     eraseNewly();
     const orders = nextOrder(database);
     if (orders !== counters.nextOrder) {
       throw new DecodeError(`the copy has ${orders} orders, but the state has ${counters.nextOrder}`);
     }
-    verifyHash(markedSum(database), installed);
+    verifyHash(copyMarkHashSum(database), installed);
     for (const [table, writer] of described) {
       writer.clear();
       writer.put(installedRows(installed, table));
@@ -217,7 +217,7 @@ function stateInstaller(
 }
 
 /** A store never goes back behind a durable state. */
-function refuseOlder(database: Database.Database, { index, state: { counters } }: InstalledState): void {
+function refuseOlderState(database: Database.Database, { index, state: { counters } }: InstalledState): void {
   const own = readState(database);
   if (own === undefined) return;
   if (index < own.log_index || counters.nextOrder < own.next_order || counters.position < own.position) {
@@ -244,22 +244,22 @@ function verifyHash(sum: HashSum, installed: InstalledState): void {
   );
 }
 
-const byPosition = ["cancellations", "journal", "answers"] as const;
+const tablesKeyedByPosition = ["cancellations", "journal", "answers"] as const;
 
 /** Remove all rows beyond a state with these bounds. */
 function removeBeyond(database: Database.Database, { nextOrder: orders, position }: StateBounds): void {
-  const through = Math.max(...byPosition.map((table) => lastPosition(database, table)));
+  const through = Math.max(...tablesKeyedByPosition.map((table) => lastPosition(database, table)));
   if (nextOrder(database) <= orders && through <= position) return;
-  const sum = markedSum(database);
+  const sum = copyMarkHashSum(database);
   const subtract = <Table extends AppendOnlyTable>(table: Table, cursor: number): void => {
     for (const row of rowsFrom(database, table, cursor)) sum.subtract(rowFormats[table].hash(row));
   };
   subtract("orders", orders);
-  for (const table of byPosition) subtract(table, position);
+  for (const table of tablesKeyedByPosition) subtract(table, position);
   for (const table of ["orders", "order_details"])
     database.prepare(`DELETE FROM ${table} WHERE number >= +?`).run(orders);
   for (const table of [
-    ...byPosition,
+    ...tablesKeyedByPosition,
     "batches",
     "returns",
     "return_details",

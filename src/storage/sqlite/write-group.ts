@@ -12,7 +12,7 @@ import { returnsIn } from "../../market/changes/order-changes.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import { orderRow } from "../../market/tables/rows.ts";
 import type { AppendOnlyRows, AppendOnlyTable } from "../store/row-ranges.ts";
-import { eraser } from "./erase.ts";
+import { customerEraser } from "./erase.ts";
 import { fulfillmentWriter } from "./indexes/fulfillment-index.ts";
 import type { OrderIndexWriter } from "./indexes/order-index-writer.ts";
 import type { RevenueWriter } from "./revenue/revenue-writer.ts";
@@ -37,7 +37,7 @@ export function groupWriter(
   const forget = database.prepare(
     "DELETE FROM session_answers WHERE session = +? AND sequence BETWEEN +? AND +?",
   );
-  const erase = eraser(database);
+  const erase = customerEraser(database);
   return database.transaction((group: SealedGroup) => {
     search.step();
     for (let orders = new ByteReader(group.orders); orders.remaining > 0; ) {

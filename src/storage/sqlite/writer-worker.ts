@@ -54,7 +54,7 @@ const report = (message: ThreadReport): void => port.postMessage(message);
 /** The pause between two steps while the revenue sums or the search index are behind, so that groups and other threads come first. */
 const catchUpPauseMs = 50;
 
-const waiting: Call[] = [];
+const waitingCalls: Call[] = [];
 let database: Database.Database | undefined;
 let writeGroup: (group: SealedGroup) => void;
 let copy: CopyWriter;
@@ -114,7 +114,7 @@ function planCatchUp(): void {
   if (!revenue.isBehind && !search.isBehind) return;
   catchUpTimer ??= setTimeout(() => {
     catchUpTimer = undefined;
-    waiting.push({ id: -1, name: "catchUp", args: [] });
+    waitingCalls.push({ id: -1, name: "catchUp", args: [] });
     if (retry === undefined) executeCalls();
   }, catchUpPauseMs);
 }
@@ -144,7 +144,7 @@ function prepare(opened: Database.Database): void {
 }
 
 port.on("message", (message: Call | "close") => {
-  if (message !== "close") waiting.push(message);
+  if (message !== "close") waitingCalls.push(message);
   if (message === "close" || retry === undefined) executeCalls();
   if (message === "close") close();
 });
@@ -153,7 +153,7 @@ port.on("message", (message: Call | "close") => {
 function executeCalls(): void {
   clearTimeout(retry);
   retry = undefined;
-  for (let call = waiting[0]; call !== undefined; call = waiting[0]) {
+  for (let call = waitingCalls[0]; call !== undefined; call = waitingCalls[0]) {
     try {
       if (options.pagesMax !== undefined)
         database?.pragma(`max_page_count = ${Atomics.load(options.pagesMax, 0) || 0xffff_fffe}`);
@@ -161,7 +161,7 @@ function executeCalls(): void {
       const result = run(...call.args);
       setFull(false);
       report({ kind: "result", id: call.id, result });
-      waiting.shift();
+      waitingCalls.shift();
     } catch (error) {
       if (!isDiskFull(options.file, error)) {
         fail(fileFailure(options.file, error, call.name === "open"));
@@ -204,7 +204,7 @@ function close(): void {
 }
 
 function fail(error: unknown): void {
-  waiting.length = 0;
+  waitingCalls.length = 0;
   clearTimeout(catchUpTimer);
   // Any other error is a broken invariant. Rethrowing it ends the thread with an error, which stops the replica.
   if (!(error instanceof OperatingFailure)) throw error;

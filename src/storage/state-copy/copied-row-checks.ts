@@ -23,11 +23,14 @@ const checks: {
   },
   cancellations({ order, position }, { nextOrder }) {
     if (order < nextOrder) return;
-    throw new DecodeError(`the cancellation at position ${position} is of an order that does not exist`);
+    throw new DecodeError(`the cancellation at position ${position} refers to an order that does not exist`);
   },
   journal() {},
   answers({ position, tick, outcome }, { ticks, nextOrder }) {
-    if (tick > ticks) throw new DecodeError(`the answer at position ${position} is from tick ${tick}`);
+    if (tick > ticks)
+      throw new DecodeError(
+        `the answer at position ${position} is from tick ${tick}, which is later than the copied state`,
+      );
     if (outcome.kind === "reply" || outcome.number < nextOrder) return;
     throw new DecodeError(`the answer at position ${position} names an order that does not exist`);
   },

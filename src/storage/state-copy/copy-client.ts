@@ -98,11 +98,13 @@ export class CopyClient {
  */
 export async function rulesKnownBy(peers: readonly ServiceAddress[], hello: Hello): Promise<number> {
   const signal = new AbortController().signal;
-  const answers = await Promise.all(peers.map((peer) => rulesOfOne(new CopyClient(peer, hello, signal))));
+  const answers = await Promise.all(
+    peers.map((peer) => queryRulesVersion(new CopyClient(peer, hello, signal))),
+  );
   return Math.min(...answers);
 }
 
-async function rulesOfOne(link: CopyClient): Promise<number> {
+async function queryRulesVersion(link: CopyClient): Promise<number> {
   try {
     return (await link.ask({ kind: "rules" }, "rules")).version;
   } catch (error) {

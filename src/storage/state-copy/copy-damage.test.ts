@@ -6,7 +6,14 @@ import { orderRow } from "../../market/tables/rows.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import type { Snapshot } from "../store/port.ts";
 import { encodeRange } from "../store/row-ranges.ts";
-import { assertSame, copyOptions, freezingAs, openSource, ordersOf, storeOf } from "./copy.test-support.ts";
+import {
+  assertSame,
+  copyOptions,
+  openSource,
+  ordersOf,
+  storeOf,
+  withAlteredSnapshots,
+} from "./copy.test-support.ts";
 import { copyState } from "./copy-state.ts";
 
 /** A copy of `frozen` that changes its orders when they are read. */
@@ -33,7 +40,7 @@ for (const [what, change] of Object.entries(damages)) {
     const damaged = await openSource(
       t,
       2,
-      freezingAs(model, (frozen) => changingOrders(frozen, change)),
+      withAlteredSnapshots(model, (frozen) => changingOrders(frozen, change)),
     );
     const good = await openSource(t, 3, model);
     const store = openMemoryStore();
@@ -54,7 +61,7 @@ test("rows that do not match the state's hash are not installed, and are copied 
   const damaged = await openSource(
     t,
     2,
-    freezingAs(model, (frozen) => changingOrders(frozen, otherTimes)),
+    withAlteredSnapshots(model, (frozen) => changingOrders(frozen, otherTimes)),
   );
   const good = await openSource(t, 3, model);
   const store = openMemoryStore();
@@ -67,7 +74,7 @@ test("rows that do not match the state's hash are not installed, and are copied 
 
 test("if the rows match no source's hash, the copy fails with a wrong-data error", async (t) => {
   const model = storeOf(50);
-  const damaged = freezingAs(model, (frozen) => changingOrders(frozen, otherTimes));
+  const damaged = withAlteredSnapshots(model, (frozen) => changingOrders(frozen, otherTimes));
   const sources = [await openSource(t, 2, damaged), await openSource(t, 3, damaged)];
   const store = openMemoryStore();
   await assert.rejects(

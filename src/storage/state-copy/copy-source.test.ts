@@ -14,11 +14,11 @@ import { findOrders } from "../store/all-pages.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import {
   copierHello,
-  freezingAs,
   openSource,
   ordersOf,
   storeOf,
   type TestSource,
+  withAlteredSnapshots,
 } from "./copy.test-support.ts";
 import { archivedBy, CopyClient, SourceFailed } from "./copy-client.ts";
 import { CopySource, copySourceLimits } from "./copy-source.ts";
@@ -100,7 +100,7 @@ test("a state is sent in parts, and its rows in ranges up to the last one", asyn
 test("a third concurrent copier is refused until another one is gone and its snapshot released", async (t) => {
   const model = storeOf(10);
   const closed = Promise.withResolvers<void>();
-  const store = freezingAs(model, (frozen) => ({
+  const store = withAlteredSnapshots(model, (frozen) => ({
     ...frozen,
     close: async () => {
       await frozen.close();
@@ -130,7 +130,7 @@ test("a copy is refused by a store that is empty, behind, or being copied into",
 });
 
 test("a failure of the store is reported with its code", async (t) => {
-  const store = freezingAs(storeOf(10), (frozen) => ({
+  const store = withAlteredSnapshots(storeOf(10), (frozen) => ({
     ...frozen,
     rows: () => Promise.reject(new OperatingFailure("storage", "The view is over.")),
   }));
@@ -173,7 +173,7 @@ test("closing a source waits for running reads and releases its snapshot", async
   const reading = Promise.withResolvers<void>();
   const gate = Promise.withResolvers<void>();
   const done: string[] = [];
-  const store = freezingAs(storeOf(10), (frozen) => ({
+  const store = withAlteredSnapshots(storeOf(10), (frozen) => ({
     ...frozen,
     rows: async (table, cursor, maxBytes) => {
       reading.resolve();

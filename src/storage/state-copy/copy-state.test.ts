@@ -8,13 +8,13 @@ import type { Store } from "../store/port.ts";
 import {
   assertSame,
   copyOptions,
-  counting,
-  freezingAs,
+  countingStore,
   openSource,
   SampleEntries,
-  sorted,
+  sortedState,
   storeOf,
   type TestSource,
+  withAlteredSnapshots,
 } from "./copy.test-support.ts";
 import { copySourceLimits } from "./copy-source.ts";
 import { type CopyStateOptions, copyState } from "./copy-state.ts";
@@ -33,7 +33,7 @@ function watchedSource(
   act: (ranges: number) => Promise<void> | void,
 ): Promise<TestSource> {
   let ranges = 0;
-  const watched = freezingAs(store, (frozen) => ({
+  const watched = withAlteredSnapshots(store, (frozen) => ({
     ...frozen,
     rows: async (table, cursor, maxBytes) => {
       if (table === "orders") await act(ranges++);
@@ -47,12 +47,15 @@ test("a copy in many small ranges equals the source's state", async (t) => {
   const model = storeOf(entries);
   const source = await openSource(t, 2, model);
   const store = openMemoryStore();
-  const counted = counting(store);
+  const counted = countingStore(store);
   const options = copyOptions(counted, [source], { atLeast: logIndex(entries) });
   const copied = await copyState(options);
   await assertSame(store, model);
   const { index, term, state } = await model.load();
-  assert.deepEqual({ ...copied, state: sorted(copied.state) }, { index, term, state: sorted(state) });
+  assert.deepEqual(
+    { ...copied, state: sortedState(copied.state) },
+    { index, term, state: sortedState(state) },
+  );
   assert.ok(counted.orders > 2_000, `${counted.orders} orders`);
   assert.ok(counted.ranges > 30, `${counted.ranges} ranges`);
   const at = state?.counters.position;
@@ -70,7 +73,7 @@ test("a replica that fell behind keeps its rows and copies only the missing ones
   const before = await orderCount(store);
   feed.append(100, model);
   const source = await openSource(t, 2, model);
-  const counted = counting(store);
+  const counted = countingStore(store);
   await copyState(copyOptions(counted, [source], { atLeast: logIndex(150) }));
   await assertSame(store, model);
   assert.equal(counted.orders, (await orderCount(model)) - before);
@@ -87,7 +90,7 @@ test("when a source fails midway, another one continues and no row is copied twi
   });
   const other = await openSource(t, 3, second);
   const store = openMemoryStore();
-  const counted = counting(store);
+  const counted = countingStore(store);
   const options = copyOptions(counted, [dying, other]);
   await copyState(options);
   await assertSame(store, second);
@@ -101,7 +104,7 @@ test("when a source fails midway, another one continues and no row is copied twi
 test("an aborted copy rejects with the signal's reason, and a later one resumes it", async (t) => {
   const model = storeOf(entries);
   const store = openMemoryStore();
-  const counted = counting(store);
+  const counted = countingStore(store);
   const abort = new AbortController();
   const reason = new Error("the replica stops");
   const held = Promise.withResolvers<void>();
@@ -135,7 +138,7 @@ test("a source that is behind refuses, and is copied once it has caught up", asy
   const model = openMemoryStore();
   feed.append(10, model);
   let asked = 0;
-  const store = freezingAs(model, (frozen) => frozen);
+  const store = withAlteredSnapshots(model, (frozen) => frozen);
   const slow = {
     openSnapshot: () => store.openSnapshot(),
     get flushed() {
@@ -160,7 +163,7 @@ test("if a source's state is older than the rows copied so far, the newer rows a
   feed.append(100, old, model);
   feed.append(100, model);
   const store = openMemoryStore();
-  const counted = counting(store);
+  const counted = countingStore(store);
   const few = await orderCount(old);
   const dying: TestSource = await watchedSource(t, 2, model, () => {
     if (counted.orders > few) void dying.close();
@@ -203,7 +206,7 @@ test("of three replicas that copy from one source, two copy at once and the thir
   const twoAtIt = Promise.withResolvers<void>();
   let views = 0;
   let most = 0;
-  const watched = freezingAs(model, (frozen) => {
+  const watched = withAlteredSnapshots(model, (frozen) => {
     most = Math.max(most, ++views);
     if (views === copySourceLimits.copies) twoAtIt.resolve();
     return {

@@ -172,12 +172,12 @@ async function fetchState(link: CopyClient, atLeast: LogIndex): Promise<CopiedSt
     parts.push(part.bytes);
     bytes += part.bytes.length;
     if (part.index !== first.index || part.term !== first.term) {
-      throw new SourceFailed("sent parts of two states", true);
+      throw new SourceFailed("sent parts of two different snapshots", true);
     }
     if (bytes > copyLimits.stateBytes) throw new SourceFailed(`sent a state of over ${bytes} bytes`, true);
     more = part.more;
   }
-  const state = decoded(() => {
+  const state = decodeFromSource(() => {
     const reader = new ByteReader(Buffer.concat(parts, bytes));
     const read = readState(schema, reader);
     reader.end();
@@ -204,7 +204,7 @@ async function fetchRows(
   try {
     while (cursor < end) {
       const { rows } = await link.ask({ kind: table, cursor }, "rows");
-      const next = decoded(() => checkRange(table, rows, cursor, counters, skipped));
+      const next = decodeFromSource(() => checkRange(table, rows, cursor, counters, skipped));
       await writing;
       // An empty range: there are no more rows.
       if (next === cursor) break;
@@ -220,7 +220,7 @@ async function fetchRows(
 }
 
 /** Decodes a source's bytes. Invalid bytes make the source fail as damaged. */
-function decoded<T>(read: () => T): T {
+function decodeFromSource<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {

@@ -50,7 +50,10 @@ export function storeOf(entries: number): Store {
 type SourceStore = CopySourceOptions["store"];
 
 /** The same store, with `change` applied to its snapshots. */
-export function freezingAs(store: SourceStore, change: (frozen: Snapshot) => Snapshot): SourceStore {
+export function withAlteredSnapshots(
+  store: SourceStore,
+  change: (frozen: Snapshot) => Snapshot,
+): SourceStore {
   return {
     flush: () => store.flush(),
     get flushed() {
@@ -103,7 +106,7 @@ export async function openSource(
 type CopierStore = CopyStateOptions["store"];
 
 /** A store that counts the orders and ranges that copies add to it. */
-export function counting(store: Store): CopierStore & { orders: number; ranges: number } {
+export function countingStore(store: Store): CopierStore & { orders: number; ranges: number } {
   const counts = {
     orders: 0,
     ranges: 0,
@@ -156,7 +159,7 @@ export function ordersOf(rows: Uint8Array): OrderRow[] {
 }
 
 /** Sorts the rows, because tables have no order of their own. */
-export function sorted(state: MarketState | undefined): unknown {
+export function sortedState(state: MarketState | undefined): unknown {
   return {
     ...state,
     items: state?.items.toSorted((a, b) => a.id - b.id),
@@ -171,7 +174,7 @@ export async function assertSame(copy: Store, model: Store): Promise<void> {
   assert.equal(held.index, expected.index);
   assert.equal(held.term, expected.term);
   assert.equal(held.copying, false);
-  assert.deepEqual(sorted(held.state), sorted(expected.state));
+  assert.deepEqual(sortedState(held.state), sortedState(expected.state));
   const all = { limit: 1_000_000 };
   assert.deepEqual(await copy.orders(all), await model.orders(all));
   const digest = await copy.digest();

@@ -47,7 +47,7 @@ export function appendSample(
 }
 
 /** Sorts the state's rows for comparison, because tables have no defined order. */
-export function sorted(state: MarketState | undefined): MarketState | undefined {
+export function sortedState(state: MarketState | undefined): MarketState | undefined {
   if (state === undefined) return undefined;
   return {
     ...state,
@@ -61,7 +61,7 @@ export async function assertSameState(store: Store, model: Store): Promise<void>
   assert.equal(actual.index, expected.index);
   assert.equal(actual.term, expected.term);
   assert.equal(actual.copying, expected.copying);
-  assert.deepEqual(sorted(actual.state), sorted(expected.state));
+  assert.deepEqual(sortedState(actual.state), sortedState(expected.state));
 }
 
 const filters: readonly Omit<OrderFilter, "limit">[] = [

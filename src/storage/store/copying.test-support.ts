@@ -11,7 +11,7 @@ import {
   assertSameOrders,
   assertSameState,
   type StoreSubject,
-  sorted,
+  sortedState,
 } from "./conformance.test-support.ts";
 import { openMemoryStore } from "./memory-store.ts";
 import type { IncomingCopy, Snapshot, Store } from "./port.ts";
@@ -66,7 +66,7 @@ export async function copyAll(snapshot: Snapshot, copy: IncomingCopy, bytes = ra
 }
 
 /** The first of these cancellations, as if it occurred again at a much later position. */
-function cancelledAgain(cancellations: Uint8Array): Uint8Array {
+function duplicateCancellation(cancellations: Uint8Array): Uint8Array {
   const [first] = decodeRange(cancellations, cancellationRow.read);
   assert.ok(first !== undefined);
   return encodeRange([{ ...first, position: position(1_000_000) }], cancellationRow.write, rangeBytes);
@@ -98,7 +98,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
       appendSample(entries, logIndex(120), 100, [store]);
       await store.flush();
       assert.deepEqual([snapshot.index, snapshot.term], [120, 4]);
-      assert.deepEqual(sorted(snapshot.state), sorted(expected.state));
+      assert.deepEqual(sortedState(snapshot.state), sortedState(expected.state));
       for (const [table, least] of [
         ["orders", 300],
         ["cancellations", 30],
@@ -183,7 +183,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
       await copyRange(snapshot, copy);
       const loaded = await store.load();
       assert.equal(loaded.copying, true);
-      assert.deepEqual([loaded.index, sorted(loaded.state)], [20, sorted(own.state)]);
+      assert.deepEqual([loaded.index, sortedState(loaded.state)], [20, sortedState(own.state)]);
       const rows = entries.next().value as RowChanges;
       assert.throws(() => store.append(logIndex(51), term(2), rows), /a copy is under way/);
       await copyAll(snapshot, copy);
@@ -202,7 +202,8 @@ export function describeCopying(name: string, subject: StoreSubject): void {
         await assert.rejects(copy.add(table, Uint8Array.from([0x80, 0x80, 0x80, 0x80, 0x10])), wrong);
         await copy.add(table, range);
         await assert.rejects(copy.add(table, range), wrong);
-        if (table === "cancellations") await assert.rejects(copy.add(table, cancelledAgain(range)), wrong);
+        if (table === "cancellations")
+          await assert.rejects(copy.add(table, duplicateCancellation(range)), wrong);
       }
       await assert.rejects(copy.install(snapshot.index, snapshot.term, snapshot.state), wrong);
       await copyAll(snapshot, copy);
@@ -243,7 +244,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
         failsWith("wrong-data", /the copy is refused/),
       );
       await copyAll(wanted, copy);
-      assert.deepEqual(sorted((await store.load()).state), sorted(expected.state));
+      assert.deepEqual(sortedState((await store.load()).state), sortedState(expected.state));
       assert.deepEqual((await store.digest()).problems, []);
       // Nothing is left of the newer state, so the same entries can be appended.
       const again = sampleEntries({ seed: 5, ordersPerEntry: 8 });

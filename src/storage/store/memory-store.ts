@@ -5,7 +5,7 @@
 
 import { schema } from "../../app/schema.ts";
 import { assert, present } from "../../lib/assert.ts";
-import { firstWhere } from "../../lib/binary-search.ts";
+import { firstIndexWhere } from "../../lib/binary-search.ts";
 import { DecodeError } from "../../lib/bytes.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { equalHash, formatHash, type Hash128 } from "../../lib/hash128.ts";
@@ -156,7 +156,7 @@ export class MemoryStore implements Store {
     }
     const { orders, cancellations } = this.#rows;
     for (const order of rows.orders) {
-      const next = numberAt(this.rowsOf(skippedOrdersTable).all(), endOf(orders));
+      const next = numberAt(this.rowsOf(skippedOrdersTable).all(), nextOrderNumberOf(orders));
       assert(order.number === next, () => `order ${order.number} is not the next one`);
       orders.push(order);
     }
@@ -206,7 +206,7 @@ export class MemoryStore implements Store {
     const returns = this.#returns.get(order.number);
     const { journal } = this.#rows;
     const events = this.#eventPositions.get(order.number)?.flatMap((at) => {
-      const i = firstWhere(0, journal.length, (each) => (journal[each] as JournalRow).position >= at);
+      const i = firstIndexWhere(0, journal.length, (each) => (journal[each] as JournalRow).position >= at);
       return eventsIn(journal.slice(i, i + 1));
     });
     return {
@@ -220,7 +220,7 @@ export class MemoryStore implements Store {
   async orders(filter: OrderFilter): Promise<OrdersPage> {
     const { orders } = this.#rows;
     const page = new OrdersPageBuilder(filter);
-    const { after = -1, before = endOf(orders) } = filter;
+    const { after = -1, before = nextOrderNumberOf(orders) } = filter;
     const [first, end] = [orderIndex(orders, after + 1), orderIndex(orders, before)];
     for (let i = end - 1; i >= first; i--) {
       const order = present(orders[i], "an order");
@@ -317,7 +317,7 @@ export class MemoryStore implements Store {
     const after = (rows: readonly { readonly position: Position }[]): number =>
       Math.max(own.position, rows.at(-1)?.position ?? 0);
     const progress = (): CopyProgress => ({
-      orders: endOf(orders),
+      orders: nextOrderNumberOf(orders),
       cancellations: after(cancellations),
       journal: after(journal),
       answers: after(answers),
@@ -343,7 +343,7 @@ export class MemoryStore implements Store {
         cancelled.set(row.order, row);
       });
     } catch (error) {
-      throw error instanceof DecodeError ? refused(error.message) : error;
+      throw error instanceof DecodeError ? copyRefusal(error.message) : error;
     }
     const own: AppendOnlyRows[Table][] = this.#rows[table];
     own.push(...rows);
@@ -353,9 +353,9 @@ export class MemoryStore implements Store {
 
   #install(index: LogIndex, of: Term, state: MarketState, own: Extent): void {
     const { counters } = state;
-    if (counters.position < own.position) throw refused("the state is older than the store's own");
+    if (counters.position < own.position) throw copyRefusal("the state is older than the store's own");
     this.#removeBeyond(counters);
-    if (endOf(this.#rows.orders) < counters.nextOrder) throw refused("orders are missing");
+    if (nextOrderNumberOf(this.#rows.orders) < counters.nextOrder) throw copyRefusal("orders are missing");
     const copied = { orders: [...this.#rows.orders], journal: [...this.#rows.journal] };
     erase(
       copied,
@@ -367,7 +367,7 @@ export class MemoryStore implements Store {
     const { computed, stored } = recompute({ state, orders, journal, answers });
     if (!equalHash(computed, stored)) {
       this.#removeBeyond(own);
-      throw refused("the rows do not match the state hash");
+      throw copyRefusal("the rows do not match the state hash");
     }
     assert(index >= this.#index, "a store never goes back");
     for (const [i, order] of copied.orders.entries()) this.#rows.orders[i] = order;
@@ -410,7 +410,7 @@ export class MemoryStore implements Store {
 }
 
 /** One more than the number of the last order. */
-const endOf = (orders: readonly OrderRow[]): number => (orders.at(-1)?.number ?? -1) + 1;
+const nextOrderNumberOf = (orders: readonly OrderRow[]): number => (orders.at(-1)?.number ?? -1) + 1;
 
 /** Removes customers from the rows, as the newest rows of the journal record it. */
 function erase({ orders, journal }: Pick<Tables, "orders" | "journal">, newest: readonly JournalRow[]): void {
@@ -430,5 +430,5 @@ function erase({ orders, journal }: Pick<Tables, "orders" | "journal">, newest: 
   }
 }
 
-const refused = (why: string): OperatingFailure =>
+const copyRefusal = (why: string): OperatingFailure =>
   new OperatingFailure("wrong-data", `the copy is refused: ${why}`);

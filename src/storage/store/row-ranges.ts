@@ -55,7 +55,7 @@ export const rowFormats: { readonly [Table in AppendOnlyTable]: RowFormat<Append
     hash: schema.answerHash,
     advance(cursor, { id, position }) {
       if (id.kind !== "key")
-        throw new DecodeError("a session's answer among the answers to idempotency keys");
+        throw new DecodeError("found a session's answer among the answers to idempotency keys");
       return nextPosition("answer", cursor, position);
     },
   },

@@ -1,5 +1,5 @@
 /** How many failures the order replicas can still survive, now and after another fault. */
-import { isNamed } from "../../lib/command-line/process-groups.ts";
+import { matchesProcessName } from "../../lib/command-line/process-groups.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import type { FaultRequest } from "./faults.ts";
 
@@ -23,7 +23,7 @@ const isWorking = ({ life, state, silent, diskFull, diskHangsMs }: ProcessRow): 
 
 /** The processes that a name stands for: one process, or a group. */
 export function processesNamed(name: string, { processes, leader }: ClusterStatus): readonly string[] {
-  return processes.filter((row) => isNamed(name, row, leader)).map((row) => row.name);
+  return processes.filter((row) => matchesProcessName(name, row, leader)).map((row) => row.name);
 }
 
 /** Whether the replicas keep the log, so that orders need a majority of them. */

@@ -2,7 +2,7 @@
  * Finds titles that differ from a given one only in spelling. It uses the sorted neighbourhood method: titles are sorted by
  * their beginnings and by their endings, and only the nearest ones in each order are compared.
  */
-import { firstWhere } from "../../../lib/binary-search.ts";
+import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import { isSameName } from "./item-likeness.ts";
 
 /** The titles that are compared on each side, in each order. */
@@ -79,7 +79,7 @@ export function spellingIndex(titles: Iterable<string>): (title: string) => stri
     const wanted = spellingOf(title);
     return orders
       .flatMap(([key, sorted]) => {
-        const at = firstWhere(0, sorted.length, (i) => (sorted[i]?.[key] ?? "") >= wanted[key]);
+        const at = firstIndexWhere(0, sorted.length, (i) => (sorted[i]?.[key] ?? "") >= wanted[key]);
         return sorted.slice(Math.max(0, at - neighboursCompared), at + neighboursCompared);
       })
       .find((spelling) => isRespelling(wanted, spelling))?.title;

@@ -3,7 +3,7 @@
  * is a multiple of 15 minutes. A day is a date of the calendar, counted from 1 January 1970.
  */
 
-import { firstWhere } from "../../../lib/binary-search.ts";
+import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import { dayMs } from "../../../lib/iso-time.ts";
 import type { PeriodBounds } from "../../../market/revenue/revenue-report.ts";
 import { quarterMs } from "../../../market/revenue/revenue-sums.ts";
@@ -53,7 +53,7 @@ function offsetsFrom(zone: TimeZone, first: number): TimeZone["offsetAt"] {
     if (quarter <= knownThrough) return offset;
     const differs = (later: number): boolean => zone.offsetAt(later) !== offset;
     const last = quarter + quartersPerDay;
-    const change = differs(last) ? firstWhere(quarter, last, differs) : last + 1;
+    const change = differs(last) ? firstIndexWhere(quarter, last, differs) : last + 1;
     if (change === quarter) offset = zone.offsetAt(quarter);
     knownThrough = Math.max(quarter, change - 1);
     return offset;

@@ -5,13 +5,13 @@
  */
 import type { Socket } from "node:net";
 import { httpLimits } from "../../../api/http/request/limits.ts";
-import { connectionsWithin } from "../../../lib/net/connection-limit.ts";
+import { connectionLimitFor } from "../../../lib/net/connection-limit.ts";
 import { LruList, type LruNode } from "../cache/lru-list.ts";
 
 /** How many connections a front-end serves, given the process's limit on open files and connections. */
 export function servedConnectionsMax(openFilesMax: number | undefined): number {
   const reserved = httpLimits.reservedFiles + httpLimits.connectionsRefusedAtOnce;
-  return connectionsWithin(openFilesMax, reserved, httpLimits.connections);
+  return connectionLimitFor(openFilesMax, reserved, httpLimits.connections);
 }
 
 /** A served connection's entry in the LRU lists of idle connections. */

@@ -6,7 +6,7 @@ import type { Worker } from "node:worker_threads";
 import { type ListPage, type RenderedPage, renderPage } from "../../../api/http/pages/render-page.ts";
 import type { ListRenderer } from "../../../api/http/route-context.ts";
 import { moduleUrl } from "../../../lib/module-url.ts";
-import { loadThread, startThread } from "../../../lib/threads/start-thread.ts";
+import { preloadThreadSources, startThread } from "../../../lib/threads/start-thread.ts";
 import { createRenderer, type Renderer } from "../../../market/changes/renderer.ts";
 import type { CurrencyFormat } from "./page-renderer-thread.ts";
 
@@ -32,7 +32,7 @@ export class PageRenderer implements ListRenderer {
   constructor({ currency, digits }: CurrencyFormat) {
     this.#format = { currency, digits };
     this.#renderer = createRenderer(currency, digits);
-    loadThread(threadModule);
+    preloadThreadSources(threadModule);
   }
 
   render(page: ListPage): Promise<RenderedPage> {

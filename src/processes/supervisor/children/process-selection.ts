@@ -1,7 +1,7 @@
 /** Resolves the NAME of a subcommand to processes: one by its own name, or several by their role, such as `followers`. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { isNamed, processGroups } from "../../../lib/command-line/process-groups.ts";
+import { matchesProcessName, processGroups } from "../../../lib/command-line/process-groups.ts";
 import type { SupervisedProcess } from "./supervised-process.ts";
 import type { Supervisor } from "./supervisor.ts";
 
@@ -65,7 +65,7 @@ export function processesNamed<Process extends Selectable>(
   leader: string | null,
 ): readonly Process[] | string {
   if (leader === null && needsLeader(given)) return noLeader(processes);
-  const selected = processes.filter((process) => isNamed(given, process, leader));
+  const selected = processes.filter((process) => matchesProcessName(given, process, leader));
   if (selected.length > 0) return selected;
   if (processGroups.some((group) => group === given)) return `There are no ${given}.`;
   return `There is no process ${given}; there are ${processes.map(({ name }) => name).join(", ")}.`;

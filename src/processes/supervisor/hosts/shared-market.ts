@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CommandFailure, usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { bootstrapLog } from "../../../replication/external/bootstrap-log.ts";
-import { isForeign } from "../../../replication/external/check-history.ts";
+import { isOtherMarketsLog } from "../../../replication/external/check-history.ts";
 import { openEngine } from "../../../replication/external/open-engine.ts";
 import type { Engine } from "../../../replication/external/port/engine.ts";
 import { type ClusterFile, parseClusterFile } from "../data-directory/cluster-file.ts";
@@ -148,7 +148,7 @@ export function claimLog(url: string, file: ClusterFile, secret: string): Promis
     const { replicas: _, nextReplica: __, host: ___, ...common } = file;
     const record: SharedRecord = { file: JSON.stringify(common), secretHash: hashOf(secret) };
     // A market that was restored here claims the log at its first start.
-    if (!isForeign(log, file.cluster)) await engine.addRecord(marketKey, JSON.stringify(record));
+    if (!isOtherMarketsLog(log, file.cluster)) await engine.addRecord(marketKey, JSON.stringify(record));
     const found = await readShared(engine);
     if (found?.file.cluster === file.cluster) return;
     throw usageFailure(

@@ -11,12 +11,12 @@ export interface EtcdOptions extends GatewayOptions {
 }
 
 /** A refused password is not sent again within this time: each check costs etcd about 0.1 s of processor time. */
-const loginAgainMs = 1_000;
+const loginRetryMs = 1_000;
 /**
  * A request is tried several times, because an operator's script may change users and roles in quick succession, and
  * each change invalidates the token.
  */
-const attempts = 3;
+const attemptsMax = 3;
 
 export class EtcdClient {
   readonly #gateway: EtcdGateway;
@@ -35,7 +35,7 @@ export class EtcdClient {
    * promise settles when the watch ends.
    */
   async call(path: string, body: unknown, watcher?: Watcher): Promise<EtcdAnswer> {
-    for (let left = this.#user === undefined ? 1 : attempts; ; left--) {
+    for (let left = this.#user === undefined ? 1 : attemptsMax; ; left--) {
       const login = this.#currentLogin();
       try {
         return await this.#gateway.post(path, body, await login, watcher);
@@ -69,7 +69,7 @@ export class EtcdClient {
     } catch (error) {
       // This lets the hosts get their password before the operator enables authentication.
       if (isEtcdError(error, "no-authentication")) return undefined;
-      this.#loginAgainAt = performance.now() + (isEtcdError(error, "wrong-password") ? loginAgainMs : 0);
+      this.#loginAgainAt = performance.now() + (isEtcdError(error, "wrong-password") ? loginRetryMs : 0);
       throw error;
     }
   }

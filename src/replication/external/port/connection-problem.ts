@@ -1,14 +1,15 @@
 /** Describes why a connection to an engine failed. The same cause always gives the same text. */
 
-const untrusted = "name the authority that signed the server's certificate with ca=FILE in the address";
+const untrustedCertificateAdvice =
+  "name the authority that signed the server's certificate with ca=FILE in the address";
 
 /** Advice for the operator, keyed by Node's error code. */
-const advice: Readonly<Record<string, string>> = {
-  DEPTH_ZERO_SELF_SIGNED_CERT: untrusted,
-  SELF_SIGNED_CERT_IN_CHAIN: untrusted,
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: untrusted,
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: untrusted,
-  ERR_TLS_CERT_ALTNAME_INVALID: "in the address, call the host by a name that its certificate has",
+const adviceByErrorCode: Readonly<Record<string, string>> = {
+  DEPTH_ZERO_SELF_SIGNED_CERT: untrustedCertificateAdvice,
+  SELF_SIGNED_CERT_IN_CHAIN: untrustedCertificateAdvice,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: untrustedCertificateAdvice,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: untrustedCertificateAdvice,
+  ERR_TLS_CERT_ALTNAME_INVALID: "in the address, use a host name that the server's certificate lists",
   EPROTO: "check that the server uses TLS on this port",
 };
 
@@ -19,5 +20,5 @@ export function connectionProblem(error: unknown): string {
   const words = /:SSL routines:[^:]*:([^:]+)/.exec(message)?.[1] ?? (message.trim() || code);
   // Strip Node's advice about its own command-line flags.
   const reason = words.replace(/; if the root CA .*/, "");
-  return code in advice ? `${reason}; ${advice[code]}` : reason;
+  return code in adviceByErrorCode ? `${reason}; ${adviceByErrorCode[code]}` : reason;
 }

@@ -14,11 +14,11 @@ export type OptionRules = Readonly<
 const tlsModes = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"] as const;
 export type TlsMode = (typeof tlsModes)[number];
 
-const on = ["yes", "true", "on", "1", "require", "required", "enable", "enabled", "verify-full"];
-const off = ["no", "false", "off", "0", "disable", "disabled", "none"];
-const isOn = (value: string): boolean => on.includes(value.toLowerCase());
+const trueValues = ["yes", "true", "on", "1", "require", "required", "enable", "enabled", "verify-full"];
+const falseValues = ["no", "false", "off", "0", "disable", "disabled", "none"];
+const isOn = (value: string): boolean => trueValues.includes(value.toLowerCase());
 const onOrOff = (value: string): string | undefined =>
-  isOn(value) || off.includes(value.toLowerCase()) ? undefined : 'write "yes" or "no"';
+  isOn(value) || falseValues.includes(value.toLowerCase()) ? undefined : 'write "yes" or "no"';
 
 const tlsOptions: OptionRules = { tls: onOrOff, ca: "text", cert: "text", key: "text" };
 

@@ -35,7 +35,7 @@ const rules: Readonly<Record<EngineScheme, SchemeRules>> = {
   postgres: { port: 5432, options: postgresOptions, nameLength: 63 },
 };
 const defaultName = "bazaar";
-const unescaped =
+const unescapedCharacterProblem =
   "has an @ or a / in its user or password, or an @ in an option: write %40 for @, and %2F for /";
 
 /** Whether the text has the URL scheme of an engine. The rest may still be invalid. */
@@ -51,10 +51,10 @@ export function parseEngineUrl(text: string): EngineAddress | string {
   if (scheme === undefined) return `must begin with ${engineSchemes.map((one) => `${one}://`).join(" or ")}`;
   const { port: defaultPort, options: optionRules, nameLength } = rules[scheme];
   // Otherwise a part of a password could be mistaken for a host, and appear in a message.
-  if (`${hosts}/${path}`.includes("@")) return unescaped;
+  if (`${hosts}/${path}`.includes("@")) return unescapedCharacterProblem;
   if (/[&=]/.test(hosts))
     return "has options in the place of a host: write USER:PASSWORD@HOST/…?OPTIONS, and %40 for any other @";
-  const refused = (reason: string): string => (query.includes("@") ? unescaped : reason);
+  const refused = (reason: string): string => (query.includes("@") ? unescapedCharacterProblem : reason);
   const endpoints: { host: string; port: number }[] = [];
   for (const part of hosts.split(",")) {
     const [, host, port = `${defaultPort}`] =
@@ -67,7 +67,7 @@ export function parseEngineUrl(text: string): EngineAddress | string {
   const problem = optionsProblem(options, optionRules);
   if (problem !== undefined) return refused(problem);
   const isPostgres = scheme === "postgres";
-  const name = (isPostgres ? options.get("name") : decoded(path)) || defaultName;
+  const name = (isPostgres ? options.get("name") : percentDecode(path)) || defaultName;
   if (!/^[\w.-]+$/.test(name) || name.length > nameLength)
     return refused(
       `has the name "${name}"; a name has 1 to ${nameLength} letters, digits, dots, dashes or underscores`,
@@ -77,7 +77,7 @@ export function parseEngineUrl(text: string): EngineAddress | string {
   if (user !== undefined && !login?.includes(":") && !isPostgres)
     return "has a user without a password: write user:password@host";
   // As in PostgreSQL's own programs, the default is the database with the user's name.
-  const database = decoded(path) || user?.name || "postgres";
+  const database = percentDecode(path) || user?.name || "postgres";
   return {
     scheme,
     ...(user !== undefined && { user }),
@@ -90,10 +90,10 @@ export function parseEngineUrl(text: string): EngineAddress | string {
 
 function userOf(login: string): { readonly name: string; readonly password: string } {
   const [name = "", ...password] = login.split(":");
-  return { name: decoded(name), password: decoded(password.join(":")) };
+  return { name: percentDecode(name), password: percentDecode(password.join(":")) };
 }
 
-function decoded(text: string): string {
+function percentDecode(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {

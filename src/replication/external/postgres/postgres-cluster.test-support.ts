@@ -27,7 +27,7 @@ shared_buffers = 16MB
 autovacuum = off
 `;
 /** Tests kill processes and not the machine, so nothing has to reach the disk. */
-const withoutSync = "fsync = off\n";
+const fsyncOffSetting = "fsync = off\n";
 
 export interface PostgresServer {
   readonly name: string;
@@ -47,7 +47,7 @@ export class PostgresCluster {
 
   /** Starts servers with these names. The first one is the primary, and each write waits for one of the others. */
   static start(...names: readonly string[]): Promise<PostgresCluster> {
-    return PostgresCluster.#start(names, settings + withoutSync);
+    return PostgresCluster.#start(names, settings + fsyncOffSetting);
   }
 
   /** Starts servers as `start` does, but with fsync enabled, for benchmarks. */

@@ -12,14 +12,19 @@ import { decodeChunk, decodeRecord, encodeChunk, encodeRecord } from "../port/ch
 import { type Chunk, type Engine, type LogRecord, lastIndexOf } from "../port/engine.ts";
 import { engineLimits, engineTimes } from "../port/engine-times.ts";
 import { PostgresClient } from "./postgres-client.ts";
-import { durably, type PostgresOptions, type PostgresSession, standbys } from "./postgres-session.ts";
+import {
+  type PostgresOptions,
+  type PostgresSession,
+  standbyNamesSql,
+  synchronousCommitSql,
+} from "./postgres-session.ts";
 import { createTables, type PostgresTables, tablesIn } from "./postgres-tables.ts";
 
 /** LISTEN would need no polling, but fails behind poolers, and NOTIFY serializes commits. */
 const pollMs = 25;
 
 /** A transaction without a write does not wait for standbys. A message in the WAL is the smallest write: no row, no lock. */
-const confirmed = `${durably}, pg_catalog.pg_logical_emit_message(true, 'bazaar', '')`;
+const standbyConfirmationSql = `${synchronousCommitSql}, pg_catalog.pg_logical_emit_message(true, 'bazaar', '')`;
 
 export class PostgresEngine implements Engine {
   readonly #client: PostgresClient;
@@ -41,7 +46,7 @@ export class PostgresEngine implements Engine {
 
   async read(): Promise<LogRecord | undefined> {
     const [found] = await this.#run<{ readonly record: string | null }>(
-      `SELECT record, ${standbys} FROM ${confirmed} LEFT JOIN ${this.#tables.state} ON true`,
+      `SELECT record, ${standbyNamesSql} FROM ${standbyConfirmationSql} LEFT JOIN ${this.#tables.state} ON true`,
     );
     if (typeof found?.record !== "string") return undefined;
     const record = decodeRecord(found.record);
@@ -58,7 +63,7 @@ export class PostgresEngine implements Engine {
       ), added AS (
         INSERT INTO ${chunks} (last, data) SELECT $3::bigint, $4::bytea FROM replaced WHERE $3::bigint IS NOT NULL
       )
-      SELECT EXISTS (SELECT FROM replaced) AS done, ${standbys} FROM ${durably}`,
+      SELECT EXISTS (SELECT FROM replaced) AS done, ${standbyNamesSql} FROM ${synchronousCommitSql}`,
       [
         record.sequence,
         encodeRecord(record),
@@ -74,7 +79,7 @@ export class PostgresEngine implements Engine {
   /** This read is confirmed like a write, because a deposed primary can have other entries at these indexes. */
   async chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]> {
     const found = await this.#run<{ readonly data: Buffer | null }>(
-      `SELECT data, ${standbys} FROM ${confirmed} LEFT JOIN (
+      `SELECT data, ${standbyNamesSql} FROM ${standbyConfirmationSql} LEFT JOIN (
         SELECT last, data, sum(length(data)) OVER (ORDER BY last) - length(data) AS bytes_before
         FROM (SELECT last, data FROM ${this.#tables.chunks} WHERE last > $1 ORDER BY last LIMIT $2) AS next
       ) AS found ON bytes_before < $3 ORDER BY last`,
@@ -86,7 +91,7 @@ export class PostgresEngine implements Engine {
   /** Autovacuum lets PostgreSQL reuse the space. */
   async removeChunks(through: LogIndex): Promise<void> {
     await this.#run(
-      `WITH removed AS (DELETE FROM ${this.#tables.chunks} WHERE last <= $1) SELECT ${standbys} FROM ${durably}`,
+      `WITH removed AS (DELETE FROM ${this.#tables.chunks} WHERE last <= $1) SELECT ${standbyNamesSql} FROM ${synchronousCommitSql}`,
       [through],
     );
   }
@@ -117,7 +122,7 @@ export class PostgresEngine implements Engine {
       `WITH put AS (
         INSERT INTO ${this.#tables.texts} (key, value) VALUES ($1, $2)
         ON CONFLICT (key) DO UPDATE SET value = excluded.value
-      ) SELECT ${standbys} FROM ${durably}`,
+      ) SELECT ${standbyNamesSql} FROM ${synchronousCommitSql}`,
       [key, value],
     );
   }
@@ -127,7 +132,7 @@ export class PostgresEngine implements Engine {
     const [answer] = await this.#run<{ readonly done: boolean }>(
       `WITH added AS (
         INSERT INTO ${this.#tables.texts} (key, value) VALUES ($1, $2) ON CONFLICT DO NOTHING RETURNING key
-      ) SELECT EXISTS (SELECT FROM added) AS done, ${standbys} FROM ${confirmed}`,
+      ) SELECT EXISTS (SELECT FROM added) AS done, ${standbyNamesSql} FROM ${standbyConfirmationSql}`,
       [key, value],
     );
     return answer?.done === true;
@@ -135,14 +140,14 @@ export class PostgresEngine implements Engine {
 
   async removeRecord(key: string): Promise<void> {
     await this.#run(
-      `WITH removed AS (DELETE FROM ${this.#tables.texts} WHERE key = $1) SELECT ${standbys} FROM ${durably}`,
+      `WITH removed AS (DELETE FROM ${this.#tables.texts} WHERE key = $1) SELECT ${standbyNamesSql} FROM ${synchronousCommitSql}`,
       [key],
     );
   }
 
   async records(prefix: string): Promise<ReadonlyMap<string, string>> {
     const found = await this.#run<{ readonly key: string | null; readonly value: string }>(
-      `SELECT key, value, ${standbys} FROM ${confirmed} LEFT JOIN ${this.#tables.texts} ON starts_with(key, $1)`,
+      `SELECT key, value, ${standbyNamesSql} FROM ${standbyConfirmationSql} LEFT JOIN ${this.#tables.texts} ON starts_with(key, $1)`,
       [prefix],
     );
     return new Map(found.flatMap(({ key, value }) => (key === null ? [] : [[key, value]])));
@@ -172,7 +177,7 @@ export class PostgresEngine implements Engine {
       const rows = await session.run<Row>(text, values);
       if (this.#replicatedExternally) return rows;
       session.requireStandbys(rows[0]);
-      session.requireStandbys((await session.run(`SELECT ${standbys}`))[0]);
+      session.requireStandbys((await session.run(`SELECT ${standbyNamesSql}`))[0]);
       return rows;
     });
   }

@@ -16,14 +16,14 @@ export class PostgresError extends Error {
   }
 }
 
-const checkPassword = "check the user and the password in the address, or in BAZAAR_LOG_PASSWORD";
+const passwordAdvice = "check the user and the password in the address, or in BAZAAR_LOG_PASSWORD";
 
 /**
  * Advice for known errors. Patterns match the SQLSTATE, because the server's texts are translated, or a text of the
  * package `pg`.
  */
 const advice: readonly (readonly [RegExp, string])[] = [
-  [/^28P01|client password must be/, checkPassword],
+  [/^28P01|client password must be/, passwordAdvice],
   [
     /^28000/,
     "check the user and pg_hba.conf. If the server demands TLS, add sslmode=verify-full or sslmode=require to the address",

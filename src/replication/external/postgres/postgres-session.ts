@@ -21,27 +21,27 @@ export interface PostgresOptions extends ConnectOptions {
  * and lets the warning after a cancelled wait reach the client. It applies to that one transaction, so it works behind
  * a pooler, and overrides the settings of the server, database, role and address.
  */
-export const durably = `pg_catalog.set_config('synchronous_commit', 'on', true) AS synchronous,
+export const synchronousCommitSql = `pg_catalog.set_config('synchronous_commit', 'on', true) AS synchronous,
   pg_catalog.set_config('client_min_messages', 'warning', true) AS warned`;
 
 /** Failover managers clear this list when no standby is left. From then on nothing is replicated. */
-export const standbys = "pg_catalog.current_setting('synchronous_standby_names') AS standbys";
+export const standbyNamesSql = "pg_catalog.current_setting('synchronous_standby_names') AS standbys";
 
 /** If the role's isolation is stricter than READ COMMITTED, a conflict rolls a statement back, instead of delaying it. */
 const serializationFailure = "40001";
-const attempts = 5;
+const attemptsMax = 5;
 
 const minVersion = 120_000;
 
 /** All settings that matter, in one round trip. `set_config` returns the new value. */
-const inspect = `
+const serverSettingsSql = `
   SELECT pg_is_in_recovery() OR current_setting('transaction_read_only')::boolean AS read_only,
     current_setting('server_version_num')::integer AS version,
     current_setting('max_wal_senders')::integer > 0 AND current_setting('synchronous_standby_names') <> '' AS replicated,
     set_config('synchronous_commit', 'on', false) = 'on' AS synchronous,
     set_config('statement_timeout', $1, false), set_config('lock_timeout', $2, false)`;
 
-interface Inspection {
+interface ServerSettings {
   readonly read_only: boolean;
   readonly version: number;
   readonly replicated: boolean;
@@ -49,17 +49,17 @@ interface Inspection {
 }
 
 /** Returns why Bazaar must not use this server, or `undefined` if the server is suitable. */
-function objection(found: Inspection, replicatedExternally: boolean): string | undefined {
+function serverProblem(found: ServerSettings, replicatedExternally: boolean): string | undefined {
   if (found.version < minVersion) return "is older than version 12";
   if (found.read_only)
     return "is a standby, or accepts no writes for another reason, such as default_transaction_read_only";
   if (replicatedExternally) return undefined;
   if (!found.synchronous) return 'does not allow the setting synchronous_commit = "on"';
-  return found.replicated ? undefined : notReplicated;
+  return found.replicated ? undefined : noStandbyProblem;
 }
 
 /** A server without synchronous standbys is refused, because a failover would lose confirmed orders. */
-const notReplicated =
+const noStandbyProblem =
   "has no synchronous standby, so a failover would lose orders: set synchronous_standby_names, or add replication=external to the address if the storage below PostgreSQL replicates every commit";
 
 export class PostgresSession {
@@ -94,8 +94,11 @@ export class PostgresSession {
     try {
       // A process that died while it waited for a lock must not keep the server busy, and a lock is only ever held by
       // a write that waits for a standby. The lock's limit is shorter, because it would have no effect otherwise.
-      const [found] = await session.run<Inspection>(inspect, [`${timeoutMs}`, `${Math.ceil(timeoutMs / 2)}`]);
-      const reason = found && objection(found, replicatedExternally);
+      const [found] = await session.run<ServerSettings>(serverSettingsSql, [
+        `${timeoutMs}`,
+        `${Math.ceil(timeoutMs / 2)}`,
+      ]);
+      const reason = found && serverProblem(found, replicatedExternally);
       if (reason !== undefined) throw new PostgresError(endpoint, reason);
       return session;
     } catch (error) {
@@ -132,7 +135,7 @@ export class PostgresSession {
   /** Throws `PostgresError` if the column `standbys` of the row `found` names no standby. */
   requireStandbys(found: unknown): void {
     if (!(found as { readonly standbys?: string } | undefined)?.standbys)
-      throw new PostgresError(this.endpoint, notReplicated);
+      throw new PostgresError(this.endpoint, noStandbyProblem);
   }
 
   close(): void {
@@ -144,7 +147,7 @@ export class PostgresSession {
   }
 
   async #query<Row>(text: string, values: readonly unknown[]): Promise<readonly Row[]> {
-    for (let left = attempts; ; left--) {
+    for (let left = attemptsMax; ; left--) {
       try {
         return (await this.#client.query({ text, values: [...values] })).rows;
       } catch (error) {

@@ -1,5 +1,5 @@
 /** The tables of one market's log, in a schema of their own. They are created when they are first used. */
-import { durably, type PostgresSession } from "./postgres-session.ts";
+import { type PostgresSession, synchronousCommitSql } from "./postgres-session.ts";
 
 export interface PostgresTables {
   /** One row: the record, and its sequence, which is 0 before the first write. */
@@ -10,10 +10,10 @@ export interface PostgresTables {
   readonly texts: string;
 }
 
-const quoted = (identifier: string): string => `"${identifier.replaceAll('"', '""')}"`;
+const quoteIdentifier = (identifier: string): string => `"${identifier.replaceAll('"', '""')}"`;
 
 export function tablesIn(schema: string): PostgresTables {
-  const table = (name: string): string => `${quoted(schema)}.${name}`;
+  const table = (name: string): string => `${quoteIdentifier(schema)}.${name}`;
   return { state: table("state"), chunks: table("chunks"), texts: table("texts") };
 }
 
@@ -27,12 +27,12 @@ export async function createTables(session: PostgresSession, schema: string): Pr
   const { state, chunks, texts } = tablesIn(schema);
   const [found] = await session.run<{ readonly schema: boolean; readonly tables: boolean }>(
     "SELECT to_regnamespace($1) IS NOT NULL AS schema, to_regclass($2) IS NOT NULL AS tables",
-    [quoted(schema), texts],
+    [quoteIdentifier(schema), texts],
   );
   if (found?.tables) return;
   await session.run(`
-    SELECT pg_advisory_xact_lock(${creationLock}) FROM ${durably};
-    ${found?.schema ? "" : `CREATE SCHEMA IF NOT EXISTS ${quoted(schema)};`}
+    SELECT pg_advisory_xact_lock(${creationLock}) FROM ${synchronousCommitSql};
+    ${found?.schema ? "" : `CREATE SCHEMA IF NOT EXISTS ${quoteIdentifier(schema)};`}
     CREATE TABLE IF NOT EXISTS ${state} (id integer PRIMARY KEY CHECK (id = 1), sequence bigint NOT NULL, record text);
     INSERT INTO ${state} (id, sequence) VALUES (1, 0) ON CONFLICT DO NOTHING;
     CREATE TABLE IF NOT EXISTS ${chunks} (last bigint PRIMARY KEY, data bytea NOT NULL);

@@ -7,7 +7,7 @@ import type { Random } from "../../../lib/random.ts";
 /** A sector is written completely or not at all. */
 const sectorBytes = 512;
 /** The buffer size that is kept for later writes; a larger buffer is freed. */
-const beforeBytesKept = 16 * 1024;
+const undoBufferBytesMax = 16 * 1024;
 /** Used instead of an offset for a sector of zeros. */
 const allZeros = -1;
 
@@ -87,7 +87,7 @@ export class CrashContent {
   #markSynced(): void {
     if (this.#unsynced.size > 0) this.#unsynced.clear();
     this.#beforeLength = 0;
-    if (this.#before.length > beforeBytesKept) this.#before = new Uint8Array(beforeBytesKept);
+    if (this.#before.length > undoBufferBytesMax) this.#before = new Uint8Array(undoBufferBytesMax);
   }
 
   sync(): void {

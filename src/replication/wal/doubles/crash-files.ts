@@ -24,7 +24,7 @@ interface NameChange {
   undo(): void;
 }
 
-const failed = (code: string, message: string): Error =>
+const systemError = (code: string, message: string): Error =>
   Object.assign(new Error(`${code}: ${message}`), { code });
 
 export class CrashFiles implements WalFiles {
@@ -96,7 +96,7 @@ export class CrashFiles implements WalFiles {
 
   #content(path: string): CrashContent {
     const content = this.#names.get(path);
-    if (content === undefined) throw failed("ENOENT", `there is no file ${path}`);
+    if (content === undefined) throw systemError("ENOENT", `there is no file ${path}`);
     return content;
   }
 
@@ -205,8 +205,8 @@ export class CrashFiles implements WalFiles {
     const incarnation = this.#incarnation;
     return this.#call(incarnation, "open", () => {
       const there = this.#names.get(path);
-      if (there !== undefined && how === "new") throw failed("EEXIST", `${path} exists`);
-      if (there === undefined && how === "existing") throw failed("ENOENT", `${path} does not exist`);
+      if (there !== undefined && how === "new") throw systemError("EEXIST", `${path} exists`);
+      if (there === undefined && how === "existing") throw systemError("ENOENT", `${path} does not exist`);
       const content = there ?? new CrashContent();
       if (there === undefined) this.#unsynced.push(this.#change(path, content));
       return this.#file(incarnation, content);

@@ -4,25 +4,25 @@
  * Recording the findings is left to the caller.
  */
 import { restoredAtMs } from "../../backup/restored-state.ts";
-import { endOf, takeInventory } from "../maintenance/inventory.ts";
-import { type MarketObjects, type Objects, within } from "../objects/objects.ts";
-import { highestOfEach } from "../restore/branches.ts";
-import { readCurrent } from "../restore/find-market.ts";
+import { lastArchivedIndex, takeInventory } from "../maintenance/inventory.ts";
+import { type MarketObjects, type Objects, objectsInFolder } from "../objects/objects.ts";
+import { maxPerKey } from "../restore/branches.ts";
+import { readCurrentMetadata } from "../restore/find-market.ts";
 import { type MarketFolder, marketFolders } from "../restore/market-summary.ts";
-import { readAccepted } from "../shipping/accepted.ts";
+import { readAcceptedLosses } from "../shipping/accepted.ts";
 import { readFork } from "../shipping/fork-note.ts";
 import {
-  clear,
-  compareOther,
-  compareOwn,
+  clearVerdict,
+  compareForNewMarket,
+  compareOtherFolder,
+  compareOwnFolder,
   compareReplicas,
-  compareWithNothing,
   type LocalData,
-  unchecked,
+  uncheckedVerdict,
   type Verdict,
 } from "./compare-folder.ts";
-import { listEnd } from "./compare-log.ts";
-import { createdDespiteMs, type Place, readFolderNote } from "./comparison-notes.ts";
+import { listArchiveEnd } from "./compare-log.ts";
+import { type ComparedLocation, legacyOverrideTimeMs, readFolderNote } from "./comparison-notes.ts";
 import { ignoredThrough } from "./ignored.ts";
 
 export interface Comparison {
@@ -37,7 +37,7 @@ export interface Comparison {
   readonly data: LocalData | undefined;
 }
 
-export interface Finding extends Place {
+export interface Finding extends ComparedLocation {
   /** What was examined: the archive's list of folders, the market's own folder, or another market's folder. */
   readonly of: "archive" | "own" | "other";
   readonly verdict: Verdict;
@@ -52,52 +52,52 @@ export interface Finding extends Place {
   readonly isForked?: boolean;
 }
 
-type Outcome = Omit<Finding, keyof Place | "of">;
+type Outcome = Omit<Finding, keyof ComparedLocation | "of">;
 
-const failed = (error: unknown): Outcome => ({ verdict: unchecked(error) });
+const failedOutcome = (error: unknown): Outcome => ({ verdict: uncheckedVerdict(error) });
 
 export const ownFolder = ({ storage, location }: Comparison, id: string): MarketFolder => ({
   id,
   location: `${location.replace(/\/+$/, "")}/${id}`,
-  objects: within(storage, `${id}/`),
+  objects: objectsInFolder(storage, `${id}/`),
 });
 
 /** Compares the local data with the archive. Rejects only if the local data cannot be read. */
 export async function compareArchive(comparison: Comparison): Promise<readonly Finding[]> {
   const { data } = comparison;
-  if (data === undefined) return await examineOthers(comparison, undefined);
+  if (data === undefined) return await examineOtherFolders(comparison, undefined);
   const own = ownFolder(comparison, data.origin.cluster);
   const [outcome, others] = await Promise.all([
-    examineOwn(comparison, own, data),
-    examineOthers(comparison, own),
+    examineOwnFolder(comparison, own, data),
+    examineOtherFolders(comparison, own),
   ]);
   // One finding is enough for an archive that cannot be reached.
   const isUnreachable = outcome.verdict.kind === "unchecked" && others[0]?.verdict.kind === "unchecked";
   return isUnreachable ? others : [{ ...own, of: "own", ...outcome }, ...others];
 }
 
-async function examineOwn(
+async function examineOwnFolder(
   { location, notes, ignored }: Comparison,
   folder: MarketFolder,
   data: LocalData,
 ): Promise<Outcome> {
-  if (data.replicas.length === 0) return { verdict: clear };
+  if (data.replicas.length === 0) return { verdict: clearVerdict };
   // The archive is read before the log, because other hosts may append to both meanwhile.
-  const listed = await listEnd(folder.objects, data.recentIndex).catch(failed);
+  const listed = await listArchiveEnd(folder.objects, data.recentIndex).catch(failedOutcome);
   if ("verdict" in listed) return listed;
-  const end = endOf(listed);
+  const end = lastArchivedIndex(listed);
   const found = end === 0 ? "contained" : await compareReplicas(listed, data);
-  if (found === "contained") return { verdict: clear, isForked: false };
+  if (found === "contained") return { verdict: clearVerdict, isForked: false };
   // Only this exact value is accepted, so that a flag left in a service file cannot hide a later loss of data.
   if (ignored.includes(`${folder.id}@${end}`) || (await readFork(notes, location)) === end)
-    return { verdict: clear, isForked: true, end };
+    return { verdict: clearVerdict, isForked: true, end };
   if (found === "unknown" && (await readFolderNote(notes, folder)).clearThrough === end)
-    return { verdict: clear };
-  return { ...(await compareOwn(folder, listed, data, found === "forked")), end };
+    return { verdict: clearVerdict };
+  return { ...(await compareOwnFolder(folder, listed, data, found === "forked")), end };
 }
 
 /** Examines the folders of other markets. The first finding in the result concerns the archive as a whole. */
-async function examineOthers(
+async function examineOtherFolders(
   comparison: Comparison,
   own: MarketFolder | undefined,
 ): Promise<readonly Finding[]> {
@@ -107,46 +107,52 @@ async function examineOthers(
     const folders = (await marketFolders(storage, location)).filter(
       (each) => each.location !== own?.location,
     );
-    const accepted = highestOfEach([
-      await readAccepted(notes),
-      own && folders.length > 0 ? await readAccepted(own.objects).catch(() => ({})) : {},
+    const accepted = maxPerKey([
+      await readAcceptedLosses(notes),
+      own && folders.length > 0 ? await readAcceptedLosses(own.objects).catch(() => ({})) : {},
       ...(data?.origin.restorations ?? []).map((restoration) => restoration.accepted ?? {}),
     ]);
     const findings = folders.map(async (folder): Promise<Finding> => {
-      const outcome = await examineOther(comparison, folder, accepted[folder.id] ?? 0).catch(failed);
+      const outcome = await examineOtherFolder(comparison, folder, accepted[folder.id] ?? 0).catch(
+        failedOutcome,
+      );
       return { ...folder, of: "other", ...outcome };
     });
-    return [{ ...whole, verdict: clear }, ...(await Promise.all(findings))];
+    return [{ ...whole, verdict: clearVerdict }, ...(await Promise.all(findings))];
   } catch (error) {
-    return [{ ...whole, ...failed(error) }];
+    return [{ ...whole, ...failedOutcome(error) }];
   }
 }
 
 /** Examines another market's folder. `noted` is the index up to which the loss of its sales was accepted earlier. */
-async function examineOther(comparison: Comparison, folder: MarketFolder, noted: number): Promise<Outcome> {
+async function examineOtherFolder(
+  comparison: Comparison,
+  folder: MarketFolder,
+  noted: number,
+): Promise<Outcome> {
   const { notes, ignored, name, data } = comparison;
   const { id, objects } = folder;
   const exempt = ignoredThrough(ignored, id);
   const known = Math.max(noted, (await readFolderNote(notes, folder)).clearThrough);
   if (exempt === Number.POSITIVE_INFINITY) {
     // Record the folder's current end, so that its sales up to there stay ignored after the flag is removed.
-    const end = await listEnd(objects, known).then(endOf, () => 0);
-    return { verdict: clear, ...(end > noted && { accepted: end }) };
+    const end = await listArchiveEnd(objects, known).then(lastArchivedIndex, () => 0);
+    return { verdict: clearVerdict, ...(end > noted && { accepted: end }) };
   }
-  if (((await readCurrent(objects))?.market ?? name) !== name) return { verdict: clear };
-  if (data === undefined && exempt === 0) return { verdict: await compareWithNothing(folder, name) };
-  const listed = await listEnd(objects, known);
-  const end = endOf(listed);
-  if (end <= known) return { verdict: clear };
+  if (((await readCurrentMetadata(objects))?.market ?? name) !== name) return { verdict: clearVerdict };
+  if (data === undefined && exempt === 0) return { verdict: await compareForNewMarket(folder, name) };
+  const listed = await listArchiveEnd(objects, known);
+  const end = lastArchivedIndex(listed);
+  if (end <= known) return { verdict: clearVerdict };
   const accepted = Math.max(
     Math.min(exempt, end),
     known === 0 ? await acceptedByOlderVersion(comparison, folder) : 0,
   );
   const outcome = { end, ...(accepted > noted && { accepted }) };
-  if (end <= accepted) return { ...outcome, verdict: clear };
+  if (end <= accepted) return { ...outcome, verdict: clearVerdict };
   const verdict = data
-    ? await compareOther(folder, listed, data, Math.max(known, accepted))
-    : await compareWithNothing(folder, name);
+    ? await compareOtherFolder(folder, listed, data, Math.max(known, accepted))
+    : await compareForNewMarket(folder, name);
   return { ...outcome, verdict };
 }
 
@@ -156,7 +162,7 @@ async function acceptedByOlderVersion(
   { id, objects }: MarketFolder,
 ): Promise<number> {
   const restoration = data?.origin.restorations.findLast(({ accepted }) => accepted === undefined);
-  const chosenMs = restoration ? restoredAtMs(restoration) : await createdDespiteMs(notes, id);
+  const chosenMs = restoration ? restoredAtMs(restoration) : await legacyOverrideTimeMs(notes, id);
   if (chosenMs === 0) return 0;
   const { copies, segments } = await takeInventory(objects);
   const isEarlier = ({ atMs }: { readonly atMs: number }): boolean => atMs <= chosenMs;

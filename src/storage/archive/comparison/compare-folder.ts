@@ -5,17 +5,17 @@
 
 import type { Origin } from "../../backup/metadata.ts";
 import { restoredAtMs } from "../../backup/restored-state.ts";
-import { endOf, type Inventory, takeInventory } from "../maintenance/inventory.ts";
+import { type Inventory, lastArchivedIndex, takeInventory } from "../maintenance/inventory.ts";
 import { listSegments } from "../objects/segment.ts";
-import { highestOfEach } from "../restore/branches.ts";
+import { maxPerKey } from "../restore/branches.ts";
 import { mayHaveSold, summaryIfNamed } from "../restore/earlier-markets.ts";
 import { type MarketFolder, type MarketSummary, summarize } from "../restore/market-summary.ts";
 import { originOf, sharedThrough } from "../restore/relatives.ts";
-import { type ArchivedMarket, lacksCopy } from "../restore/replay.ts";
+import { type ArchivedMarket, noFullCopyReason } from "../restore/replay.ts";
 import { compareLog, type LogComparison } from "./compare-log.ts";
 import type { LocalHistory, StoredReplica } from "./local-history.ts";
 import {
-  commandsAfter,
+  classifyCommandsAfter,
   hasSales,
   type KnownSales,
   type MissingSales,
@@ -50,10 +50,10 @@ export interface LocalData {
   ifStopped(): Promise<StoppedMarket | undefined>;
 }
 
-export const clear: Verdict = { kind: "clear" };
+export const clearVerdict: Verdict = { kind: "clear" };
 
 /** Turns an error into the verdict "unchecked": a failed comparison must not keep the market from starting. */
-export const unchecked = (error: unknown): Verdict => ({ kind: "unchecked", reason: reasonOf(error) });
+export const uncheckedVerdict = (error: unknown): Verdict => ({ kind: "unchecked", reason: reasonOf(error) });
 
 const reasonOf = (error: unknown): string =>
   (error instanceof Error ? error.message : `${error}`).replace(/\.$/, "");
@@ -63,7 +63,7 @@ function unknownSales({ copies, segments }: Inventory, problem: string): Verdict
   return { kind: "missing", sales: { orders: 0, holds: 0, others: 0, untilMs, problem } };
 }
 
-const opened = async ({ objects }: MarketFolder): Promise<ArchivedMarket> => ({
+const openArchivedMarket = async ({ objects }: MarketFolder): Promise<ArchivedMarket> => ({
   objects,
   inventory: await takeInventory(objects),
 });
@@ -78,7 +78,8 @@ export async function compareReplicas(
     const found = await compareLog(end, readLog);
     if (found === "contained") return found;
     // A database may have the entries that its damaged log has lost.
-    if (found === "unknown" || (found === "ahead" && (database?.index ?? 0) >= endOf(end))) isForked = false;
+    if (found === "unknown" || (found === "ahead" && (database?.index ?? 0) >= lastArchivedIndex(end)))
+      isForked = false;
   }
   return isForked ? "forked" : "unknown";
 }
@@ -87,27 +88,29 @@ export async function compareReplicas(
  * Compares the local data with the market's own folder, when no replica's log contains the folder's last entry.
  * `isForked` says that the two are known to have diverged.
  */
-export async function compareOwn(
+export async function compareOwnFolder(
   folder: MarketFolder,
   end: Inventory,
   data: LocalData,
   isForked: boolean,
 ): Promise<{ readonly verdict: Verdict; readonly isForked: boolean }> {
   const failed = (problem: unknown) => ({
-    verdict: isForked ? unknownSales(end, reasonOf(problem)) : unchecked(problem),
+    verdict: isForked ? unknownSales(end, reasonOf(problem)) : uncheckedVerdict(problem),
     isForked,
   });
   try {
     const stopped = await data.ifStopped();
     // The log reaches beyond the archive, and this host has nothing else to compare.
-    if (!isForked && !stopped?.history?.isComplete) return { verdict: clear, isForked };
+    if (!isForked && !stopped?.history?.isComplete) return { verdict: clearVerdict, isForked };
     if (stopped?.history === undefined) return failed("the market's log does not continue it");
     const { has } = stopped.history;
     const known = { has, hasOriginal: has, carried: {}, acceptedIndex: 0 };
-    const sales = await missingSales(await opened(folder), known, () => stopped.scratchFor(folder));
+    const sales = await missingSales(await openArchivedMarket(folder), known, () =>
+      stopped.scratchFor(folder),
+    );
     if (hasSales(sales)) return { verdict: { kind: "missing", sales }, isForked: true };
     if (sales.problem !== undefined) return failed(sales.problem);
-    return { verdict: clear, isForked: isForked || sales.lacksChanges };
+    return { verdict: clearVerdict, isForked: isForked || sales.lacksChanges };
   } catch (error) {
     return failed(error);
   }
@@ -117,16 +120,16 @@ export async function compareOwn(
  * Checks a folder for sales before a new market is created. A folder that is too large or too damaged to replay is
  * reported as possibly having sales.
  */
-export async function compareWithNothing(folder: MarketFolder, name: string): Promise<Verdict> {
+export async function compareForNewMarket(folder: MarketFolder, name: string): Promise<Verdict> {
   const summary = await summaryIfNamed(folder, name);
-  return summary !== undefined && mayHaveSold(summary) ? { kind: "unrelated", summary } : clear;
+  return summary !== undefined && mayHaveSold(summary) ? { kind: "unrelated", summary } : clearVerdict;
 }
 
 /**
  * Compares the local data with another market's folder, ignoring entries up to `acceptedIndex`. Rejects if the folder
  * cannot be read.
  */
-export async function compareOther(
+export async function compareOtherFolder(
   folder: MarketFolder,
   end: Inventory,
   data: LocalData,
@@ -135,24 +138,27 @@ export async function compareOther(
   const { objects } = folder;
   if (acceptedIndex > 0) {
     const inventory = { ...end, segments: await listSegments(objects, acceptedIndex) };
-    if ((await commandsAfter({ objects, inventory }, acceptedIndex)) === "harmless") return clear;
+    if ((await classifyCommandsAfter({ objects, inventory }, acceptedIndex)) === "harmless")
+      return clearVerdict;
   }
   const [own, other] = [data.origin, await originOf(objects)];
-  if (other === undefined) return await compareUnidentified(await opened(folder), data, acceptedIndex);
-  if (other.market !== own.market) return clear;
+  if (other === undefined)
+    return await compareUnidentified(await openArchivedMarket(folder), data, acceptedIndex);
+  if (other.market !== own.market) return clearVerdict;
   const shared = other.cluster === own.cluster ? Number.POSITIVE_INFINITY : sharedThrough(own, other);
   if (shared === undefined) {
     const summary = await summarize(folder, other.market);
     if (summary.orders > 0 || summary.hasHolds) return { kind: "unrelated", summary };
-    if (summary.isExact) return clear;
+    if (summary.isExact) return clearVerdict;
   }
   const verdict = await compareByReplay(folder, data, shared ?? 0, acceptedIndex);
-  const isSuccessor = shared !== undefined && acceptedIndex === 0 && begunMs(other) > begunMs(own);
+  const isSuccessor =
+    shared !== undefined && acceptedIndex === 0 && lastRestoredAtMs(other) > lastRestoredAtMs(own);
   return verdict.kind === "clear" ? { ...verdict, isSuccessor } : verdict;
 }
 
 /** When the market was last restored; 0 if it never was. */
-const begunMs = ({ restorations }: Pick<Origin, "restorations">): number =>
+const lastRestoredAtMs = ({ restorations }: Pick<Origin, "restorations">): number =>
   Math.max(0, ...restorations.map(restoredAtMs));
 
 /**
@@ -164,8 +170,9 @@ async function compareUnidentified(
   { origin }: LocalData,
   acceptedIndex: number,
 ): Promise<Verdict> {
-  const isSelling = (await commandsAfter(archive, acceptedIndex, begunMs(origin))) === "selling";
-  return isSelling ? unknownSales(archive.inventory, lacksCopy) : unchecked(lacksCopy);
+  const isSelling =
+    (await classifyCommandsAfter(archive, acceptedIndex, lastRestoredAtMs(origin))) === "selling";
+  return isSelling ? unknownSales(archive.inventory, noFullCopyReason) : uncheckedVerdict(noFullCopyReason);
 }
 
 /** Compares by replaying the folder. `shared` is the position at which a restore separated the two markets. */
@@ -176,21 +183,21 @@ async function compareByReplay(
   acceptedIndex: number,
 ): Promise<Verdict> {
   const { restorations } = data.origin;
-  const [archive, stopped] = [await opened(folder), await data.ifStopped()];
+  const [archive, stopped] = [await openArchivedMarket(folder), await data.ifStopped()];
   const history = stopped?.history?.isComplete ? stopped.history : undefined;
   const known: KnownSales = {
     // Without the replicas' files, the list of restorations shows which changes are shared. A change that a restore
     // carried over is counted only in its original folder.
     has: history?.has ?? ((position) => position <= shared),
     hasOriginal: history?.has ?? (() => true),
-    carried: highestOfEach(restorations.map(({ carriedThrough = {} }) => carriedThrough)),
+    carried: maxPerKey(restorations.map(({ carriedThrough = {} }) => carriedThrough)),
     acceptedIndex,
   };
   const sales = await missingSales(archive, known, stopped && (() => stopped.scratchFor(folder)));
   if (hasSales(sales)) return { kind: "missing", sales };
-  if (sales.problem === undefined) return clear;
+  if (sales.problem === undefined) return clearVerdict;
   const isSelling =
     sales.end.position >= shared &&
-    (await commandsAfter(archive, Math.max(sales.end.index, acceptedIndex))) === "selling";
-  return isSelling ? unknownSales(archive.inventory, sales.problem) : unchecked(sales.problem);
+    (await classifyCommandsAfter(archive, Math.max(sales.end.index, acceptedIndex))) === "selling";
+  return isSelling ? unknownSales(archive.inventory, sales.problem) : uncheckedVerdict(sales.problem);
 }

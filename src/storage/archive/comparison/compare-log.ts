@@ -1,6 +1,6 @@
 /** Compares a replica's log with the end of its market's folder in the archive. This reads only keys and a few entries. */
 import type { EntryId, LogEntry } from "../../../replication/log/port.ts";
-import { endOf, type Inventory } from "../maintenance/inventory.ts";
+import { type Inventory, lastArchivedIndex } from "../maintenance/inventory.ts";
 import { listCopies } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { fingerprintOf, listSegments } from "../objects/segment.ts";
@@ -20,7 +20,7 @@ export type ReadStoredLog = (from: number, each: (entry: LogEntry) => boolean) =
 export type LogComparison = "contained" | "ahead" | "forked" | "unknown";
 
 /** Lists the full copies and the last segment. A week has up to 600,000 segments, so the search begins at the index `near`. */
-export async function listEnd(objects: MarketObjects, near: number): Promise<Inventory> {
+export async function listArchiveEnd(objects: MarketObjects, near: number): Promise<Inventory> {
   const copies = await listCopies(objects);
   for (let back = 256; ; back *= 16) {
     const segments = (await listSegments(objects, Math.max(0, near - back), true)).slice(-1);
@@ -29,7 +29,7 @@ export async function listEnd(objects: MarketObjects, near: number): Promise<Inv
 }
 
 export async function compareLog(inventory: Inventory, readLog: ReadStoredLog): Promise<LogComparison> {
-  const [segment, end] = [inventory.segments.at(-1), endOf(inventory)];
+  const [segment, end] = [inventory.segments.at(-1), lastArchivedIndex(inventory)];
   let found: LogComparison | undefined;
   const base = await readLog(segment?.last ?? end, (entry) => {
     const isComparable = entry.index === segment?.last;

@@ -15,7 +15,7 @@ export const writeStartNote = (notes: MarketObjects, note: StartNote): Promise<v
   writeNote(notes, "start.json", note);
 
 /** A market's folder, or the whole archive. */
-export interface Place {
+export interface ComparedLocation {
   readonly id: string;
   readonly location: string;
 }
@@ -27,14 +27,17 @@ export interface FolderNote {
   readonly isUnchecked: boolean;
 }
 
-export async function readFolderNote(notes: MarketObjects, { id, location }: Place): Promise<FolderNote> {
-  const note = await readNote<FolderNote & Place>(notes, `compared/${id}.json`);
+export async function readFolderNote(
+  notes: MarketObjects,
+  { id, location }: ComparedLocation,
+): Promise<FolderNote> {
+  const note = await readNote<FolderNote & ComparedLocation>(notes, `compared/${id}.json`);
   return note?.location === location ? note : { clearThrough: 0, isUnchecked: false };
 }
 
 export const writeFolderNote = (
   notes: MarketObjects,
-  { id, location }: Place,
+  { id, location }: ComparedLocation,
   note: FolderNote,
 ): Promise<void> => writeNote(notes, `compared/${id}.json`, { ...note, location });
 
@@ -42,7 +45,7 @@ export const writeFolderNote = (
  * The time at which version 0.4 created this market although the archive already held the market with this id; 0 if
  * that did not happen.
  */
-export async function createdDespiteMs(notes: MarketObjects, id: string): Promise<number> {
+export async function legacyOverrideTimeMs(notes: MarketObjects, id: string): Promise<number> {
   const note = await readNote<{ atMs: number; checked: readonly string[] }>(notes, "creation.json");
   return note?.checked.includes(id) ? note.atMs : 0;
 }

@@ -2,7 +2,7 @@
  * Determines which changes a host's data contains. Position and time identify a change: data that was rolled back to an
  * older copy reuses the same positions, but at other times.
  */
-import { firstWhere } from "../../../lib/binary-search.ts";
+import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import type { ReadOnlyView } from "../../sqlite/read-only-view.ts";
 import { readBatch } from "../../store/entry-input.ts";
 import type { ReadStoredLog } from "./compare-log.ts";
@@ -59,6 +59,6 @@ async function historyOf({ readLog, database }: StoredReplica) {
   const timeAt = (position: number): number | undefined =>
     position <= storedPosition
       ? database?.timeAt(position)
-      : batches[firstWhere(0, batches.length, (i) => (batches[i]?.lastPosition ?? 0) >= position)]?.at;
+      : batches[firstIndexWhere(0, batches.length, (i) => (batches[i]?.lastPosition ?? 0) >= position)]?.at;
   return { timeAt, lastIndex };
 }

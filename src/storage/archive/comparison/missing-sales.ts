@@ -6,12 +6,12 @@ import { carriedFromOf } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import type { Branches } from "../../../protocol/restoration.ts";
 import { ArchiveFailure } from "../objects/objects.ts";
-import { covers } from "../restore/branches.ts";
+import { branchesCover } from "../restore/branches.ts";
 import { isFromRestore, isIrreversible } from "../restore/irreversible.ts";
 import { laterEntries } from "../restore/later-entries.ts";
 import { replayInMemory } from "../restore/market-summary.ts";
-import { changesAfter, inScratch, type NewestState } from "../restore/newest-state.ts";
-import { type ArchivedMarket, lacksCopy, replay, soundCopy } from "../restore/replay.ts";
+import { changesAfter, type NewestState, withScratchStore } from "../restore/newest-state.ts";
+import { type ArchivedMarket, findIntactCopy, noFullCopyReason, replay } from "../restore/replay.ts";
 import type { HasChange } from "./local-history.ts";
 
 export interface MissingSales {
@@ -48,7 +48,7 @@ export interface Difference extends MissingSales {
  * Scans the commands after a given index and time, without replaying them. The result is `selling` if one of them may
  * be a sale, and `unreadable` if no readable command is, but some could not be read.
  */
-export async function commandsAfter(
+export async function classifyCommandsAfter(
   archive: ArchivedMarket,
   index: number,
   sinceMs = 0,
@@ -77,15 +77,18 @@ export async function missingSales(
   const small = newest && (await replayInMemory(archive, newest));
   if (small !== undefined) return await differenceOf(archive, small, known);
   if (scratch === undefined)
-    throw new ArchiveFailure("it is damaged or large, so only a start of the whole market can compare it");
+    throw new ArchiveFailure(
+      "the folder is damaged or large, so it can be compared only when the whole market starts",
+    );
   const directory = scratch();
-  const copy = await soundCopy(archive, Number.POSITIVE_INFINITY, () => {});
-  if (copy === undefined) throw new ArchiveFailure(lacksCopy);
+  const copy = await findIntactCopy(archive, Number.POSITIVE_INFINITY, () => {});
+  if (copy === undefined) throw new ArchiveFailure(noFullCopyReason);
   const full = Promise.withResolvers<never>();
-  const onFull = (): void => full.reject(new ArchiveFailure(`there is no room to replay it in ${directory}`));
+  const onFull = (): void =>
+    full.reject(new ArchiveFailure(`there is not enough disk space to replay the archive in ${directory}`));
   // Avoid an unhandled rejection if the disk fills up before `Promise.race` awaits this promise.
   full.promise.catch(() => {});
-  return await inScratch({ scratch: directory, onFull }, (store) =>
+  return await withScratchStore({ scratch: directory, onFull }, (store) =>
     Promise.race([
       replay(archive, copy, Number.POSITIVE_INFINITY, store).then((end) => differenceOf(archive, end, known)),
       full.promise,
@@ -99,7 +102,7 @@ async function differenceOf(
   known: KnownSales,
 ): Promise<Difference> {
   const after = Math.max(
-    await lastShared(end, known.has),
+    await lastSharedPosition(end, known.has),
     await positionAt(archive, end, known.acceptedIndex),
   );
   const found = { orders: 0, others: 0, untilMs: 0, lacksChanges: false };
@@ -122,15 +125,15 @@ async function differenceOf(
 /** A restore repeats changes at new positions, so the data may have this one at another position. */
 function isKnownCopy(row: ChangeRow<JournalChange>, { hasOriginal, carried }: KnownSales): boolean {
   const original = carriedFromOf(row);
-  if (original === undefined) return isFromRestore(row) || covers(carried, row.position);
-  return covers(carried, original) || hasOriginal(original, row.at);
+  if (original === undefined) return isFromRestore(row) || branchesCover(carried, row.position);
+  return branchesCover(carried, original) || hasOriginal(original, row.at);
 }
 
 /**
  * The position of the last change that both the archive and the local data have. Histories that have diverged never
  * agree again, so a binary search finds it.
  */
-async function lastShared(end: NewestState, has: HasChange): Promise<number> {
+async function lastSharedPosition(end: NewestState, has: HasChange): Promise<number> {
   let [low, high]: [number, number] = [0, end.market.position];
   while (low < high) {
     const middle = Math.floor((low + high) / 2);

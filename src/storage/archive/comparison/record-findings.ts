@@ -8,7 +8,7 @@ import type { ArchiveWarning } from "../../../protocol/archive.ts";
 import { count } from "../../../protocol/process-events.ts";
 import type { MarketObjects, Objects } from "../objects/objects.ts";
 import { ordersText } from "../restore/market-summary.ts";
-import { readAccepted, writeAccepted } from "../shipping/accepted.ts";
+import { readAcceptedLosses, writeAcceptedLoss } from "../shipping/accepted.ts";
 import { noteFork } from "../shipping/fork-note.ts";
 import { raiseWarning, withdrawWarning } from "../shipping/local-notes.ts";
 import { type Comparison, compareArchive, type Finding, ownFolder } from "./compare-archive.ts";
@@ -30,7 +30,7 @@ export function salesText({ orders, holds, others, untilMs, problem }: MissingSa
 }
 
 /** Whether the verdict has counted missing sales, rather than only suspecting some. */
-export function isCertain(verdict: Verdict): boolean {
+export function hasCountedSales(verdict: Verdict): boolean {
   if (verdict.kind === "missing") return hasSales(verdict.sales);
   return verdict.kind === "unrelated" && (verdict.summary.orders > 0 || verdict.summary.hasHolds === true);
 }
@@ -55,7 +55,7 @@ export function warningOf({ id, location, of, verdict, end }: Finding): ArchiveW
   }
   const sales = verdict.kind === "missing" ? salesText(verdict.sales) : ordersText(verdict.summary);
   return {
-    title: `${isCertain(verdict) ? "has" : "may have"} sales that this market lacks, so units may be sold twice`,
+    title: `${hasCountedSales(verdict) ? "has" : "may have"} sales that this market lacks, so units may be sold twice`,
     meaning: `${location} has ${sales}.${of === "own" ? "" : " `up` refuses this data until you acknowledge that it goes on without them."}`,
     advice: `To continue from those sales instead, export this market's orders, stop it, and run \`bazaar restore ${shellWord(location)} --data DIR\`.`,
     ...(of === "other" && end !== undefined && { accepts: { id, index: end } }),
@@ -70,7 +70,7 @@ export async function recordFinding(
 ): Promise<void> {
   const { id, of, verdict, end, accepted, isForked } = finding;
   if (isForked !== undefined) await noteFork(notes, location, isForked ? end : undefined);
-  if (accepted !== undefined) await writeAccepted(notes, id, accepted);
+  if (accepted !== undefined) await writeAcceptedLoss(notes, id, accepted);
   const before = await readFolderNote(notes, finding);
   const warning = warningOf(finding);
   const isUnchecked = verdict.kind === "unchecked";
@@ -102,8 +102,9 @@ export async function compareWhileRunning(
   const data = { origin, replicas: [], recentIndex: 0, ifStopped: async () => undefined };
   const comparison = { storage, location, notes, ignored, name: origin.market, data };
   for (const finding of await compareArchive(comparison)) await recordFinding(comparison, finding, false);
-  const accepted = Object.entries(await readAccepted(notes));
+  const accepted = Object.entries(await readAcceptedLosses(notes));
   const { objects } = ownFolder(comparison, origin.cluster);
-  const shared = accepted.length === 0 ? {} : await readAccepted(objects);
-  for (const [id, index] of accepted) if (index > (shared[id] ?? 0)) await writeAccepted(objects, id, index);
+  const shared = accepted.length === 0 ? {} : await readAcceptedLosses(objects);
+  for (const [id, index] of accepted)
+    if (index > (shared[id] ?? 0)) await writeAcceptedLoss(objects, id, index);
 }

@@ -15,7 +15,7 @@ export interface Examination extends Inventory {
 }
 
 /** Examines the archive, and updates `findings`. `through` is the index of an entry that the archive must include. */
-export async function examine(
+export async function examineArchive(
   objects: MarketObjects,
   findings: Findings,
   through: number,
@@ -31,7 +31,7 @@ export async function examine(
     if (!isKept) delete damaged[key];
   }
   const copies = all.filter(({ folder }) => !(folder in damaged));
-  const inventory = { copies, unfinished, segments: await soundSegments(objects, findings, copies) };
+  const inventory = { copies, unfinished, segments: await listIntactSegments(objects, findings, copies) };
   const [newestDamage, damagedIndex = 0] = Object.entries(damaged).sort((a, b) => b[1] - a[1])[0] ?? [];
   const byKeys = surveyOf(inventory, Math.max(through, damagedIndex));
   findings.survey = {
@@ -50,7 +50,7 @@ export async function examine(
 }
 
 /** The segments after the newest copy are always listed, because the newest state needs them. */
-async function soundSegments(
+async function listIntactSegments(
   objects: MarketObjects,
   findings: Findings,
   copies: readonly FullCopy[],

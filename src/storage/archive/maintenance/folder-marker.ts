@@ -38,13 +38,13 @@ export async function checkMarker(
       return await writeNote(notes, noteKey, { folder, marker: known.vanished });
     await raiseWarning(notes, "vanished", {
       title: "has lost this market's folder",
-      meaning: `${folder} was found empty or replaced at ${isoTime(Date.now())}. The market writes it anew, perhaps on the wrong disk, and without the earlier moments.`,
+      meaning: `${folder} was found empty or replaced at ${isoTime(Date.now())}. The market is recreating it, perhaps on the wrong disk, and earlier times cannot be restored from it.`,
       advice: "Check that the archive's volume is mounted.",
     });
   }
   const marker = markersFolder + randomUUID();
   await objects.put(marker, new Uint8Array(0));
   if (!(await keysOf(objects, markersFolder)).includes(marker))
-    throw new ArchiveFailure(`${marker} was written, but is not listed`);
+    throw new ArchiveFailure(`${marker} was written, but is missing from the storage's listing`);
   await writeNote(notes, noteKey, { folder, marker, vanished: known?.marker });
 }

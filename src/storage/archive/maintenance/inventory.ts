@@ -4,7 +4,7 @@ import { isoTime } from "../../../lib/iso-time.ts";
 import type { ArchiveSurvey } from "../../../protocol/archive.ts";
 import { type CopyFolder, type FullCopy, hasAllParts, listCopies } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
-import { chainAfter, listSegments, type Segment } from "../objects/segment.ts";
+import { contiguousSegmentsAfter, listSegments, type Segment } from "../objects/segment.ts";
 
 export interface Inventory {
   /** The full copies, in ascending order of log index. */
@@ -15,7 +15,7 @@ export interface Inventory {
 }
 
 /** A restorable period: from a full copy to the end of the segments that follow it. Times are Unix milliseconds. */
-export interface Span {
+export interface RestorableSpan {
   readonly fromMs: number;
   readonly toMs: number;
   readonly lastIndex: number;
@@ -31,19 +31,19 @@ export async function takeInventory(objects: MarketObjects): Promise<Inventory> 
 }
 
 /** The index of the newest entry that anything in the archive includes. */
-export const endOf = ({ copies, segments }: Inventory): number =>
+export const lastArchivedIndex = ({ copies, segments }: Inventory): number =>
   Math.max(copies.at(-1)?.index ?? 0, segments.at(-1)?.last ?? 0);
 
 /** The restorable periods, oldest first. Between any two of them, the archive lacks entries. */
-export function spansOf({ copies, segments }: Inventory): readonly Span[] {
-  const spans: Span[] = [];
+export function spansOf({ copies, segments }: Inventory): readonly RestorableSpan[] {
+  const spans: RestorableSpan[] = [];
   for (const { index, atMs } of copies.filter(hasAllParts)) {
     const before = spans.at(-1);
     if (before !== undefined && index <= before.lastIndex) {
       spans[spans.length - 1] = { ...before, toMs: Math.max(before.toMs, atMs) };
       continue;
     }
-    const chain = chainAfter(segments, index);
+    const chain = contiguousSegmentsAfter(segments, index);
     const toMs = chain.reduce((latest, segment) => Math.max(latest, segment.atMs), atMs);
     spans.push({ fromMs: atMs, toMs, lastIndex: chain.at(-1)?.last ?? index });
   }
@@ -51,7 +51,7 @@ export function spansOf({ copies, segments }: Inventory): readonly Span[] {
 }
 
 /** Describes each span for `restore`. Entries after the index `logEnd` may still arrive, so their absence is no gap. */
-export function spanLines(spans: readonly Span[], logEnd: number): readonly string[] {
+export function spanLines(spans: readonly RestorableSpan[], logEnd: number): readonly string[] {
   return spans.map(({ fromMs, toMs }, i) => {
     const before = spans[i - 1];
     if (before !== undefined && before.lastIndex >= logEnd)
@@ -74,7 +74,7 @@ export function surveyOf(inventory: Inventory, through: number): ArchiveSurvey {
     return next === undefined || span.lastIndex >= end ? [] : [{ fromMs: span.toMs, toMs: next.fromMs }];
   });
   return {
-    isRestorable: (spans.at(-1)?.lastIndex ?? -1) >= Math.max(end, endOf(inventory)),
+    isRestorable: (spans.at(-1)?.lastIndex ?? -1) >= Math.max(end, lastArchivedIndex(inventory)),
     ...(newest !== undefined && { fullCopyAtMs: newest.atMs }),
     gaps,
   };

@@ -9,30 +9,30 @@ import {
   damageOfCopy,
   deleteCopy,
   hasAllParts,
-  isAlive,
+  isBeingWritten,
   listCopies,
 } from "../objects/full-copy.ts";
 import { isStored, type MarketObjects, putVerified } from "../objects/objects.ts";
 import { keyBefore, segmentsFolder } from "../objects/segment.ts";
 import { endCopyRequest, isCopyRequested } from "../shipping/copy-request.ts";
 import type { MaintenanceRun } from "../shipping/maintenance-schedule.ts";
-import { type Examination, examine } from "./examination.ts";
+import { type Examination, examineArchive } from "./examination.ts";
 import { type Findings, freshFindings, readFindings, writeFindings } from "./findings.ts";
 import { checkMarker } from "./folder-marker.ts";
 import { persistentRead } from "./persistent-read.ts";
 import { verifySegments } from "./verification.ts";
 
 /** How many examining replicas the findings remember. No market has that many replicas. */
-const surveyorsKept = 32;
+const rememberedSurveyorsMax = 32;
 /** An unfinished copy is deleted when nothing was written to it for this long. */
-const abandonedMs = 60 * 60_000;
+const abandonedCopyMs = 60 * 60_000;
 
 /**
  * The key of the object that holds the market's metadata, which is not in the log and may have changed since the newest
  * full copy.
  */
-export const currentKey = "market.json";
-export type Current = Pick<Origin, "market" | "tokenHash">;
+export const currentMetadataKey = "market.json";
+export type CurrentMetadata = Pick<Origin, "market" | "tokenHash">;
 
 export interface MaintenanceOptions extends MaintenanceRun {
   readonly objects: MarketObjects;
@@ -52,13 +52,13 @@ export async function maintainArchive(maintenance: MaintenanceOptions): Promise<
   const stored = await readFindings(objects);
   const isTrusted = stored.surveyors.includes(surveyor) && !(await isCopyRequested(notes));
   const findings = isTrusted ? { ...stored } : freshFindings(stored);
-  const shared = surveyByAnother(findings, maintenance);
+  const shared = otherReplicasSurvey(findings, maintenance);
   if (shared !== undefined) {
     await checkMarker(objects, notes, folder);
     return report(shared);
   }
   findings.surveyors = [...stored.surveyors.filter((each) => each !== surveyor), surveyor].slice(
-    -surveyorsKept,
+    -rememberedSurveyorsMax,
   );
   let examined = await verify(maintenance, findings, stored);
   // Report an unrestorable archive at once, because the writes below may fail.
@@ -66,10 +66,10 @@ export async function maintainArchive(maintenance: MaintenanceOptions): Promise<
   try {
     // Prune first, because the storage may be too full for a new copy.
     if (await prune(objects, examined, keepDays, now()))
-      examined = await examine(objects, findings, through, now());
+      examined = await examineArchive(objects, findings, through, now());
   } finally {
     // Take a full copy that is due, even if pruning has failed.
-    await renew(maintenance, findings, examined.survey);
+    await updateMetadataAndCopy(maintenance, findings, examined.survey);
   }
 }
 
@@ -81,7 +81,7 @@ async function verify(
 ): Promise<Examination> {
   try {
     await verifySegments(objects, findings, through, now());
-    const examined = await examine(objects, findings, through, now());
+    const examined = await examineArchive(objects, findings, through, now());
     findings.unreadableSinceMs = undefined;
     return examined;
   } catch (error) {
@@ -96,7 +96,7 @@ async function verify(
  * If replicas share an archive, only the one that examined it last keeps doing so. The others reuse its result, unless
  * that is overdue or shows a problem.
  */
-function surveyByAnother(
+function otherReplicasSurvey(
   { surveyors, survey }: Findings,
   { surveyor, keepDays, now }: MaintenanceOptions,
 ): ArchiveSurvey | undefined {
@@ -111,7 +111,7 @@ const needsCopy = (
   nowMs: number,
 ): boolean => !isRestorable || Math.abs(nowMs - fullCopyAtMs) >= copyEveryMs(keepDays);
 
-async function renew(
+async function updateMetadataAndCopy(
   { objects, folder, notes, keepDays, origin, through, now, takeBackup, report }: MaintenanceOptions,
   findings: Findings,
   survey: ArchiveSurvey,
@@ -119,13 +119,13 @@ async function renew(
   await checkMarker(objects, notes, folder);
   const current = Buffer.from(JSON.stringify({ market: origin.market, tokenHash: origin.tokenHash }));
   // Some providers allow only one write a second to a key.
-  if (!(await persistentRead(objects, () => isStored(objects, currentKey, current))))
-    await putVerified(objects, currentKey, current);
+  if (!(await persistentRead(objects, () => isStored(objects, currentMetadataKey, current))))
+    await putVerified(objects, currentMetadataKey, current);
   await writeFindings(objects, findings);
   report(survey);
   const isRequested = await isCopyRequested(notes);
   if (!isRequested && !needsCopy(survey, keepDays, now())) return;
-  if ((await listCopies(objects)).unfinished.some((copy) => isAlive(copy, now()))) return;
+  if ((await listCopies(objects)).unfinished.some((copy) => isBeingWritten(copy, now()))) return;
   const output = new CopyOutput(objects);
   try {
     await output.finish((await takeBackup(output)).index);
@@ -133,7 +133,7 @@ async function renew(
     await output.discard();
     throw error;
   }
-  report((await examine(objects, findings, through, now())).survey);
+  report((await examineArchive(objects, findings, through, now())).survey);
   if (isRequested) await endCopyRequest(notes);
   // The provider may refuse a second write so soon. That is harmless: the next run only has more to read.
   await writeFindings(objects, findings).catch(() => {});
@@ -149,7 +149,7 @@ async function prune(
   keepDays: number,
   nowMs: number,
 ): Promise<boolean> {
-  for (const copy of unfinished) if (nowMs - copy.atMs > abandonedMs) await deleteCopy(objects, copy);
+  for (const copy of unfinished) if (nowMs - copy.atMs > abandonedCopyMs) await deleteCopy(objects, copy);
   // A copy must be too old by both this host's clock and the leader's, because either clock may be wrong.
   const oldestMs = Math.min(nowMs, segments.at(-1)?.atMs ?? 0) - keepDays * dayMs;
   // On one machine, both clocks are the same. So always keep as many copies as the retention period normally produces.

@@ -5,7 +5,7 @@ import { getIfPresent, type MarketObjects } from "../objects/objects.ts";
 import { Pruned } from "../objects/pruned.ts";
 import { decodeSegment, type Segment, type SegmentContents } from "../objects/segment.ts";
 
-const fetchedAhead = 16;
+const prefetchedSegmentsMax = 16;
 
 /** A segment with its `contents`, or with `damage` if its bytes are corrupt or missing. */
 export type ReadSegment = { readonly segment: Segment } & (
@@ -27,10 +27,10 @@ export async function* readSegments(
     bytes.catch(() => {});
     return bytes;
   };
-  const fetched = segments.slice(0, fetchedAhead).map(fetch);
+  const fetched = segments.slice(0, prefetchedSegmentsMax).map(fetch);
   for (const [i, segment] of segments.entries()) {
     const bytes = await fetched.shift();
-    const next = segments[i + fetchedAhead];
+    const next = segments[i + prefetchedSegmentsMax];
     if (next !== undefined) fetched.push(fetch(next));
     if (bytes === undefined) {
       const [oldest] = (await listCopies(objects)).copies;

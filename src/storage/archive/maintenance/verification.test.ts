@@ -5,9 +5,9 @@ import { dayMs } from "../../../lib/iso-time.ts";
 import { listCopies } from "../objects/full-copy.ts";
 import { MemoryObjects } from "../objects/objects.test-support.ts";
 import { ArchiveFailure, keysOf } from "../objects/objects.ts";
-import { despitePruning } from "../objects/pruned.ts";
+import { retryIfPruned } from "../objects/pruned.ts";
 import { keyBefore } from "../objects/segment.ts";
-import { damageIn } from "../restore/check-archive.ts";
+import { findArchiveDamage } from "../restore/check-archive.ts";
 import { isCopyRequested, requestCopy } from "../shipping/copy-request.ts";
 import { standingWarnings } from "../shipping/local-notes.ts";
 import { isHealthy, restoredOrders, SimulatedMarket } from "../simulated-market.test-support.ts";
@@ -297,7 +297,7 @@ test("a check and a restore distinguish pruned objects from lost ones", async (t
   const before = await takeInventory(objects);
   await passDays();
   assert.ok(!objects.stored.has(before.segments[0]?.key ?? assert.fail()));
-  assert.deepEqual(await damageIn({ objects, inventory: before }), new Map());
+  assert.deepEqual(await findArchiveDamage({ objects, inventory: before }), new Map());
 
   const said: string[] = [];
   const overtaken: MemoryObjects = Object.create(objects);
@@ -305,7 +305,7 @@ test("a check and a restore distinguish pruned objects from lost ones", async (t
     if (said.length === 0) await passDays();
     return await objects.get(key);
   };
-  const orders = await despitePruning(
+  const orders = await retryIfPruned(
     () => restoredOrders(overtaken),
     (line) => said.push(line),
   );
@@ -315,5 +315,5 @@ test("a check and a restore distinguish pruned objects from lost ones", async (t
   const inventory = await takeInventory(objects);
   const { key } = inventory.segments.at(-1) ?? assert.fail();
   await objects.delete(key);
-  assert.deepEqual(await damageIn({ objects, inventory }), new Map([[key, `${key} is missing`]]));
+  assert.deepEqual(await findArchiveDamage({ objects, inventory }), new Map([[key, `${key} is missing`]]));
 });

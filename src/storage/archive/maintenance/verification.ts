@@ -9,7 +9,7 @@ import { persistentRead } from "./persistent-read.ts";
 
 const mebibyte = 1024 * 1024;
 /** How much the verification may read in one period. A busy market writes about 750 segments in that time. */
-const budget = {
+const readBudget = {
   periodMs: 15 * 60_000,
   segments: 1_500,
   segmentBytes: 256 * mebibyte,
@@ -25,7 +25,7 @@ const unreadableMaxMs = 10 * 60_000;
  * Corrupt bytes prove damage, but a failed request does not. So this rethrows the error until the failures have lasted
  * `unreadableMaxMs`.
  */
-function postponeVerdict(findings: Findings, key: string, nowMs: number, failure: unknown): void {
+function rethrowUnlessPersistent(findings: Findings, key: string, nowMs: number, failure: unknown): void {
   if (key in findings.damaged) return;
   findings.unreadableSinceMs ??= nowMs;
   if (Math.abs(nowMs - findings.unreadableSinceMs) < unreadableMaxMs) throw failure;
@@ -41,7 +41,7 @@ export async function verifySegments(
   end: number,
   nowMs: number,
 ): Promise<void> {
-  const left = { segments: budget.segments as number, bytes: budget.segmentBytes };
+  const left = { segments: readBudget.segments as number, bytes: readBudget.segmentBytes };
   const read = async (segment: Segment): Promise<boolean> => {
     const bytes = await getIfPresent(objects, segment.key);
     left.bytes -= bytes?.length ?? 0;
@@ -50,7 +50,7 @@ export async function verifySegments(
   };
   const verify = async (segment: Segment): Promise<void> => {
     left.segments--;
-    const onFailure = (error: unknown): void => postponeVerdict(findings, segment.key, nowMs, error);
+    const onFailure = (error: unknown): void => rethrowUnlessPersistent(findings, segment.key, nowMs, error);
     if (await persistentRead(objects, () => read(segment), onFailure)) delete findings.damaged[segment.key];
     else findings.damaged[segment.key] = segment.last;
     findings.verifiedThrough = Math.max(findings.verifiedThrough, segment.last);
@@ -69,9 +69,9 @@ export async function verifySegments(
   const isSmall = sweep.continuedMs === sweep.begunMs;
   const begun = { begunMs: nowMs, continuedMs: nowMs };
   if (verifiedThrough === 0 || unreadBelow > 0) findings.sweep = { ...begun, below: unreadBelow };
-  else if (sweep.below > 0 && hasPassed(sweep.continuedMs, budget.periodMs))
+  else if (sweep.below > 0 && hasPassed(sweep.continuedMs, readBudget.periodMs))
     findings.sweep = { ...sweep, continuedMs: nowMs, below: await verifyBetween(1, sweep.below) };
-  else if (sweep.below === 0 && hasPassed(sweep.begunMs, isSmall ? budget.periodMs : sweepEveryMs))
+  else if (sweep.below === 0 && hasPassed(sweep.begunMs, isSmall ? readBudget.periodMs : sweepEveryMs))
     findings.sweep = { ...begun, below: await verifyBetween(1, verifiedThrough + 1) };
 }
 
@@ -85,7 +85,7 @@ async function newestSegments(
   count: number,
 ): Promise<Segment[]> {
   let found: Segment[] = [];
-  for (let top = below, width = budget.segments; top > from && found.length < count; width *= 4) {
+  for (let top = below, width = readBudget.segments; top > from && found.length < count; width *= 4) {
     const bottom = Math.max(from, Math.min(top, end) - width);
     const window: Segment[] = [];
     for await (const segment of segmentsFrom(objects, bottom)) {
@@ -114,7 +114,7 @@ export async function verifyCopies(
     persistentRead(
       objects,
       async () => (await damageOfCopy(objects, copy)) === undefined,
-      (error) => postponeVerdict(findings, copy.folder, nowMs, error),
+      (error) => rethrowUnlessPersistent(findings, copy.folder, nowMs, error),
     );
   if (findings.survey === undefined)
     for (const copy of copies)
@@ -122,7 +122,7 @@ export async function verifyCopies(
   for (const copy of copies) {
     const { folder, bytes, index } = copy;
     if (folder in damaged) continue;
-    const pauseMs = Math.ceil(bytes / budget.copyBytes) * budget.periodMs;
+    const pauseMs = Math.ceil(bytes / readBudget.copyBytes) * readBudget.periodMs;
     if (verifiedCopy?.folder === folder && Math.abs(nowMs - verifiedCopy.atMs) < pauseMs) break;
     if (await isSound(copy)) {
       findings.verifiedCopy = { folder, atMs: nowMs };

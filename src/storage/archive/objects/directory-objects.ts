@@ -23,17 +23,17 @@ import { ArchiveFailure, type FailureReason, type Objects } from "./objects.ts";
 /** Only the owner gets access, because an archive contains customer data and the market's secret. */
 const modes = { file: 0o600, directory: 0o700 } as const;
 
-const reasons: Readonly<Record<string, FailureReason>> = {
+const reasonsByErrorCode: Readonly<Record<string, FailureReason>> = {
   ENOENT: "missing",
   EACCES: "forbidden",
   EPERM: "forbidden",
   EROFS: "forbidden",
 };
 
-function failed(error: unknown): never {
+function throwArchiveFailure(error: unknown): never {
   const code = systemCode(error);
   if (error instanceof ArchiveFailure || code === undefined) throw error;
-  throw new ArchiveFailure((error as Error).message, error, reasons[code]);
+  throw new ArchiveFailure((error as Error).message, error, reasonsByErrorCode[code]);
 }
 
 async function syncDirectory(path: string): Promise<void> {
@@ -66,15 +66,15 @@ export class DirectoryObjects implements Objects {
   }
 
   put(key: string, bytes: Uint8Array): Promise<void> {
-    return this.#put(key, bytes).catch(failed);
+    return this.#put(key, bytes).catch(throwArchiveFailure);
   }
 
   get(key: string): Promise<Uint8Array> {
-    return readFile(join(this.#root, key)).catch(failed);
+    return readFile(join(this.#root, key)).catch(throwArchiveFailure);
   }
 
   async delete(key: string): Promise<void> {
-    await rm(join(this.#root, key), { force: true }).catch(failed);
+    await rm(join(this.#root, key), { force: true }).catch(throwArchiveFailure);
     try {
       for (let folder = dirname(key); folder !== "."; folder = dirname(folder))
         await rmdir(join(this.#root, folder));
@@ -103,7 +103,7 @@ export class DirectoryObjects implements Objects {
       const entries = await readdir(join(this.#root, folder), { withFileTypes: true });
       return entries.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name)).sort();
     } catch (error) {
-      if (systemCode(error) !== "ENOENT") failed(error);
+      if (systemCode(error) !== "ENOENT") throwArchiveFailure(error);
       await this.#requireRoot();
       return [];
     }
@@ -114,7 +114,7 @@ export class DirectoryObjects implements Objects {
     try {
       await stat(this.#root);
     } catch (error) {
-      if (systemCode(error) !== "ENOENT") failed(error);
+      if (systemCode(error) !== "ENOENT") throwArchiveFailure(error);
       const parent = dirname(this.#root);
       const code = await access(parent, constants.W_OK).catch(systemCode);
       if (code !== "EROFS" && code !== "EACCES") {

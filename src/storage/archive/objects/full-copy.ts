@@ -12,7 +12,7 @@ import { ArchiveFailure, getIfPresent, keysOf, type MarketObjects, putVerified }
 import { Pruned } from "./pruned.ts";
 
 const partBytes = 8 * 1024 * 1024;
-const aliveEveryMs = 10_000;
+const heartbeatMs = 10_000;
 
 /** The objects of one copy, complete or not. */
 export interface CopyFolder {
@@ -54,8 +54,8 @@ export async function listCopies(
 }
 
 /** Whether a process is still writing this copy. */
-export const isAlive = ({ keys, atMs }: CopyFolder, nowMs: number): boolean =>
-  Math.abs(nowMs - atMs) < 3 * aliveEveryMs && keys.some((key) => key.includes("/alive-"));
+export const isBeingWritten = ({ keys, atMs }: CopyFolder, nowMs: number): boolean =>
+  Math.abs(nowMs - atMs) < 3 * heartbeatMs && keys.some((key) => key.includes("/alive-"));
 
 export async function deleteCopy(objects: MarketObjects, { keys }: Pick<CopyFolder, "keys">): Promise<void> {
   for (const key of keys) await objects.delete(key);
@@ -75,7 +75,7 @@ async function readPart(
 }
 
 /** The copy as one file, to be read from its start to its end. */
-export function copyFile(objects: MarketObjects, copy: FullCopy): BackupFile {
+export function openCopyAsFile(objects: MarketObjects, copy: FullCopy): BackupFile {
   const isWhole = hasAllParts(copy);
   let held: { readonly part: number; readonly bytes: Uint8Array } | undefined;
   return {
@@ -94,7 +94,7 @@ export function copyFile(objects: MarketObjects, copy: FullCopy): BackupFile {
 /** Reads the entire copy, and returns a description of its damage, if any. */
 export async function damageOfCopy(objects: MarketObjects, copy: FullCopy): Promise<string | undefined> {
   try {
-    for await (const _ of readChunks(copyFile(objects, copy)));
+    for await (const _ of readChunks(openCopyAsFile(objects, copy)));
     return undefined;
   } catch (error) {
     if (!(error instanceof BackupDamaged)) throw error;
@@ -118,7 +118,7 @@ export class CopyOutput implements BackupOutput {
       this.#announcing = this.#announcing.then(put).catch(() => {});
     };
     announce();
-    this.#timer = setInterval(announce, aliveEveryMs);
+    this.#timer = setInterval(announce, heartbeatMs);
   }
 
   async write(bytes: Uint8Array): Promise<void> {

@@ -1,18 +1,18 @@
 /** Where an archive is: a directory, or `s3://BUCKET/PATH` with the variables that AWS's own tools read. */
 import { resolve } from "node:path";
 import { usageFailure } from "../../../lib/command-line/command-failure.ts";
-import { shown } from "../../../lib/command-line/flags.ts";
+import { quoteForMessage } from "../../../lib/command-line/flags.ts";
 import { credentialSource, type Environment } from "./credential-sources.ts";
 import { DirectoryObjects } from "./directory-objects.ts";
 import type { Objects } from "./objects.ts";
-import { type Bucket, promptly, type Retries } from "./s3-client.ts";
+import { type Bucket, quickRetries, type Retries } from "./s3-client.ts";
 import { S3Objects } from "./s3-objects.ts";
 
 /**
  * The retry policy for a restore or a check. It retries for long, because one failed request among thousands would
  * abort the whole run.
  */
-export const patiently: Retries = {
+export const restoreRetries: Retries = {
   forMs: 60_000,
   attempts: 3,
   onDelay: (problem) => process.stderr.write(`Warning: ${problem}; trying again for about a minute\n`),
@@ -27,7 +27,7 @@ export const isUrl = (location: string): boolean => /^[a-z][a-z0-9+]*:\/\//i.tes
 export function openArchive(
   location: string,
   environment: Environment,
-  retries: Retries = promptly,
+  retries: Retries = quickRetries,
 ): Objects {
   return isUrl(location)
     ? new S3Objects(bucketOf(location, environment), retries)
@@ -38,18 +38,18 @@ export function bucketOf(location: string, environment: Environment): Bucket {
   const [, name, path = ""] = /^s3:\/\/([\w.-]+)((?:\/\w[\w.=-]*)*)\/?$/.exec(location) ?? [];
   if (name === undefined) {
     throw usageFailure(
-      `An archive must be a directory or s3://BUCKET/PATH, not ${shown(location.replace(/\/\/.*@/, "//…@"))}.`,
-      "The path may have letters, digits and - _ . = /. Name another server than Amazon's in AWS_ENDPOINT_URL.",
+      `An archive must be a directory or s3://BUCKET/PATH, not ${quoteForMessage(location.replace(/\/\/.*@/, "//…@"))}.`,
+      "The path may have letters, digits and - _ . = /. For a server other than Amazon's, set AWS_ENDPOINT_URL.",
     );
   }
   const region = environment.AWS_REGION || environment.AWS_DEFAULT_REGION || "us-east-1";
   if (!/^[\w-]+$/.test(region))
-    throw usageFailure(`AWS_REGION must be a name such as eu-central-1, not ${shown(region)}.`);
+    throw usageFailure(`AWS_REGION must be a name such as eu-central-1, not ${quoteForMessage(region)}.`);
   const credentials = credentialSource(environment, region);
   if (credentials === undefined) {
     throw usageFailure(
       `The archive ${location} needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.`,
-      "Set both variables. Or set neither, but AWS_PROFILE, or AWS_EC2_METADATA_DISABLED=false for the role of an EC2 instance (docs/backups.md).",
+      "Set both variables. Alternatively, unset both and set AWS_PROFILE, or AWS_EC2_METADATA_DISABLED=false for the role of an EC2 instance (docs/backups.md).",
     );
   }
   const prefix = path === "" ? "" : `${path.slice(1)}/`;
@@ -77,7 +77,9 @@ function bucketUrl(name: string, region: string, environment: Environment): stri
   const base = endpoint.replace(/\/*$/, "/");
   const style = environment.AWS_S3_ADDRESSING_STYLE || "auto";
   if (!["auto", "path", "virtual"].includes(style))
-    throw usageFailure(`AWS_S3_ADDRESSING_STYLE must be auto, path or virtual, not ${shown(style)}.`);
+    throw usageFailure(
+      `AWS_S3_ADDRESSING_STYLE must be auto, path or virtual, not ${quoteForMessage(style)}.`,
+    );
   // Amazon's wildcard certificate does not cover a bucket name that contains dots.
   if (style === "path" || (style === "auto" && (custom || name.includes(".")))) return `${base}${name}/`;
   const url = base.replace("://", `://${name}.`);

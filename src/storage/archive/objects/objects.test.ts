@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { runUnprivileged } from "../../../lib/unprivileged.test-support.ts";
 import { DirectoryObjects } from "./directory-objects.ts";
-import { bucketOf, openArchive, patiently } from "./location.ts";
+import { bucketOf, openArchive, restoreRetries } from "./location.ts";
 import { testObjects } from "./objects.test-support.ts";
 import { ArchiveFailure, keysOf } from "./objects.ts";
 
@@ -90,7 +90,7 @@ test("the client handles S3 responses that a small test server never sends", asy
   await new Promise<void>((listening) => server.listen(0, "127.0.0.1", listening));
   t.after(() => server.close());
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const objects = openArchive("s3://shop/x", { ...keys, AWS_ENDPOINT_URL: endpoint }, patiently);
+  const objects = openArchive("s3://shop/x", { ...keys, AWS_ENDPOINT_URL: endpoint }, restoreRetries);
   assert.deepEqual(await keysOf(objects, "log/"), ["log/1"]);
   assert.deepEqual(tokens, [null, null, "a&b+="]);
   await assert.rejects(keysOf(objects, "log/"), /does not answer as S3 does/);

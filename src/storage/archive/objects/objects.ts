@@ -41,7 +41,7 @@ export class ArchiveFailure extends OperatingFailure {
 }
 
 /** The objects below `folder`, with keys relative to it. */
-export function within(objects: Objects, folder: string): Omit<Objects, "folders"> {
+export function objectsInFolder(objects: Objects, folder: string): Omit<Objects, "folders"> {
   return {
     put: (key, bytes) => objects.put(folder + key, bytes),
     get: (key) => objects.get(folder + key),
@@ -53,7 +53,7 @@ export function within(objects: Objects, folder: string): Omit<Objects, "folders
 }
 
 /** The objects of one market. */
-export type MarketObjects = ReturnType<typeof within>;
+export type MarketObjects = ReturnType<typeof objectsInFolder>;
 
 /** Reads an object. Returns `undefined` if it does not exist. */
 export function getIfPresent(objects: Pick<Objects, "get">, key: string): Promise<Uint8Array | undefined> {

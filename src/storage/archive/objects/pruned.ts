@@ -15,7 +15,7 @@ export class Pruned extends ArchiveFailure {
 }
 
 /** Retries `read` whenever an object that it needs is pruned meanwhile. `read` must list the archive again each time. */
-export async function despitePruning<Result>(
+export async function retryIfPruned<Result>(
   read: () => Promise<Result>,
   say: (line: string) => void,
 ): Promise<Result> {

@@ -22,12 +22,12 @@ export interface Retries {
 }
 
 /** The retry policy for a running market, which reports the failure and tries again by itself. */
-export const promptly: Retries = { forMs: 500, attempts: 1 };
+export const quickRetries: Retries = { forMs: 500, attempts: 1 };
 /**
- * Replaces `promptly` where throttling is normal. R2 allows one write a second to a key, and several replicas may write the
+ * Replaces `quickRetries` where throttling is normal. R2 allows one write a second to a key, and several replicas may write the
  * same one. S3 may answer a verification's burst of reads with `SlowDown`.
  */
-const throttled: Retries = { forMs: 4_000, attempts: 1 };
+const throttlingRetries: Retries = { forMs: 4_000, attempts: 1 };
 
 const pauseMs = { first: 100, most: 5_000 } as const;
 const delayNoticeMs = 2_000;
@@ -37,14 +37,14 @@ const timeout = { ms: 10_000, bytesPerMs: 100 } as const;
 const transientCodes = /^(RequestTimeout|IncompleteBody|BadDigest|OperationAborted)$/;
 const credentialCodes =
   /^(ExpiredToken|TokenRefreshRequired|InvalidToken|InvalidAccessKeyId|SignatureDoesNotMatch)$/;
-const interruptions = /ECONNRESET|EPIPE|ETIMEDOUT|EAI_AGAIN|UND_ERR_SOCKET|Timeout/;
+const interruptionCodes = /ECONNRESET|EPIPE|ETIMEDOUT|EAI_AGAIN|UND_ERR_SOCKET|Timeout/;
 
 /** The texts of all elements of this name. Our own keys contain nothing that XML escapes. */
-export const elements = (xml: string, name: string): readonly string[] =>
+export const xmlElementTexts = (xml: string, name: string): readonly string[] =>
   Array.from(xml.matchAll(new RegExp(`<${name}>([^<]*)</${name}>`, "g")), ([, text = ""]) => text);
 
 const entities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
-export const unescaped = (text: string): string =>
+export const unescapeXml = (text: string): string =>
   text.replace(/&(\w+);/g, (all, name) => entities[name] ?? all);
 
 function reasonOf({ status, url }: Response, code: string): FailureReason {
@@ -53,7 +53,7 @@ function reasonOf({ status, url }: Response, code: string): FailureReason {
   return status === 401 || status === 403 || credentialCodes.test(code) ? "forbidden" : "unavailable";
 }
 
-interface Failed {
+interface FailedAttempt {
   readonly failure: ArchiveFailure;
   /** The retry policy for this failure. Absent if another attempt would fail in the same way. */
   readonly retries?: Retries;
@@ -99,7 +99,7 @@ export class S3Client {
     }
   }
 
-  async #attempt(path: string, request: RequestInit, bytes: number): Promise<Buffer | Failed> {
+  async #attempt(path: string, request: RequestInit, bytes: number): Promise<Buffer | FailedAttempt> {
     const { url, region } = this.#bucket;
     try {
       const keys = await this.#credentials.current();
@@ -119,23 +119,23 @@ export class S3Client {
           ? error
           : new ArchiveFailure(`${url} does not answer: ${message || code}`, error);
       // A wrong address, certificate or profile is reported without a long wait.
-      const isTransient = this.#hasAnswered || interruptions.test(`${code} ${name}`);
-      return { failure, retries: isTransient ? this.#retries : promptly };
+      const isTransient = this.#hasAnswered || interruptionCodes.test(`${code} ${name}`);
+      return { failure, retries: isTransient ? this.#retries : quickRetries };
     }
   }
 
-  #refusal(method: string, response: Response, body: Buffer): Failed {
+  #refusal(method: string, response: Response, body: Buffer): FailedAttempt {
     const { status, headers } = response;
     const xml = body.subarray(0, 2_000).toString();
-    const [code = ""] = elements(xml, "Code");
-    const words = [code, ...elements(xml, "Message")].map(unescaped).join(": ");
+    const [code = ""] = xmlElementTexts(xml, "Code");
+    const words = [code, ...xmlElementTexts(xml, "Message")].map(unescapeXml).join(": ");
     const region = headers.get("x-amz-bucket-region") ?? this.#bucket.region;
     const style = /virtual.?host|path.?style/i.test(words) ? "; set AWS_S3_ADDRESSING_STYLE=virtual" : "";
     const advice = region === this.#bucket.region ? style : `; set AWS_REGION=${region}`;
     const message = `${this.#bucket.url} answers ${method} with ${status} ${words}${advice}`;
     const failure = new ArchiveFailure(message, undefined, reasonOf(response, code));
     const isThrottled = status === 429 || (code === "SlowDown" && method === "GET");
-    if (isThrottled && this.#retries === promptly) return { failure, retries: throttled };
+    if (isThrottled && this.#retries === quickRetries) return { failure, retries: throttlingRetries };
     if ((status >= 500 && status !== 501) || status === 408 || status === 429 || transientCodes.test(code))
       return { failure, retries: this.#retries };
     return { failure, rejectsCredentials: status === 401 || credentialCodes.test(code) };

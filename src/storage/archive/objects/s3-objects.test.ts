@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { openArchive, patiently } from "./location.ts";
+import { openArchive, restoreRetries } from "./location.ts";
 import { MockS3, type S3Fault } from "./mock-s3.test-support.ts";
 import { testObjects } from "./objects.test-support.ts";
 import { keysOf } from "./objects.ts";
@@ -21,7 +21,8 @@ function failSlowly(t: TestContext, s3: MockS3, eachMs: number, fault: MockS3["f
   s3.fault = fault;
 }
 
-test("an S3 bucket fulfils the contract of an object storage", async (t) => testObjects(t, (await start(t)).objects, 35));
+test("an S3 bucket fulfils the contract of an object storage", async (t) =>
+  testObjects(t, (await start(t)).objects, 35));
 
 test("every kind of request is retried after a transient fault, also in the reply's body", async (t) => {
   const faults: readonly S3Fault[] = [
@@ -33,7 +34,7 @@ test("every kind of request is retried after a transient fault, also in the repl
   ];
   await Promise.all(
     faults.map(async (fault) => {
-      const { s3, objects } = await start(t, patiently);
+      const { s3, objects } = await start(t, restoreRetries);
       s3.fault = () => (s3.requests.length % 2 === 1 ? fault : undefined);
       await objects.put("a/b", bytes);
       assert.deepEqual([await objects.get("a/b"), await keysOf(objects, "a/")], [bytes, ["a/b"]]);
@@ -49,7 +50,10 @@ for (const [eachMs, attempts] of [
 ] as const) {
   test(`a restore makes ${attempts} attempts of ${eachMs} ms, and says once why it waits`, async (t) => {
     const notices: string[] = [];
-    const { s3, objects } = await start(t, { ...patiently, onDelay: (problem) => notices.push(problem) });
+    const { s3, objects } = await start(t, {
+      ...restoreRetries,
+      onDelay: (problem) => notices.push(problem),
+    });
     failSlowly(t, s3, eachMs, () => refused(503));
     await assert.rejects(objects.get("a"), /503 SlowDown/);
     assert.deepEqual([s3.requests.length, notices.length], [attempts, 1]);
@@ -101,7 +105,7 @@ test("an object that appears between a 403 and the following listing is read suc
 });
 
 test("a restore does not keep retrying after a permanent error", async (t) => {
-  const { s3, objects } = await start(t, patiently);
+  const { s3, objects } = await start(t, restoreRetries);
   for (const [code, attempts, message] of [
     ["AccessDenied", 1, /403 AccessDenied$/],
     ["SignatureDoesNotMatch", 2, /403 Signature/],

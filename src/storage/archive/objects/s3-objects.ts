@@ -1,7 +1,7 @@
 /** An archive in a bucket of S3, or of a server with its API: PutObject, GetObject, DeleteObject and ListObjectsV2. */
 import { hash } from "node:crypto";
 import { ArchiveFailure, type Objects } from "./objects.ts";
-import { type Bucket, elements, type Retries, S3Client, unescaped } from "./s3-client.ts";
+import { type Bucket, type Retries, S3Client, unescapeXml, xmlElementTexts } from "./s3-client.ts";
 
 /** The size that the timeout of a download allows for. */
 const downloadBytes = 8 * 1024 * 1024;
@@ -49,7 +49,7 @@ export class S3Objects implements Objects {
     const { prefix } = this.#bucket;
     const query = { prefix: prefix + folder, ...(after > folder && { "start-after": prefix + after }) };
     for await (const page of this.#pages(query)) {
-      const keys = elements(page, "Key").map((key) => key.slice(prefix.length));
+      const keys = xmlElementTexts(page, "Key").map((key) => key.slice(prefix.length));
       // Some servers list folders as objects.
       yield* keys.filter((key) => !key.endsWith("/"));
     }
@@ -59,7 +59,7 @@ export class S3Objects implements Objects {
     const { prefix } = this.#bucket;
     const names: string[] = [];
     for await (const page of this.#pages({ prefix, delimiter: "/" }))
-      names.push(...elements(page, "Prefix").map((each) => each.slice(prefix.length, -1)));
+      names.push(...xmlElementTexts(page, "Prefix").map((each) => each.slice(prefix.length, -1)));
     // A page also repeats the prefix that was asked for.
     return names.filter((name) => name !== "");
   }
@@ -67,11 +67,11 @@ export class S3Objects implements Objects {
   /** A page may be empty although more follow. */
   async *#pages(query: Readonly<Record<string, string>>): AsyncGenerator<string> {
     for (let token: string | undefined; ; ) {
-      const more = token === undefined ? {} : { "continuation-token": unescaped(token) };
+      const more = token === undefined ? {} : { "continuation-token": unescapeXml(token) };
       const parameters = new URLSearchParams({ "list-type": "2", ...query, ...more });
       const page = (await this.#client.request(`?${parameters}`, { method: "GET" })).toString();
-      [token] = elements(page, "NextContinuationToken");
-      const isLast = elements(page, "IsTruncated")[0] !== "true";
+      [token] = xmlElementTexts(page, "NextContinuationToken");
+      const isLast = xmlElementTexts(page, "IsTruncated")[0] !== "true";
       if (!page.includes("</ListBucketResult>") || !(isLast || token))
         throw new ArchiveFailure(`${this.#bucket.url} does not answer as S3 does; check AWS_ENDPOINT_URL`);
       yield page;

@@ -59,7 +59,7 @@ export function segmentOf(first: number, last: LogEntry, atMs: number): Segment 
 }
 
 /** Parses an object key. Returns `undefined` if it is not the key of a segment. */
-export function segmentWithKey(key: string): Segment | undefined {
+export function parseSegmentKey(key: string): Segment | undefined {
   const [, last, first, atMs, fingerprint] = /\/(\d{16})-(\d+)-(\d+)-(\w{16})\.gz$/.exec(key) ?? [];
   if (fingerprint === undefined) return undefined;
   return { key, first: Number(first), last: Number(last), atMs: Number(atMs), fingerprint };
@@ -71,7 +71,7 @@ export async function* segmentsFrom(
   from: number,
 ): AsyncGenerator<Segment> {
   for await (const key of objects.list(segmentsFolder, keyBefore(from))) {
-    const segment = segmentWithKey(key);
+    const segment = parseSegmentKey(key);
     if (segment !== undefined) yield segment;
   }
 }
@@ -99,7 +99,7 @@ export async function listSegments(
  * The segments that continue the log after `index` without a gap, in order. They may overlap, because several replicas
  * may write the same entries.
  */
-export function chainAfter(segments: readonly Segment[], index: number): readonly Segment[] {
+export function contiguousSegmentsAfter(segments: readonly Segment[], index: number): readonly Segment[] {
   const chain: Segment[] = [];
   let end = index;
   for (const segment of segments.toSorted((a, b) => a.first - b.first || b.last - a.last)) {
@@ -149,7 +149,7 @@ export async function decodeSegment(segment: Segment, bytes: Uint8Array): Promis
     const stateHash = reader.string() || undefined;
     const last = entries.at(-1);
     if (last === undefined || segmentOf(first, last, segment.atMs).key !== segment.key)
-      throw new Error("it has other entries than its name says");
+      throw new Error("its entries do not match its file name");
     return { entries, stateHash };
   } catch (error) {
     const message = `${segment.key} cannot be read: ${(error as Error).message}`;

@@ -5,7 +5,7 @@
 import type { Branches, Restoration } from "../../../protocol/restoration.ts";
 
 /** Merges the records, keeping the highest value for each key. */
-export function highestOfEach(all: readonly Readonly<Record<string, number>>[]): Record<string, number> {
+export function maxPerKey(all: readonly Readonly<Record<string, number>>[]): Record<string, number> {
   return Object.fromEntries(all.flatMap((each) => Object.entries(each)).sort(([, a], [, b]) => a - b));
 }
 
@@ -15,11 +15,11 @@ export function highestOfEach(all: readonly Readonly<Record<string, number>>[]):
  */
 export function branchesOf(restorations: readonly Restoration[], position: number): Branches {
   const starts = [0, ...restorations.map(({ resumedAfter }) => resumedAfter)];
-  return highestOfEach([
+  return maxPerKey([
     ...starts.map((start, i) => ({ [start]: restorations[i]?.backupPosition ?? position })),
     ...restorations.map(({ carriedThrough = {} }) => carriedThrough),
   ]);
 }
 
-export const covers = (branches: Branches, position: number): boolean =>
+export const branchesCover = (branches: Branches, position: number): boolean =>
   Object.entries(branches).some(([start, through]) => position > Number(start) && position <= through);

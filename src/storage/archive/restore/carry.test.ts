@@ -9,9 +9,9 @@ import { isImporting } from "../../../features/imports/tables.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { logIndex, orderNumber, term } from "../../../lib/units.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
-import { carry, summarize } from "./carry.ts";
+import { carryOverChanges, summarize } from "./carry.ts";
 import { laterChanges } from "./later-changes.ts";
-import { appendEntry, type Replayed } from "./replay.ts";
+import { appendEntry, type ReplayedMarket } from "./replay.ts";
 
 const orderChange = fc.oneof(
   ...schema.commands
@@ -22,7 +22,7 @@ const commands = (maxLength: number) =>
   fc.array(fc.oneof(someCommand, orderChange), { maxLength, size: "max" });
 
 /** Runs the commands after three orders that must be shipped. Each request gets a key of its own. */
-async function marketAfter(drawn: readonly Command[]): Promise<Replayed> {
+async function marketAfter(drawn: readonly Command[]): Promise<ReplayedMarket> {
   const id = underKey(0);
   const purchase = order(id, "buy", named("Rope", 4), named("Lamp", 2));
   const all: readonly Command[] = [
@@ -41,7 +41,7 @@ async function marketAfter(drawn: readonly Command[]): Promise<Replayed> {
 }
 
 /** What has happened to the first three orders, without positions and edits of metadata. */
-async function histories({ store }: Replayed): Promise<unknown> {
+async function histories({ store }: ReplayedMarket): Promise<unknown> {
   const states = await store.ordersNumbered([0, 1, 2].map(orderNumber));
   const shown = states.map((state) => ({ ...state, events: state?.events?.filter(isCarried) ?? [] }));
   return JSON.parse(JSON.stringify(shown, (key, value) => (key === "position" ? undefined : value)));
@@ -54,7 +54,7 @@ test("after any point-in-time restore, surviving orders are as they were in the 
     const changes = await laterChanges(moment, newest, moment.market.position);
     // An unfinished import forbids new locations. A restore ends it first.
     fc.pre(!isImporting(moment.market) || changes.every(({ location }) => location === undefined));
-    const { uncarried } = summarize(await carry(moment, changes, new Set()));
+    const { uncarried } = summarize(await carryOverChanges(moment, changes, new Set()));
     assert.deepEqual(
       uncarried.filter(({ order }) => order < 3),
       [],

@@ -8,33 +8,33 @@ import { present } from "../../../lib/assert.ts";
 import { findLocation } from "../../../market/stock/locations.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { type LaterChange, originsOfOrder, type UncarriedChange } from "./later-changes.ts";
-import type { Replayed } from "./replay.ts";
+import type { ReplayedMarket } from "./replay.ts";
 import { runAsRestorer } from "./rewind.ts";
 
 type Outcome = "carried" | UncarriedChange["reason"];
 export type Outcomes = Map<LaterChange, Outcome>;
 
-export interface Carried {
+export interface CarryOverSummary {
   /** How many changes were carried over completely, other than those that the operator wanted to undo. */
   readonly counts: ReadonlyMap<ChangeGroup, number>;
   readonly uncarried: readonly UncarriedChange[];
 }
 
 /** Carries the changes over. `undo` names the groups of changes and the order numbers to leave out. */
-export async function carry(
-  restored: Replayed,
+export async function carryOverChanges(
+  restored: ReplayedMarket,
   changes: readonly LaterChange[],
   undo: ReadonlySet<string>,
 ): Promise<Outcomes> {
   const outcomes: Outcomes = new Map();
-  for (const later of inSequence(changes)) {
+  for (const later of orderForCarryOver(changes)) {
     const isUndone = undo.has(carrierOf(later.change).group) || undo.has(`${orderNumberOf(later.change)}`);
-    outcomes.set(later, isUndone ? "undone" : await applyCopy(restored, later));
+    outcomes.set(later, isUndone ? "undone" : await applyCarriedChange(restored, later));
   }
   return outcomes;
 }
 
-export function summarize(outcomes: Outcomes): Carried {
+export function summarize(outcomes: Outcomes): CarryOverSummary {
   const counts = new Map<ChangeGroup, number>();
   const uncarried: UncarriedChange[] = [];
   for (const [{ change, row }, reason] of outcomes) {
@@ -51,7 +51,7 @@ export function summarize(outcomes: Outcomes): Carried {
  * Removes duplicates among the changes, identified by their origin. The original is preferred to a copy, which may be
  * partial.
  */
-function inSequence(changes: readonly LaterChange[]): readonly LaterChange[] {
+function orderForCarryOver(changes: readonly LaterChange[]): readonly LaterChange[] {
   const distinct = changes
     .toSorted((a, b) => a.origin - b.origin || a.row.position - b.row.position)
     .filter(({ origin }, i, all) => origin !== all[i - 1]?.origin);
@@ -78,7 +78,7 @@ function mayBeDuplicate({ change: { kind }, row, source }: LaterChange, state: O
 }
 
 /** Repeats a change in the restored market. The outcome is `conflict` unless the change takes full effect. */
-export async function applyCopy(restored: Replayed, later: LaterChange): Promise<Outcome> {
+export async function applyCarriedChange(restored: ReplayedMarket, later: LaterChange): Promise<Outcome> {
   const { market, store } = restored;
   const { change, location, request } = later;
   // The original time keeps each refund in the report of its day.

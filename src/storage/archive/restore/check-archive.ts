@@ -9,7 +9,10 @@ import type { ArchivedMarket } from "./replay.ts";
  * Describes each damaged object in one sentence, keyed by its key or by its copy's folder. Objects that are pruned
  * meanwhile are skipped. Throws `ArchiveFailure` if the storage fails.
  */
-export async function damageIn({ objects, inventory }: ArchivedMarket): Promise<ReadonlyMap<string, string>> {
+export async function findArchiveDamage({
+  objects,
+  inventory,
+}: ArchivedMarket): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>();
   for (const copy of inventory.copies) {
     const damage = await damageOfCopy(objects, copy).catch(ignorePruning);

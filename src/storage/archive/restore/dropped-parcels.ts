@@ -14,9 +14,9 @@ import { itemWithId } from "../../../market/state/market.ts";
 import { eventsOfKind, type RecordedEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { type KeyedRequest, keyedOrdersAt } from "./carried-requests.ts";
-import { type LaterChange, originOf, originsOfOrder, survives } from "./later-changes.ts";
+import { type LaterChange, orderSurvivesRestore, originOf, originsOfOrder } from "./later-changes.ts";
 import { changesAfter } from "./newest-state.ts";
-import type { Replayed } from "./replay.ts";
+import type { ReplayedMarket } from "./replay.ts";
 
 export interface ShippedUnits {
   readonly id: ItemId;
@@ -71,8 +71,8 @@ class HoldOutcomes {
 
 /** Finds the parcels of dropped orders. `shared` is the position up to which `source` and `moment` have the same history. */
 export async function droppedShipping(
-  moment: Replayed,
-  source: Replayed,
+  moment: ReplayedMarket,
+  source: ReplayedMarket,
   shared: Position,
 ): Promise<DroppedShipping> {
   const found: (DroppedParcel & { readonly placed: Position })[] = [];
@@ -89,10 +89,13 @@ export async function droppedShipping(
       if (change.kind !== "order-fulfilled") continue;
       const { order } = change;
       const state = present((await source.store.ordersNumbered([order]))[0], "a shipped order");
-      if (await survives(moment, state)) continue;
-      const parts = unitsGone(change, state)
+      if (await orderSurvivesRestore(moment, state)) continue;
+      const parts = unreturnedUnits(change, state)
         .filter(({ id }) => id <= lastSharedItem)
-        .map((part) => ({ ...part, locations: [...part.locations, ...drained(moment, source, part.id)] }));
+        .map((part) => ({
+          ...part,
+          locations: [...part.locations, ...drainedLocations(moment, source, part.id)],
+        }));
       found.push({
         origin: originOf(row),
         order,
@@ -113,14 +116,14 @@ export async function droppedShipping(
 }
 
 /** The locations from which `source` has removed units of the item, other than by selling them. */
-function drained(moment: Replayed, source: Replayed, id: ItemId): readonly string[] {
+function drainedLocations(moment: ReplayedMarket, source: ReplayedMarket, id: ItemId): readonly string[] {
   const item = moment.market.items[id - 1];
   return (item === undefined ? [] : stocksOf(item))
     .filter(({ location, supplied }) => stockAt(itemWithId(source.market, id), location).supplied < supplied)
     .map(({ location }) => location);
 }
 
-function unitsGone(
+function unreturnedUnits(
   parcel: Pick<RecordedEvent<"order-fulfilled">, "id" | "location">,
   state: OrderState,
 ): readonly ShippedUnits[] {
@@ -143,7 +146,10 @@ function unitsGone(
  * The units of a carried-over parcel that exceed what its order has left, because another market has also shipped or
  * cancelled them.
  */
-export async function excessOf(restored: Replayed, later: LaterChange): Promise<DroppedParcel | undefined> {
+export async function excessParcelOf(
+  restored: ReplayedMarket,
+  later: LaterChange,
+): Promise<DroppedParcel | undefined> {
   const { change, origin, row, source } = later;
   if (change.kind !== "order-fulfilled") return undefined;
   const { order, texts } = change;
@@ -156,9 +162,9 @@ export async function excessOf(restored: Replayed, later: LaterChange): Promise<
       (texts?.tracking !== undefined && each.texts?.tracking === texts.tracking),
   );
   const recorded = new Map<ItemId, number>();
-  for (const { id, quantity } of records.flatMap((each) => unitsGone(each, state)))
+  for (const { id, quantity } of records.flatMap((each) => unreturnedUnits(each, state)))
     recorded.set(id, (recorded.get(id) ?? 0) + quantity);
-  const parts = unitsGone(change, source).flatMap((part) => {
+  const parts = unreturnedUnits(change, source).flatMap((part) => {
     const quantity = part.quantity - (recorded.get(part.id) ?? 0);
     recorded.set(part.id, Math.max(0, -quantity));
     return quantity > 0 ? { ...part, quantity } : [];

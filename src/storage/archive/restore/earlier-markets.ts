@@ -1,7 +1,7 @@
 /** Finds the markets in an archive whose units a new market of the same name would sell again. */
 
 import { ArchiveFailure } from "../objects/objects.ts";
-import { readCurrent } from "./find-market.ts";
+import { readCurrentMetadata } from "./find-market.ts";
 import { lastWrittenFirst, type MarketFolder, type MarketSummary, summarize } from "./market-summary.ts";
 
 /** Whether the market may have sold anything. Holds count as sales, because their payments may be in progress. */
@@ -13,7 +13,7 @@ export const mayHaveSold = ({ orders, isExact, hasHolds = false }: MarketSummary
  * Throws `ArchiveFailure` if not even the name can be read.
  */
 export async function summaryIfNamed(folder: MarketFolder, name: string): Promise<MarketSummary | undefined> {
-  const named = (await readCurrent(folder.objects))?.market;
+  const named = (await readCurrentMetadata(folder.objects))?.market;
   if ((named ?? name) !== name) return undefined;
   try {
     const summary = await summarize(folder, named);

@@ -2,8 +2,8 @@
 
 import { CommandFailure, exitCodes, usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { takeInventory } from "../maintenance/inventory.ts";
-import { type Current, currentKey } from "../maintenance/maintain-archive.ts";
-import { openArchive, patiently } from "../objects/location.ts";
+import { type CurrentMetadata, currentMetadataKey } from "../maintenance/maintain-archive.ts";
+import { openArchive, restoreRetries } from "../objects/location.ts";
 import { ArchiveFailure, type MarketObjects } from "../objects/objects.ts";
 import { type MarketSummary, marketFolders, marketLines, summarize } from "./market-summary.ts";
 import type { ArchivedMarket } from "./replay.ts";
@@ -13,22 +13,22 @@ import type { ArchivedMarket } from "./replay.ts";
  * there is exactly one market.
  */
 export async function findMarket(location: string): Promise<ArchivedMarket> {
-  const storage = openArchive(location, process.env, patiently);
+  const storage = openArchive(location, process.env, restoreRetries);
   const folders = await marketFolders(storage, location);
   const [only, another] = folders;
   if (only === undefined) {
-    throw new CommandFailure(exitCodes.failure, `${location} is no archive of a market.`, [
-      "Name the place that `up --archive` was given, or a backup file.",
+    throw new CommandFailure(exitCodes.failure, `${location} is not an archive of a market.`, [
+      "Give the location that was passed to `up --archive`, or a backup file.",
     ]);
   }
   if (another === undefined || only.location === location)
     return { objects: only.objects, inventory: await takeInventory(only.objects) };
   const markets: MarketSummary[] = [];
   for (const folder of folders)
-    markets.push(await summarize(folder, (await readCurrent(folder.objects))?.market));
+    markets.push(await summarize(folder, (await readCurrentMetadata(folder.objects))?.market));
   throw usageFailure(
     `${location} has ${markets.length} markets, because each restored market is a new one:\n${marketLines(markets)}`,
-    "Name one of these instead of the archive. The first was written last.",
+    "Name one of these instead of the archive. The most recently written is listed first.",
   );
 }
 
@@ -36,9 +36,9 @@ export async function findMarket(location: string): Promise<ArchivedMarket> {
  * Reads the market's current metadata. Returns `undefined` if that is missing or damaged; the full copy's metadata then
  * applies. Throws if the storage fails.
  */
-export async function readCurrent(objects: MarketObjects): Promise<Current | undefined> {
+export async function readCurrentMetadata(objects: MarketObjects): Promise<CurrentMetadata | undefined> {
   try {
-    const { market, tokenHash } = JSON.parse(Buffer.from(await objects.get(currentKey)).toString());
+    const { market, tokenHash } = JSON.parse(Buffer.from(await objects.get(currentMetadataKey)).toString());
     return { market, ...(typeof tokenHash === "string" && { tokenHash }) };
   } catch (error) {
     if (error instanceof ArchiveFailure && !error.isMissing) throw error;

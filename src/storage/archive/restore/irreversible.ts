@@ -5,7 +5,7 @@ import { type JournalChange, schema } from "../../../app/schema.ts";
 import type { AnyChange, ChangeRow } from "../../../market/changes/change.ts";
 
 /** The actor of the commands that a restore adds. The id 0 stands for the operator's own token. */
-export const restorer = { key: { id: 0, name: "restore" } };
+export const restoreActor = { key: { id: 0, name: "restore" } };
 
 const irreversibleKinds = new Set<string>([
   ...(["order-placed", "hold-made"] satisfies JournalChange["kind"][]),
@@ -20,5 +20,7 @@ export const isIrreversible = ({ kind }: AnyChange): boolean => irreversibleKind
 export const isFromRestore = ({ changes }: ChangeRow<JournalChange>): boolean =>
   changes.some(
     (change) =>
-      change.kind === "acted" && change.key?.id === restorer.key.id && change.key.name === restorer.key.name,
+      change.kind === "acted" &&
+      change.key?.id === restoreActor.key.id &&
+      change.key.name === restoreActor.key.name,
   );

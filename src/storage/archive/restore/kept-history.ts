@@ -14,19 +14,19 @@ import {
   laterChanges,
   type UncarriedChange,
 } from "./later-changes.ts";
-import { type NewestState, type Scratch, withNewest } from "./newest-state.ts";
-import type { Relative } from "./relatives.ts";
-import type { ArchivedMarket, Replayed } from "./replay.ts";
-import { type DroppedSink, finalCommands, protectingCommands, revealedItems } from "./rewind.ts";
+import { type NewestState, type ScratchOptions, withNewestState } from "./newest-state.ts";
+import type { RelatedMarket } from "./relatives.ts";
+import type { ArchivedMarket, ReplayedMarket } from "./replay.ts";
+import { type DroppedHistorySink, finalCommands, protectingCommands, revealedItems } from "./rewind.ts";
 import { type UsedNumbers, usedNumbers } from "./used-numbers.ts";
 
-export interface HistoryReading extends Scratch {
+export interface HistoryReadOptions extends ScratchOptions {
   warn(message: string): void;
   /** The groups of changes, the order numbers and the ids of relatives whose changes are not carried over. */
   readonly undo?: ReadonlySet<string>;
-  readonly dropped?: DroppedSink;
+  readonly dropped?: DroppedHistorySink;
   /** Called during a point-in-time restore, while `scratch` holds the closed database of the newest state. */
-  onNewest?(moment: Replayed): void;
+  onNewest?(moment: ReplayedMarket): void;
 }
 
 export interface KeptHistory extends DroppedShipping {
@@ -46,7 +46,7 @@ type History = ArchivedMarket & { readonly restorations: readonly Restoration[] 
 
 async function readHistory(
   history: History,
-  moment: Replayed,
+  moment: ReplayedMarket,
   end: NewestState,
   shared = moment.market.position,
 ): Promise<Omit<KeptHistory, "commands">> {
@@ -65,14 +65,14 @@ async function readHistory(
  * Reads what to keep from a related market. Returns `undefined` if that market cannot be read, which must not prevent
  * the restore.
  */
-export function keptOfRelative(
-  reading: HistoryReading,
-  moment: Replayed,
-  relative: Relative,
+export function readRelatedMarketHistory(
+  reading: HistoryReadOptions,
+  moment: ReplayedMarket,
+  relative: RelatedMarket,
 ): Promise<KeptHistory | undefined> {
   const { id, location, sharedThrough, dismissedUntilMs } = relative;
   const shared = position(Math.min(sharedThrough, moment.market.position));
-  return withNewest(relative, reading, async (end) => {
+  return withNewestState(relative, reading, async (end) => {
     const read = await readHistory(relative, moment, end, shared);
     const begunAfter = relative.restorations.at(-1)?.resumedAfter ?? 0;
     const changes = read.changes.map(({ origin, row }) => ({ origin, atMs: row.at }));
@@ -97,9 +97,9 @@ export function keptOfRelative(
   });
 }
 
-export function keptOfLater(
-  reading: HistoryReading,
-  moment: Replayed,
+export function readHistoryAfterRestorePoint(
+  reading: HistoryReadOptions,
+  moment: ReplayedMarket,
   source: History,
 ): Promise<KeptHistory> {
   const { warn, dropped, onNewest } = reading;
@@ -123,5 +123,5 @@ export function keptOfLater(
       );
     return { ...read, commands };
   };
-  return withNewest(source, reading, keep, () => onNewest?.(moment));
+  return withNewestState(source, reading, keep, () => onNewest?.(moment));
 }

@@ -22,7 +22,7 @@ import type { OrderState } from "../../../market/tables/rows.ts";
 import { type KeyedRequest, keyedRequestsAt } from "./carried-requests.ts";
 import { laterEntries } from "./later-entries.ts";
 import { changesAfter } from "./newest-state.ts";
-import type { ArchivedMarket, Replayed } from "./replay.ts";
+import type { ArchivedMarket, ReplayedMarket } from "./replay.ts";
 
 export interface LaterChange {
   readonly origin: Position;
@@ -56,7 +56,7 @@ export const originOf = (row: ChangeRow): Position => carriedFromOf(row) ?? row.
 
 /** The origin of each change of an order, by its position. */
 export async function originsOfOrder(
-  market: Replayed,
+  market: ReplayedMarket,
   order: OrderNumber,
 ): Promise<ReadonlyMap<Position, Position>> {
   const origins = new Map<Position, Position>();
@@ -69,7 +69,7 @@ export async function originsOfOrder(
  * Whether the state at the restore point (`moment`) has this order. Two markets that ran at once may have given its
  * number to different orders.
  */
-export async function survives(moment: Replayed, { order }: OrderState): Promise<boolean> {
+export async function orderSurvivesRestore(moment: ReplayedMarket, { order }: OrderState): Promise<boolean> {
   if (!hasOrder(moment.market, order.number)) return false;
   const [own] = await moment.store.ordersNumbered([order.number]);
   return own?.order.position === order.position && own.order.at === order.at;
@@ -77,8 +77,8 @@ export async function survives(moment: Replayed, { order }: OrderState): Promise
 
 /** Finds the changes to carry over. `shared` is the position up to which `source` and `moment` have the same history. */
 export async function laterChanges(
-  moment: Replayed,
-  source: Replayed,
+  moment: ReplayedMarket,
+  source: ReplayedMarket,
   shared: Position,
 ): Promise<readonly LaterChange[]> {
   const found: LaterChange[] = [];
@@ -88,7 +88,7 @@ export async function laterChanges(
     const order = orderNumberOf(change);
     if (!hasOrder(moment.market, order)) continue;
     const [state] = await source.store.ordersNumbered([order]);
-    if (state === undefined || !(await survives(moment, state))) continue;
+    if (state === undefined || !(await orderSurvivesRestore(moment, state))) continue;
     const carrier = carrierOf(change);
     const [referred, name] = [carrier.target?.(change, state), carrier.location?.(change)];
     const target = referred === undefined ? undefined : (await originsOfOrder(source, order)).get(referred);
@@ -102,9 +102,9 @@ export async function laterChanges(
 
 /** The requests beyond `end` that may have changed surviving orders. Their outcomes are unknown. */
 export async function changesBeyondDamage(
-  moment: Replayed,
+  moment: ReplayedMarket,
   archive: ArchivedMarket,
-  end: Replayed,
+  end: ReplayedMarket,
 ): Promise<readonly UncarriedChange[]> {
   const found: UncarriedChange[] = [];
   for await (const entry of laterEntries(archive, end.last.index)) {

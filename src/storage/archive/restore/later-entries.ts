@@ -1,7 +1,7 @@
 /** Reads the archived log after an index without applying it, so it continues beyond gaps and damage. */
 import type { Batch } from "../../../market/core/apply.ts";
 import { readBatch } from "../../store/entry-input.ts";
-import { endOf } from "../maintenance/inventory.ts";
+import { lastArchivedIndex } from "../maintenance/inventory.ts";
 import { readSegments } from "../maintenance/read-segments.ts";
 import type { ArchivedMarket } from "./replay.ts";
 
@@ -20,5 +20,5 @@ export async function* laterEntries(
       if (payload.length > 0) yield { index, ...readBatch(payload, index) };
     }
   }
-  if (through < endOf(inventory)) yield { missing: endOf(inventory) - through };
+  if (through < lastArchivedIndex(inventory)) yield { missing: lastArchivedIndex(inventory) - through };
 }

@@ -9,8 +9,8 @@ import { readContents, readOrigin } from "../../backup/metadata.ts";
 import { checkBackup } from "../../backup/restore.ts";
 import { MemoryStore } from "../../store/memory-store.ts";
 import { takeInventory } from "../maintenance/inventory.ts";
-import { copyFile, type FullCopy } from "../objects/full-copy.ts";
-import { ArchiveFailure, type MarketObjects, type Objects, within } from "../objects/objects.ts";
+import { type FullCopy, openCopyAsFile } from "../objects/full-copy.ts";
+import { ArchiveFailure, type MarketObjects, type Objects, objectsInFolder } from "../objects/objects.ts";
 import type { NewestState } from "./newest-state.ts";
 import { type ArchivedMarket, replay } from "./replay.ts";
 
@@ -18,7 +18,7 @@ import { type ArchivedMarket, replay } from "./replay.ts";
  * Orders after the full copy are counted by a replay in memory, which reads at most this much. An idle day has 1,440
  * segments.
  */
-const replayed = { bytesMax: 2 * 1024 * 1024, objectsMax: 2_000 } as const;
+const replayLimits = { bytesMax: 2 * 1024 * 1024, objectsMax: 2_000 } as const;
 
 export interface MarketFolder {
   /** The market's cluster id. */
@@ -48,10 +48,10 @@ export async function marketFolders(storage: Objects, location: string): Promise
     .map((id) => ({
       id,
       location: `${location.replace(/\/+$/, "")}/${id}`,
-      objects: within(storage, `${id}/`),
+      objects: objectsInFolder(storage, `${id}/`),
     }));
   if (!names.includes("copies") && !names.includes("log")) return inner;
-  return [{ id: basename(location), location, objects: within(storage, "") }, ...inner];
+  return [{ id: basename(location), location, objects: objectsInFolder(storage, "") }, ...inner];
 }
 
 /**
@@ -67,7 +67,7 @@ export async function summarize(folder: MarketFolder, name: string | undefined):
   if (firstMs === undefined || lastMs === undefined) return { ...folder, name, orders: 0, isExact: false };
   const known = { ...folder, name, firstMs, lastMs };
   for (const copy of copies.toReversed()) {
-    const ends = await readEnds(copyFile(objects, copy)).catch(() => undefined);
+    const ends = await readEnds(openCopyAsFile(objects, copy)).catch(() => undefined);
     if (ends === undefined) continue;
     const { market, restorations } = readOrigin(ends.first);
     const sold = await countOrders({ objects, inventory }, copy, readContents(ends.last).orders);
@@ -85,17 +85,17 @@ export async function replayInMemory(
   copy: FullCopy,
   store = new MemoryStore(),
 ): Promise<NewestState | undefined> {
-  if (copy.bytes > replayed.bytesMax) return undefined;
+  if (copy.bytes > replayLimits.bytesMax) return undefined;
   let [bytes, reads] = [0, 0];
   const get = async (key: string): Promise<Uint8Array> => {
     const content = await objects.get(key);
     bytes += content.length;
-    if (bytes > replayed.bytesMax || ++reads > replayed.objectsMax)
-      throw new ArchiveFailure("too much to replay");
+    if (bytes > replayLimits.bytesMax || ++reads > replayLimits.objectsMax)
+      throw new ArchiveFailure("the archive is too large to replay in memory");
     return content;
   };
   const limited = { objects: { ...objects, get }, inventory };
-  return await checkBackup(copyFile(objects, copy))
+  return await checkBackup(openCopyAsFile(objects, copy))
     .then((backup) => replay(limited, { copy, backup }, Number.POSITIVE_INFINITY, store))
     .catch(() => undefined);
 }

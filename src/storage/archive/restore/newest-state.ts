@@ -11,11 +11,11 @@ import { replaceMarket } from "../../../market/state/market.ts";
 import { withNewStore } from "../../backup/new-store.ts";
 import type { Store } from "../../store/port.ts";
 import { decodeRange } from "../../store/row-ranges.ts";
-import { type ArchivedMarket, type Replayed, replay, soundCopy } from "./replay.ts";
+import { type ArchivedMarket, findIntactCopy, type ReplayedMarket, replay } from "./replay.ts";
 
 const changesPerPage = 1_000;
 
-export interface Scratch {
+export interface ScratchOptions {
   /** A directory for a temporary database. It is deleted before and after use. */
   readonly scratch: string;
   onFull(full: boolean): void;
@@ -24,9 +24,9 @@ export interface Scratch {
 }
 
 /** The newest state that could be replayed. `problem` says why the replay stopped before the archive's end. */
-export type NewestState = Replayed & { readonly problem?: string };
+export type NewestState = ReplayedMarket & { readonly problem?: string };
 
-export const noUsableCopy = (): CommandFailure =>
+export const noUsableCopyFailure = (): CommandFailure =>
   new CommandFailure(
     exitCodes.verification,
     "The archive has no full copy that can be used, and its log alone restores nothing.",
@@ -34,8 +34,8 @@ export const noUsableCopy = (): CommandFailure =>
   );
 
 /** Runs `use` with an empty store in the scratch directory, and calls `after` once the store is closed. */
-export async function inScratch<Result>(
-  { scratch, onFull }: Scratch,
+export async function withScratchStore<Result>(
+  { scratch, onFull }: ScratchOptions,
   use: (store: Store) => Promise<Result>,
   after?: () => void,
 ): Promise<Result> {
@@ -53,14 +53,14 @@ export async function inScratch<Result>(
  * Replays the archive as far as possible in the scratch directory, and runs `use` with that state. Throws
  * `CommandFailure` if no full copy can be used.
  */
-export async function withNewest<Result>(
+export async function withNewestState<Result>(
   archive: ArchivedMarket,
-  scratch: Scratch,
+  scratch: ScratchOptions,
   use: (end: NewestState) => Promise<Result>,
   after?: () => void,
 ): Promise<Result> {
-  const copy = await soundCopy(archive, Number.POSITIVE_INFINITY, (message) => scratch.warn?.(message));
-  if (copy === undefined) throw noUsableCopy();
+  const copy = await findIntactCopy(archive, Number.POSITIVE_INFINITY, (message) => scratch.warn?.(message));
+  if (copy === undefined) throw noUsableCopyFailure();
   const replayAndUse = async (store: Store): Promise<Result> => {
     const end = await replay(archive, copy, Number.POSITIVE_INFINITY, store);
     if (end.problem !== undefined) {
@@ -69,7 +69,7 @@ export async function withNewest<Result>(
     }
     return await use(end);
   };
-  return await inScratch(scratch, replayAndUse, after);
+  return await withScratchStore(scratch, replayAndUse, after);
 }
 
 /** Yields the rows of each `ChangesPage`. */
@@ -86,7 +86,7 @@ export async function* changePages(
 
 /** Yields what each command after a position has changed, oldest first. */
 export async function* changesAfter(
-  { store, market }: Replayed,
+  { store, market }: ReplayedMarket,
   after: Position,
   filter: Pick<ChangesFilter, "key" | "order"> = {},
 ): AsyncGenerator<ChangeRow<JournalChange>> {

@@ -8,14 +8,14 @@ import type { Restoration } from "../../../protocol/restoration.ts";
 import { BackupDamaged, readChunks } from "../../backup/chunks.ts";
 import { type Origin, readOrigin } from "../../backup/metadata.ts";
 import { restoredAtMs } from "../../backup/restored-state.ts";
-import { endOf, takeInventory } from "../maintenance/inventory.ts";
-import { copyFile, listCopies } from "../objects/full-copy.ts";
-import { isUrl, openArchive, patiently } from "../objects/location.ts";
+import { lastArchivedIndex, takeInventory } from "../maintenance/inventory.ts";
+import { listCopies, openCopyAsFile } from "../objects/full-copy.ts";
+import { isUrl, openArchive, restoreRetries } from "../objects/location.ts";
 import { ArchiveFailure, type MarketObjects } from "../objects/objects.ts";
 import { type MarketFolder, marketFolders } from "./market-summary.ts";
-import { type ArchivedMarket, lacksCopy } from "./replay.ts";
+import { type ArchivedMarket, noFullCopyReason } from "./replay.ts";
 
-export interface Relative extends ArchivedMarket {
+export interface RelatedMarket extends ArchivedMarket {
   readonly id: string;
   readonly location: string;
   readonly restorations: readonly Restoration[];
@@ -34,7 +34,7 @@ export async function findRelatives(
   own: Origin,
   accepted: Readonly<Record<string, number>>,
   warn: (message: string) => void,
-): Promise<readonly Relative[]> {
+): Promise<readonly RelatedMarket[]> {
   const path = isUrl(location) ? location.replace(/\/+$/, "") : resolve(location);
   if (!path.endsWith(`/${own.cluster}`)) return [];
   const parent = dirname(path);
@@ -47,25 +47,25 @@ export async function findRelatives(
       );
       return [];
     };
-  const folders = await marketFolders(openArchive(parent, process.env, patiently), parent).catch(
+  const folders = await marketFolders(openArchive(parent, process.env, restoreRetries), parent).catch(
     unreadable(parent),
   );
-  const relatives: Relative[] = [];
+  const relatives: RelatedMarket[] = [];
   for (const folder of folders.filter(({ id }) => id !== own.cluster))
     relatives.push(
-      ...(await ifRelated(folder, own, accepted[folder.id] ?? 0).catch(unreadable(folder.location))),
+      ...(await openIfRelated(folder, own, accepted[folder.id] ?? 0).catch(unreadable(folder.location))),
     );
   return relatives;
 }
 
-async function ifRelated(
+async function openIfRelated(
   folder: MarketFolder,
   own: Origin,
   acceptedIndex: number,
-): Promise<readonly Relative[]> {
+): Promise<readonly RelatedMarket[]> {
   const other = await originOf(folder.objects);
-  if (other === undefined && endOf(await takeInventory(folder.objects)) > acceptedIndex)
-    throw new ArchiveFailure(lacksCopy);
+  if (other === undefined && lastArchivedIndex(await takeInventory(folder.objects)) > acceptedIndex)
+    throw new ArchiveFailure(noFullCopyReason);
   const shared = other && sharedThrough(own, other);
   if (other === undefined || shared === undefined) return [];
   const inventory = await takeInventory(folder.objects);
@@ -75,7 +75,7 @@ async function ifRelated(
   const sinceMs = unrecorded === undefined ? 0 : restoredAtMs(unrecorded);
   const wasRead =
     ends.every(({ atMs }) => atMs < sinceMs) ||
-    own.restorations.some(({ accepted }) => (accepted?.[folder.id] ?? 0) >= endOf(inventory));
+    own.restorations.some(({ accepted }) => (accepted?.[folder.id] ?? 0) >= lastArchivedIndex(inventory));
   if (wasRead) return [];
   const dismissedUntilMs = ends
     .filter(({ index }) => index <= acceptedIndex)
@@ -92,19 +92,19 @@ type Ancestry = Pick<Origin, "market" | "secret" | "restorations">;
  * secret is not enough, because an operator can give one BAZAAR_SECRET to several markets.
  */
 export function sharedThrough(own: Ancestry, other: Ancestry): number | undefined {
-  const forks = [...unshared(own, other), ...unshared(other, own)];
+  const forks = [...unsharedRestorations(own, other), ...unsharedRestorations(other, own)];
   if (own.secret !== other.secret || own.market !== other.market || forks.length === 0) return undefined;
   return Math.min(...forks.map(({ backupPosition }) => backupPosition));
 }
 
-const unshared = (of: Ancestry, other: Ancestry): readonly Restoration[] =>
+const unsharedRestorations = (of: Ancestry, other: Ancestry): readonly Restoration[] =>
   of.restorations.filter(({ resumedAfter }, i) => resumedAfter !== other.restorations[i]?.resumedAfter);
 
 /** Reads the origin from a full copy's metadata. Returns `undefined` if no copy has readable metadata. */
 export async function originOf(objects: MarketObjects): Promise<Origin | undefined> {
   for (const copy of (await listCopies(objects)).copies.toReversed()) {
     try {
-      for await (const { kind, bytes } of readChunks(copyFile(objects, copy)))
+      for await (const { kind, bytes } of readChunks(openCopyAsFile(objects, copy)))
         if (kind === "description") return readOrigin(bytes);
     } catch (error) {
       if (!(error instanceof BackupDamaged)) throw error;

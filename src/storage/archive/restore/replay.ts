@@ -13,11 +13,11 @@ import { BackupDamaged } from "../../backup/chunks.ts";
 import { type CheckedBackup, checkBackup, fillStore } from "../../backup/restore.ts";
 import { loadKnownRows, readBatch } from "../../store/entry-input.ts";
 import type { Store } from "../../store/port.ts";
-import { endOf, type Inventory } from "../maintenance/inventory.ts";
+import { type Inventory, lastArchivedIndex } from "../maintenance/inventory.ts";
 import { readSegments } from "../maintenance/read-segments.ts";
-import { copyFile, type FullCopy } from "../objects/full-copy.ts";
+import { type FullCopy, openCopyAsFile } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
-import { chainAfter, type SegmentContents } from "../objects/segment.ts";
+import { contiguousSegmentsAfter, type SegmentContents } from "../objects/segment.ts";
 
 export interface ArchivedMarket {
   readonly objects: MarketObjects;
@@ -25,15 +25,15 @@ export interface ArchivedMarket {
 }
 
 /** The reason why nothing of a folder can be replayed. */
-export const lacksCopy = "it has no usable full copy";
+export const noFullCopyReason = "it has no usable full copy";
 
-export interface SoundCopy {
+export interface IntactCopy {
   readonly copy: FullCopy;
   readonly backup: CheckedBackup;
 }
 
 /** A market in memory with its store. */
-export interface Replayed {
+export interface ReplayedMarket {
   readonly market: Market;
   readonly store: Store;
   /** The last entry that was applied. */
@@ -46,14 +46,14 @@ export interface Replayed {
  * Finds the newest intact full copy that contains nothing after `untilMs`. `onDamage` is called for each damaged copy
  * that is skipped.
  */
-export async function soundCopy(
+export async function findIntactCopy(
   { objects, inventory }: ArchivedMarket,
   untilMs: number,
   onDamage: (message: string) => void,
-): Promise<SoundCopy | undefined> {
+): Promise<IntactCopy | undefined> {
   for (const copy of inventory.copies.filter(({ atMs }) => atMs <= untilMs).reverse()) {
     try {
-      const backup = await checkBackup(copyFile(objects, copy));
+      const backup = await checkBackup(openCopyAsFile(objects, copy));
       // The clock of the copy's host may have been behind the leader's.
       if (backup.state.counters.time <= untilMs) return { copy, backup };
     } catch (error) {
@@ -70,17 +70,17 @@ export async function soundCopy(
  */
 export async function replay(
   { objects, inventory }: ArchivedMarket,
-  { copy, backup }: SoundCopy,
+  { copy, backup }: IntactCopy,
   untilMs: number,
   store: Store,
-): Promise<Replayed & { readonly problem?: string }> {
-  const market = restoreMarket(await fillStore(copyFile(objects, copy), backup, undefined, store));
+): Promise<ReplayedMarket & { readonly problem?: string }> {
+  const market = restoreMarket(await fillStore(openCopyAsFile(objects, copy), backup, undefined, store));
   const last = { index: logIndex(backup.contents.index), term: term(backup.contents.term) };
-  const replayed: Replayed = { market, store, last, atMs: copy.atMs };
+  const replayed: ReplayedMarket = { market, store, last, atMs: copy.atMs };
   /** Stopping early is no problem if everything up to `untilMs` has been replayed. */
-  const stopped = (problem: string): Replayed & { readonly problem?: string } =>
+  const stopped = (problem: string): ReplayedMarket & { readonly problem?: string } =>
     replayed.atMs >= untilMs ? replayed : { ...replayed, problem };
-  for await (const read of readSegments(objects, chainAfter(inventory.segments, last.index))) {
+  for await (const read of readSegments(objects, contiguousSegmentsAfter(inventory.segments, last.index))) {
     if ("damage" in read) return stopped(read.damage);
     const { atMs } = replayed;
     const { isSound, isCut, problem } = await applySegment(replayed, read.contents, untilMs);
@@ -92,12 +92,14 @@ export async function replay(
     if (isCut || replayed.atMs === untilMs) return { ...replayed, atMs: untilMs };
   }
   const missing = replayed.last.index + 1;
-  return missing > endOf(inventory) ? replayed : stopped(`it lacks the log's entries from ${missing} on`);
+  return missing > lastArchivedIndex(inventory)
+    ? replayed
+    : stopped(`it lacks the log's entries from ${missing} on`);
 }
 
 /** Entries after `untilMs` are applied only to a copy of the market, to compare its hash. */
 async function applySegment(
-  replayed: Replayed,
+  replayed: ReplayedMarket,
   { entries, stateHash }: SegmentContents,
   untilMs: number,
 ): Promise<{ readonly isSound: boolean; readonly isCut: boolean; readonly problem?: string }> {
@@ -140,7 +142,7 @@ async function applySegment(
  * restore may give it, because no replica replays the entries of a restore.
  */
 export async function appendEntry(
-  replayed: Replayed,
+  replayed: ReplayedMarket,
   batch: Batch<Command>,
   body?: Hash128,
 ): Promise<readonly Reply[]> {

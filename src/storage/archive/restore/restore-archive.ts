@@ -7,42 +7,53 @@ import { isoTime } from "../../../lib/iso-time.ts";
 import { counters, marketState } from "../../../market/state/market.ts";
 import { newOrderNumber } from "../../../market/state/order-numbers.ts";
 import type { Branches } from "../../../protocol/restoration.ts";
-import type { Filled } from "../../backup/restored-replicas.ts";
+import type { FilledStoreState } from "../../backup/restored-replicas.ts";
 import { restorationOf, restoredAtMs, restoredState } from "../../backup/restored-state.ts";
 import type { Store } from "../../store/port.ts";
-import { endOf } from "../maintenance/inventory.ts";
-import { branchesOf, covers, highestOfEach } from "./branches.ts";
-import { type Carried, carry, summarize } from "./carry.ts";
-import { type HistoryReading, type KeptHistory, keptOfLater, keptOfRelative } from "./kept-history.ts";
-import { noUsableCopy } from "./newest-state.ts";
-import type { Relative } from "./relatives.ts";
-import { type ArchivedMarket, type Replayed, replay, type SoundCopy, soundCopy } from "./replay.ts";
-import { protect, runAll, runAsRestorer } from "./rewind.ts";
+import { lastArchivedIndex } from "../maintenance/inventory.ts";
+import { branchesCover, branchesOf, maxPerKey } from "./branches.ts";
+import { type CarryOverSummary, carryOverChanges, summarize } from "./carry.ts";
+import {
+  type HistoryReadOptions,
+  type KeptHistory,
+  readHistoryAfterRestorePoint,
+  readRelatedMarketHistory,
+} from "./kept-history.ts";
+import { noUsableCopyFailure } from "./newest-state.ts";
+import type { RelatedMarket } from "./relatives.ts";
+import {
+  type ArchivedMarket,
+  findIntactCopy,
+  type IntactCopy,
+  type ReplayedMarket,
+  replay,
+} from "./replay.ts";
+import { applyProtectingCommands, runAll, runAsRestorer } from "./rewind.ts";
 import { refuseShippedRequests } from "./shipped-requests.ts";
 import { skippingCommands } from "./used-numbers.ts";
-import { type WrittenOff, writeOffParcels } from "./write-off-parcels.ts";
+import { type WriteOffResult, writeOffParcels } from "./write-off-parcels.ts";
 
-export const newest = Number.POSITIVE_INFINITY;
+export const untilNewest = Number.POSITIVE_INFINITY;
 
-export interface ArchiveRestore extends HistoryReading {
+export interface ArchiveRestore extends HistoryReadOptions {
   readonly archive: ArchivedMarket;
-  /** The time to restore to, in Unix milliseconds, or `newest`. */
+  /** The time to restore to, in Unix milliseconds, or `untilNewest`. */
   readonly untilMs: number;
-  readonly relatives?: readonly Relative[];
+  readonly relatives?: readonly RelatedMarket[];
   /** The losses of other markets' sales that the archived market's operator has accepted (shipping/accepted.ts). */
   readonly accepted?: Readonly<Record<string, number>>;
 }
 
-const cannot = (message: string, ...advice: string[]): CommandFailure =>
+const restoreFailure = (message: string, ...advice: string[]): CommandFailure =>
   new CommandFailure(exitCodes.verification, message, advice);
 
 /** The full copy to begin with. Throws `CommandFailure` if there is none. */
-export async function startingCopy({ archive, untilMs, warn }: ArchiveRestore): Promise<SoundCopy> {
-  const found = await soundCopy(archive, untilMs, warn);
+export async function startingCopy({ archive, untilMs, warn }: ArchiveRestore): Promise<IntactCopy> {
+  const found = await findIntactCopy(archive, untilMs, warn);
   if (found !== undefined) return found;
   const next = archive.inventory.copies.find(({ atMs }) => atMs > untilMs);
-  if (next === undefined) throw noUsableCopy();
-  throw cannot(
+  if (next === undefined) throw noUsableCopyFailure();
+  throw restoreFailure(
     `The archive does not reach back to ${isoTime(untilMs)}.`,
     `The earliest moment is --until ${isoTime(next.atMs)}.`,
   );
@@ -51,27 +62,27 @@ export async function startingCopy({ archive, untilMs, warn }: ArchiveRestore): 
 /** Replays the archive up to the requested time. Throws `CommandFailure` if a gap or damage comes first. */
 export async function replayToGoal(
   { archive, untilMs }: ArchiveRestore,
-  copy: SoundCopy,
+  copy: IntactCopy,
   store: Store,
-): Promise<Replayed> {
+): Promise<ReplayedMarket> {
   const { problem, ...replayed } = await replay(archive, copy, untilMs, store);
   if (problem === undefined) return replayed;
   const next = archive.inventory.copies.find(
     ({ index, atMs }) => index > replayed.last.index && atMs > untilMs,
   );
-  throw cannot(
+  throw restoreFailure(
     `The archive cannot be restored beyond ${isoTime(replayed.atMs)}: ${problem}.`,
-    `To go without what came later, restore it with --until ${isoTime(replayed.atMs)}.`,
+    `To accept the loss of later changes, restore it with --until ${isoTime(replayed.atMs)}.`,
     ...(next === undefined ? [] : [`The next moment that can be restored is --until ${isoTime(next.atMs)}.`]),
   );
 }
 
-export interface FilledFromArchive extends Filled {
+export interface FilledFromArchive extends FilledStoreState {
   readonly atMs: number;
   /** The kinds of the commands that protect the market. */
   readonly kept: readonly string[];
-  readonly carried: Carried;
-  readonly writtenOff: WrittenOff;
+  readonly carried: CarryOverSummary;
+  readonly writtenOff: WriteOffResult;
   /** Whether the source and its relatives could be read to their ends. */
   readonly isComplete: boolean;
 }
@@ -79,7 +90,7 @@ export interface FilledFromArchive extends Filled {
 /** Fills an empty store with the initial state of the restored market. */
 export async function fillFromArchive(
   restore: ArchiveRestore,
-  copy: SoundCopy,
+  copy: IntactCopy,
   store: Store,
 ): Promise<FilledFromArchive> {
   const moment = await replayToGoal(restore, copy, store);
@@ -100,9 +111,9 @@ export async function fillFromArchive(
   const restored = { ...moment, market: restoreMarket(state) };
   // End any open import first: it locks the stock, and its items must get their ids before the restore skips ids.
   if (histories.length > 0) await runAll(restored, endImport(restored.market));
-  await protect(restored, commands);
-  const corrections = await correct(restored, histories, known, restore.undo ?? new Set());
-  const carriedThrough = highestOfEach(histories.map(({ branches }) => branches));
+  await applyProtectingCommands(restored, commands);
+  const corrections = await applyCorrections(restored, histories, known, restore.undo ?? new Set());
+  const carriedThrough = maxPerKey(histories.map(({ branches }) => branches));
   return {
     state: marketState(restored.market),
     base: restored.last,
@@ -116,17 +127,17 @@ export async function fillFromArchive(
 
 /**
  * Applies the shipments and payments from the dropped histories that the `known` branches do not cover. `undo` is
- * passed on to `carry`.
+ * passed on to `carryOverChanges`.
  */
-async function correct(
-  restored: Replayed,
+async function applyCorrections(
+  restored: ReplayedMarket,
   histories: readonly KeptHistory[],
   known: Branches,
   undo: ReadonlySet<string>,
 ): Promise<Pick<FilledFromArchive, "carried" | "writtenOff">> {
   const dismissed = new Set(histories.flatMap((history) => history.dismissed ?? []));
   const isDue = ({ origin }: { readonly origin: number }): boolean =>
-    !covers(known, origin) && !dismissed.has(origin);
+    !branchesCover(known, origin) && !dismissed.has(origin);
   const later = histories.flatMap(({ changes }) => changes).filter(isDue);
   const byOrigin = new Map(
     histories.flatMap((history) => history.parcels).map((each) => [each.origin, each]),
@@ -140,7 +151,7 @@ async function correct(
   // the due offers when it starts.
   const pausesOffers = later.length + parcels.length > 0 && mayMakeOffers(restored.market);
   if (pausesOffers) await runAsRestorer(restored, { kind: "set-offers", isPaused: true });
-  const outcomes = await carry(restored, later, undo);
+  const outcomes = await carryOverChanges(restored, later, undo);
   // A dropped order may have bought units that a carried cancellation has freed.
   const writtenOff = await writeOffParcels(restored, { parcels, abandonedHolds }, outcomes);
   if (pausesOffers) await runAsRestorer(restored, { kind: "set-offers", isPaused: false });
@@ -153,20 +164,22 @@ async function correct(
 }
 
 /** Reads the histories that the restored market does not continue. For `accepted`, see `Restoration`. */
-async function readHistories(restore: ArchiveRestore, copy: SoundCopy, moment: Replayed) {
+async function readHistories(restore: ArchiveRestore, copy: IntactCopy, moment: ReplayedMarket) {
   const { archive, untilMs, relatives = [] } = restore;
   const { cluster, restorations } = copy.backup.origin;
-  const accepted = { ...restore.accepted, [cluster]: endOf(archive.inventory) };
+  const accepted = { ...restore.accepted, [cluster]: lastArchivedIndex(archive.inventory) };
   const read: (KeptHistory | undefined)[] =
-    untilMs === newest ? [] : [await keptOfLater(restore, moment, { ...archive, restorations })];
+    untilMs === untilNewest
+      ? []
+      : [await readHistoryAfterRestorePoint(restore, moment, { ...archive, restorations })];
   const isWhole = (history?: KeptHistory): boolean =>
     history !== undefined && history.beyondDamage === undefined;
   for (const relative of relatives) {
-    const history = await keptOfRelative(restore, moment, relative);
+    const history = await readRelatedMarketHistory(restore, moment, relative);
     read.push(history);
     // A market that began after the restore point has only sales that the operator has chosen to drop.
     if (isWhole(history) && relative.restorations.some((each) => restoredAtMs(each) > untilMs))
-      accepted[relative.id] = endOf(relative.inventory);
+      accepted[relative.id] = lastArchivedIndex(relative.inventory);
   }
   return {
     histories: read.filter((history) => history !== undefined),

@@ -14,16 +14,18 @@ import { isHidden } from "../../../market/items/item-table.ts";
 import type { Market } from "../../../market/state/market.ts";
 import { accessSince, correctionsSince } from "../../../market/versions.ts";
 import { decodeRange } from "../../store/row-ranges.ts";
-import { restorer } from "./irreversible.ts";
+import { restoreActor } from "./irreversible.ts";
 import { laterEntries } from "./later-entries.ts";
 import { changePages, changesAfter } from "./newest-state.ts";
-import { type ArchivedMarket, appendEntry, type Replayed } from "./replay.ts";
+import { type ArchivedMarket, appendEntry, type ReplayedMarket } from "./replay.ts";
 
-const rewinds = schema.features.flatMap(({ rewind }) => rewind ?? []);
-const finals = new Map(rewinds.flatMap(({ final = [] }) => final.map((each) => [each.change.name, each])));
+const featureRewinds = schema.features.flatMap(({ rewind }) => rewind ?? []);
+const finalChangeHandlers = new Map(
+  featureRewinds.flatMap(({ final = [] }) => final.map((each) => [each.change.name, each])),
+);
 
 /** Receives what a restore drops, oldest first. */
-export interface DroppedSink {
+export interface DroppedHistorySink {
   /** The rows of a `ChangesPage`. */
   changes(rows: Uint8Array): void;
   /**
@@ -33,8 +35,8 @@ export interface DroppedSink {
   command(command: AnyCommand, atMs: number, isReplayed: boolean): void;
 }
 
-const repeatedIn = (market: Market, command: AnyCommand): readonly AnyCommand[] =>
-  rewinds.flatMap(({ repeat }) => repeat?.(market, command) ?? []);
+const commandsToRepeat = (market: Market, command: AnyCommand): readonly AnyCommand[] =>
+  featureRewinds.flatMap(({ repeat }) => repeat?.(market, command) ?? []);
 
 /**
  * Collects the dropped commands that protect the market or its customers. In the result, `isComplete` says whether all
@@ -42,13 +44,13 @@ const repeatedIn = (market: Market, command: AnyCommand): readonly AnyCommand[] 
  */
 export async function protectingCommands(
   archive: ArchivedMarket,
-  moment: Replayed,
-  newest: Replayed,
-  dropped: DroppedSink | undefined,
+  moment: ReplayedMarket,
+  newest: ReplayedMarket,
+  dropped: DroppedHistorySink | undefined,
 ): Promise<{ readonly commands: readonly AnyCommand[]; readonly isComplete: boolean }> {
   const { market } = moment;
   const [replayedThrough, through] = [newest.last.index, newest.market.position];
-  const commands = rewinds.flatMap(({ carryOver }) => carryOver?.(market, newest.market) ?? []);
+  const commands = featureRewinds.flatMap(({ carryOver }) => carryOver?.(market, newest.market) ?? []);
   let isComplete = true;
   for await (const entry of laterEntries(archive, moment.last.index)) {
     if ("missing" in entry) {
@@ -57,8 +59,8 @@ export async function protectingCommands(
     }
     const isReplayed = entry.index <= replayedThrough;
     for (const command of entry.commands) {
-      commands.push(...repeatedIn(market, command));
-      if (!isReplayed) await protect(newest, repeatedIn(newest.market, command));
+      commands.push(...commandsToRepeat(market, command));
+      if (!isReplayed) await applyProtectingCommands(newest, commandsToRepeat(newest.market, command));
       const { from, changes } = schema.kindOf(command);
       if (from === "client" && (!isReplayed || changes.length === 0))
         dropped?.command(command, entry.at, isReplayed);
@@ -67,7 +69,7 @@ export async function protectingCommands(
   // Add these commands after the erasures, because the erasures do not cover the rows that these commands create.
   for await (const rows of changePages(newest.store, { after: market.position, through })) {
     dropped?.changes(rows);
-    commands.push(...(await keepFinal(moment, changesOf(rows))));
+    commands.push(...(await commandsForFinalChanges(moment, changesOf(rows))));
   }
   return { commands, isComplete };
 }
@@ -84,13 +86,13 @@ export const revealedItems = (moment: Market, newest: Market): readonly string[]
  * left out, because another market may have erased them.
  */
 export async function finalCommands(
-  moment: Replayed,
-  relative: Replayed,
+  moment: ReplayedMarket,
+  relative: ReplayedMarket,
   after: Position,
 ): Promise<readonly AnyCommand[]> {
   const commands: AnyCommand[] = [];
   for await (const { changes } of changesAfter(relative, after))
-    commands.push(...(await keepFinal(moment, changes.map(anonymous))));
+    commands.push(...(await commandsForFinalChanges(moment, changes.map(anonymous))));
   return commands;
 }
 
@@ -101,10 +103,13 @@ function anonymous(change: AnyChange): AnyChange {
     : { ...change, [schema.personalField(change) as string]: withoutCustomer(row) };
 }
 
-async function keepFinal(moment: Replayed, changes: readonly AnyChange[]): Promise<readonly AnyCommand[]> {
+async function commandsForFinalChanges(
+  moment: ReplayedMarket,
+  changes: readonly AnyChange[],
+): Promise<readonly AnyCommand[]> {
   const commands: AnyCommand[] = [];
   for (const change of changes) {
-    const final = finals.get(change.kind);
+    const final = finalChangeHandlers.get(change.kind);
     if (final === undefined) continue;
     const key = final.change.key?.(change);
     const own: AnyChange[] = [];
@@ -120,7 +125,7 @@ const changesOf = (rows: Uint8Array): readonly AnyChange[] =>
   [...decodeRange(rows, readChangeRow)].flatMap(({ changes }) => changes);
 
 /** Upgrades the restored market to this version of the rules, unless it already has this version or a later one. */
-async function adoptRules(restored: Replayed, version: number): Promise<void> {
+async function adoptRules(restored: ReplayedMarket, version: number): Promise<void> {
   if (version > restored.market.rules.version)
     await appendEntry(restored, { at: restored.atMs, commands: [{ kind: "adopt-rules", version }] });
 }
@@ -136,23 +141,26 @@ interface RestorerOptions {
 
 /** Applies a command with the restore as its actor. Returns whether the market has accepted it. */
 export async function runAsRestorer<Given extends AnyCommand>(
-  restored: Replayed,
+  restored: ReplayedMarket,
   command: Given,
   { at = restored.atMs, rules = correctionsSince, body }: RestorerOptions = {},
 ): Promise<boolean> {
   await adoptRules(restored, rules);
-  const signed: AnyCommand = { ...command, by: { ...command.by, ...restorer } };
+  const signed: AnyCommand = { ...command, by: { ...command.by, ...restoreActor } };
   const [reply] = await appendEntry(restored, { at, commands: [signed as Command] }, body);
   return reply?.kind !== "refused";
 }
 
 /** Applies the commands in order, ignoring refusals. */
-export async function runAll(restored: Replayed, commands: Iterable<AnyCommand>): Promise<void> {
+export async function runAll(restored: ReplayedMarket, commands: Iterable<AnyCommand>): Promise<void> {
   for (const command of commands) await runAsRestorer(restored, command);
 }
 
 /** Applies the protecting commands as the first commands of the restored market. */
-export async function protect(restored: Replayed, commands: readonly AnyCommand[]): Promise<void> {
+export async function applyProtectingCommands(
+  restored: ReplayedMarket,
+  commands: readonly AnyCommand[],
+): Promise<void> {
   const rules = commands.reduce((most, command) => Math.max(most, requiredRules(command)), accessSince);
   for (const command of commands) {
     const isAccepted = await runAsRestorer(restored, command, { rules });

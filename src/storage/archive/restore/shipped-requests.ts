@@ -1,12 +1,12 @@
 /** Makes a restored market refuse the requests of dropped orders that were shipped (features/holds/shipped-orders.ts). */
 
 import type { DroppedParcel } from "./dropped-parcels.ts";
-import type { Replayed } from "./replay.ts";
+import type { ReplayedMarket } from "./replay.ts";
 import { runAsRestorer } from "./rewind.ts";
 
 /** Records the shipped orders' requests as refused. An idempotency key that already has an answer keeps that answer. */
 export async function refuseShippedRequests(
-  restored: Replayed,
+  restored: ReplayedMarket,
   parcels: readonly DroppedParcel[],
 ): Promise<void> {
   // Go in order of number: a batch's first answer must be stored first, because it has only the hash of the whole

@@ -10,7 +10,7 @@ import type { Market } from "../../../market/state/market.ts";
 import { newOrderNumber } from "../../../market/state/order-numbers.ts";
 import { smallWork, workPerTurn } from "../../../market/values/work.ts";
 import { laterEntries } from "./later-entries.ts";
-import type { ArchivedMarket, Replayed } from "./replay.ts";
+import type { ArchivedMarket, ReplayedMarket } from "./replay.ts";
 
 /** The most orders that one log entry can hold, given the leader's limit on the work per entry. */
 const ordersPerEntryMax = workPerTurn / smallWork;
@@ -33,7 +33,7 @@ export interface UsedNumbers {
  * Finds the numbers that were given out. `end` is the last state that could be replayed; every later command is assumed
  * to have succeeded.
  */
-export async function usedNumbers(archive: ArchivedMarket, end: Replayed): Promise<UsedNumbers> {
+export async function usedNumbers(archive: ArchivedMarket, end: ReplayedMarket): Promise<UsedNumbers> {
   let nextOrder: number = newOrderNumber(end.market);
   let lastItem = end.market.items.length;
   let unread = 0;

@@ -24,13 +24,18 @@ import type { ItemId } from "../../../lib/units.ts";
 import { defaultLocation, stockAt, stocksOf } from "../../../market/items/item-stock.ts";
 import { itemWithId } from "../../../market/state/market.ts";
 import { partsOf } from "../../../market/tables/order-line.ts";
-import { applyCopy, type Outcomes } from "./carry.ts";
-import { type DroppedParcel, type DroppedShipping, excessOf, type ShippedUnits } from "./dropped-parcels.ts";
+import { applyCarriedChange, type Outcomes } from "./carry.ts";
+import {
+  type DroppedParcel,
+  type DroppedShipping,
+  excessParcelOf,
+  type ShippedUnits,
+} from "./dropped-parcels.ts";
 import type { LaterChange, UncarriedChange } from "./later-changes.ts";
-import type { Replayed } from "./replay.ts";
+import type { ReplayedMarket } from "./replay.ts";
 import { runAll, runAsRestorer } from "./rewind.ts";
 
-export interface WrittenOff {
+export interface WriteOffResult {
   readonly units: number;
   readonly endedHolds: number;
   readonly uncarried: readonly UncarriedChange[];
@@ -43,7 +48,7 @@ interface Shortage extends ShippedUnits {
 }
 
 /** A hold or an order that has units of an item, and can give them back. */
-interface Reserve {
+interface ReleasableUnits {
   readonly id: ItemId;
   readonly location?: string;
   /** Frees the units. A second call does nothing. */
@@ -55,14 +60,14 @@ interface Reserve {
  * are recorded in `outcomes`.
  */
 export async function writeOffParcels(
-  restored: Replayed,
+  restored: ReplayedMarket,
   dropped: DroppedShipping,
   outcomes: Outcomes,
-): Promise<WrittenOff> {
+): Promise<WriteOffResult> {
   const { market } = restored;
   const parcels = [...dropped.parcels];
   for (const [later, outcome] of outcomes) {
-    const excess = outcome === "conflict" && (await excessOf(restored, later));
+    const excess = outcome === "conflict" && (await excessParcelOf(restored, later));
     if (excess) parcels.push(excess);
   }
   if (parcels.length === 0) return { units: 0, endedHolds: 0, uncarried: [] };
@@ -81,13 +86,13 @@ export async function writeOffParcels(
   const byShelf = Map.groupBy(abandoned, ({ id, location = defaultLocation }) => `${id} ${location}`);
   for (const shortage of all)
     for (const location of shortage.locations)
-      await cover(restored, shortage, [location], byShelf.get(`${shortage.id} ${location}`));
+      await coverShortage(restored, shortage, [location], byShelf.get(`${shortage.id} ${location}`));
 
   const uncovered = all.filter(({ left }) => left > 0);
   const others = heldUnits([...active.values()], ({ hold }) => runAll(restored, withdrawHold(market, hold)));
   const byItem = Map.groupBy([...others, ...undoneUnits(restored, outcomes), ...abandoned], ({ id }) => id);
   for (const shortage of uncovered)
-    await cover(restored, shortage, sellingLocations(restored, shortage.id), byItem.get(shortage.id));
+    await coverShortage(restored, shortage, sellingLocations(restored, shortage.id), byItem.get(shortage.id));
 
   return {
     units: all.reduce((sum, { quantity, left }) => sum + quantity - left, 0),
@@ -105,25 +110,25 @@ export async function writeOffParcels(
 }
 
 /** Takes free units, and releases reserves from the end of the list for as long as units are missing. */
-async function cover(
-  restored: Replayed,
+async function coverShortage(
+  restored: ReplayedMarket,
   shortage: Shortage,
   locations: readonly string[],
-  reserves: Reserve[] = [],
+  reserves: ReleasableUnits[] = [],
 ): Promise<void> {
   for (;;) {
-    for (const location of locations) await takeFree(restored, shortage, location);
+    for (const location of locations) await takeFreeUnits(restored, shortage, location);
     if (shortage.left === 0 || reserves.length === 0) return;
     await reserves.pop()?.release();
   }
 }
 
-const sellingLocations = ({ market }: Replayed, id: ItemId): readonly string[] =>
+const sellingLocations = ({ market }: ReplayedMarket, id: ItemId): readonly string[] =>
   stocksOf(itemWithId(market, id))
     .filter(({ isAside }) => !isAside)
     .map(({ location }) => location);
 
-async function takeFree(restored: Replayed, shortage: Shortage, location: string): Promise<void> {
+async function takeFreeUnits(restored: ReplayedMarket, shortage: Shortage, location: string): Promise<void> {
   const { id, left, parcel } = shortage;
   const units = Math.min(left, stockAt(itemWithId(restored.market, id), location).quantity);
   if (units === 0) return;
@@ -140,17 +145,23 @@ async function takeFree(restored: Replayed, shortage: Shortage, location: string
     shortage.left -= units;
 }
 
-const heldUnits = (holds: readonly HoldRow[], end: (hold: HoldRow) => Promise<void>): readonly Reserve[] =>
+const heldUnits = (
+  holds: readonly HoldRow[],
+  end: (hold: HoldRow) => Promise<void>,
+): readonly ReleasableUnits[] =>
   holds.flatMap((hold) => partsOf(hold.lines).map((part) => ({ ...part, release: () => end(hold) })));
 
 /**
  * The units that the changes which the operator undid would have freed. The oldest change is last in the list, so it is
  * carried over first.
  */
-function undoneUnits(restored: Replayed, outcomes: Outcomes): readonly Reserve[] {
+function undoneUnits(restored: ReplayedMarket, outcomes: Outcomes): readonly ReleasableUnits[] {
   const redo = async (later: LaterChange): Promise<void> => {
     if (outcomes.get(later) !== "undone") return;
-    outcomes.set(later, (await applyCopy(restored, later)) === "conflict" ? "conflict" : "not-undone");
+    outcomes.set(
+      later,
+      (await applyCarriedChange(restored, later)) === "conflict" ? "conflict" : "not-undone",
+    );
   };
   return [...outcomes].reverse().flatMap(([later, outcome]) => {
     const { change, row } = later;

@@ -4,11 +4,11 @@
  */
 import { keysOf, type MarketObjects } from "../objects/objects.ts";
 
-export const writeAccepted = (objects: MarketObjects, cluster: string, index: number): Promise<void> =>
+export const writeAcceptedLoss = (objects: MarketObjects, cluster: string, index: number): Promise<void> =>
   objects.put(`accepted/${cluster}-${index}`, new Uint8Array());
 
 /** The highest accepted index of each cluster id. */
-export async function readAccepted(objects: MarketObjects): Promise<Record<string, number>> {
+export async function readAcceptedLosses(objects: MarketObjects): Promise<Record<string, number>> {
   const accepted: Record<string, number> = {};
   for (const key of await keysOf(objects, "accepted/")) {
     const [, cluster, index] = /^accepted\/([0-9a-f]{32})-(\d+)$/.exec(key) ?? [];

@@ -4,14 +4,17 @@
  * Entries added within `everyMs` share one timestamp. Once there are `most` timestamps, further entries share the last
  * one.
  */
-const marks = { everyMs: 100, most: 600 } as const;
+const markLimits = { everyMs: 100, most: 600 } as const;
 
 export class Backlog {
   #marks: { through: number; readonly sinceMs: number }[] = [];
 
   add(index: number, nowMs: number): void {
     const last = this.#marks.at(-1);
-    if (last !== undefined && (nowMs - last.sinceMs < marks.everyMs || this.#marks.length >= marks.most))
+    if (
+      last !== undefined &&
+      (nowMs - last.sinceMs < markLimits.everyMs || this.#marks.length >= markLimits.most)
+    )
       last.through = index;
     else this.#marks.push({ through: index, sinceMs: nowMs });
   }

@@ -4,13 +4,14 @@
  */
 import type { ArchiveLosses, ArchiveWarning } from "../../../protocol/archive.ts";
 import { DirectoryObjects } from "../objects/directory-objects.ts";
-import { ArchiveFailure, keysOf, type MarketObjects, within } from "../objects/objects.ts";
-import { writeAccepted } from "./accepted.ts";
+import { ArchiveFailure, keysOf, type MarketObjects, objectsInFolder } from "../objects/objects.ts";
+import { writeAcceptedLoss } from "./accepted.ts";
 
 const warningsFolder = "warnings/";
 const lossesKey = "acknowledged-losses.json";
 
-export const notesIn = (data: string): MarketObjects => within(new DirectoryObjects(data), "archive-notes/");
+export const notesIn = (data: string): MarketObjects =>
+  objectsInFolder(new DirectoryObjects(data), "archive-notes/");
 
 /** Deletes the notes of a data directory without a market, in which an interrupted start may have left notes. */
 export async function forgetNotes(data: string): Promise<void> {
@@ -49,7 +50,7 @@ export const withdrawWarning = (notes: MarketObjects, name: string): Promise<voi
 export async function acknowledgeWarnings(notes: MarketObjects): Promise<readonly ArchiveWarning[]> {
   const warnings = await standingWarnings(notes);
   for (const [key, { accepts }] of warnings) {
-    if (accepts !== undefined) await writeAccepted(notes, accepts.id, accepts.index);
+    if (accepts !== undefined) await writeAcceptedLoss(notes, accepts.id, accepts.index);
     await notes.delete(key);
   }
   return [...warnings.values()];

@@ -41,5 +41,7 @@ export async function runMaintenanceProcess(
   stopped.addEventListener("abort", stop);
   const [code, signal] = await once(child, "close").finally(() => stopped.removeEventListener("abort", stop));
   if (code !== 0)
-    throw new ArchiveFailure(errors.trim().replaceAll("\n", " ") || `it ended with ${signal ?? code}`);
+    throw new ArchiveFailure(
+      errors.trim().replaceAll("\n", " ") || `the maintenance process ended with ${signal ?? code}`,
+    );
 }

@@ -6,7 +6,7 @@ import { logIndex, term } from "../../../lib/units.ts";
 import type { LogEntry } from "../../../replication/log/port.ts";
 import { MemoryObjects } from "../objects/objects.test-support.ts";
 import { ArchiveFailure } from "../objects/objects.ts";
-import { chainAfter, decodeSegment, listSegments } from "../objects/segment.ts";
+import { contiguousSegmentsAfter, decodeSegment, listSegments } from "../objects/segment.ts";
 import { Shipper, type ShipperHost } from "./shipper.ts";
 
 /** A committed log, and replicas that apply and compact it. */
@@ -76,7 +76,7 @@ class Group {
   }
 
   async archivedAfter(index: number): Promise<number> {
-    return chainAfter(await listSegments(this.objects), index).at(-1)?.last ?? index;
+    return contiguousSegmentsAfter(await listSegments(this.objects), index).at(-1)?.last ?? index;
   }
 }
 

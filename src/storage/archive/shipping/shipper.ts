@@ -20,21 +20,21 @@ import type { OperatedLog } from "../../../replication/log/operated-log.ts";
 import type { LogEntry } from "../../../replication/log/port.ts";
 import { type MarketObjects, putVerified } from "../objects/objects.ts";
 import {
-  chainAfter,
+  contiguousSegmentsAfter,
   encodeSegment,
   fingerprintOf,
   isIntact,
   listSegments,
+  parseSegmentKey,
   type Segment,
   segmentOf,
-  segmentWithKey,
 } from "../objects/segment.ts";
 import { Backlog } from "./backlog.ts";
 
 /** How long an entry waits before this replica writes it. An idle market has only ticks, which wait `tickMs` longer. */
-const patience = { leaderMs: 1_000, followerMs: 2_500, tickMs: 60_000 } as const;
+const shippingDelays = { leaderMs: 1_000, followerMs: 2_500, tickMs: 60_000 } as const;
 /** While the leader's writes succeed, a replica lists the archive only this often. */
-const listEvery = { leaderMs: 10_000, followerMs: 60_000 } as const;
+const listingIntervals = { leaderMs: 10_000, followerMs: 60_000 } as const;
 /**
  * How many of its newest segments the leader reports to followers, and how many segments are checked at most after a
  * listing.
@@ -48,7 +48,7 @@ const recentEntries = 10_000;
 /** The most entries that the log retains for the archive. An external engine's quota counts keys, however small they are. */
 const heldEntriesMax = 500_000;
 
-const otherHistory =
+const divergedHistoryProblem =
   "it has another history of this market, whose data directory was copied or put back. If it has sales that this data lacks, the next start names them. To go on with this data, give it a new place with --archive";
 
 export interface ShipperHost {
@@ -127,7 +127,7 @@ export class Shipper {
   get problem(): string | undefined {
     const { leadership, lastIndex } = this.#host.log;
     const isAhead = !this.#isVerified && leadership.leading && this.#cursor > lastIndex;
-    return this.#hasOtherHistory || isAhead ? otherHistory : this.#failure?.message;
+    return this.#hasOtherHistory || isAhead ? divergedHistoryProblem : this.#failure?.message;
   }
 
   /** Call this for each entry that the replica has applied. */
@@ -170,9 +170,10 @@ export class Shipper {
 
   #isDue(): boolean {
     if (this.#cursor < this.#urgentThrough) return true;
-    const waitMs = this.#host.log.leadership.leading ? patience.leaderMs : patience.followerMs;
+    const waitMs = this.#host.log.leadership.leading ? shippingDelays.leaderMs : shippingDelays.followerMs;
     return (
-      this.lagMs >= waitMs || this.#ticks.ageMs(this.#cursor, this.#host.now()) >= waitMs + patience.tickMs
+      this.lagMs >= waitMs ||
+      this.#ticks.ageMs(this.#cursor, this.#host.now()) >= waitMs + shippingDelays.tickMs
     );
   }
 
@@ -198,9 +199,10 @@ export class Shipper {
       this.#hasOtherHistory = true;
       return;
     }
-    const knowsEnd = this.#isVerified && this.lagMs < patience.followerMs;
+    const knowsEnd = this.#isVerified && this.lagMs < shippingDelays.followerMs;
     if (!isFlush && !log.leadership.leading) await this.#followLeader();
-    else if (isFlush || !knowsEnd || now() >= this.#listedMs + listEvery.leaderMs) await this.#follow();
+    else if (isFlush || !knowsEnd || now() >= this.#listedMs + listingIntervals.leaderMs)
+      await this.#follow();
     const goal = applied().index;
     const isWanted = isFlush || this.#isDue();
     while (this.isVerified && this.#cursor < goal && (isWanted || this.#later.length > 0)) {
@@ -214,11 +216,15 @@ export class Shipper {
     const { log, now, writtenByLeader } = this.#host;
     const { term } = log.leadership;
     const written = await writtenByLeader();
-    const chain = chainAfter(
-      written.flatMap((key) => segmentWithKey(key) ?? []),
+    const chain = contiguousSegmentsAfter(
+      written.flatMap((key) => parseSegmentKey(key) ?? []),
       this.#cursor,
     );
-    if (chain.length > 0 && term === this.#sharedTerm && now() < this.#listedMs + listEvery.followerMs) {
+    if (
+      chain.length > 0 &&
+      term === this.#sharedTerm &&
+      now() < this.#listedMs + listingIntervals.followerMs
+    ) {
       await this.#advance(chain);
       this.#lastListed = this.#last;
       if (!this.#isDue()) return;
@@ -271,7 +277,7 @@ export class Shipper {
 
   /** Moves the cursor past these segments, and compares the archive's last entry with this replica's, if the replica has it. */
   async #advance(segments: readonly Segment[]): Promise<void> {
-    const reached = chainAfter(segments, this.#cursor).at(-1);
+    const reached = contiguousSegmentsAfter(segments, this.#cursor).at(-1);
     if (reached !== undefined) {
       this.#last = reached;
       this.#cursor = reached.last;

@@ -4,31 +4,31 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ArchiveConfig } from "../../../protocol/archive.ts";
 import { isUrl, openArchive } from "../objects/location.ts";
-import { within } from "../objects/objects.ts";
+import { objectsInFolder } from "../objects/objects.ts";
 import { Archiver, type ArchiverHost } from "./archiver.ts";
 import { notesIn } from "./local-notes.ts";
 import { runMaintenanceProcess } from "./maintenance-process.ts";
 
 const pollMs = 200;
 /** How long a replica that stops waits for the archive. */
-const closeMs = 3_000;
+const closeTimeoutMs = 3_000;
 
-const noteIn = (data: string): string => join(data, "archive");
+const directoryNotePath = (data: string): string => join(data, "archive");
 
 /** The directory that this host has last used as its archive. */
-export const usedDirectory = async (data: string): Promise<string | undefined> =>
-  (await readFile(noteIn(data), "utf8").catch(() => "")) || undefined;
+export const lastArchiveDirectory = async (data: string): Promise<string | undefined> =>
+  (await readFile(directoryNotePath(data), "utf8").catch(() => "")) || undefined;
 
 /**
  * Creates the archive's directory only when this host first uses it. If it is missing later, its volume is probably not
  * mounted, and a new directory would be on the wrong disk. Never rejects: the shipper reports why the directory cannot
  * be written.
  */
-async function createOnce({ location, data }: ArchiveConfig): Promise<void> {
-  if (isUrl(location) || (await usedDirectory(data)) === location) return;
+async function createDirectoryOnFirstUse({ location, data }: ArchiveConfig): Promise<void> {
+  if (isUrl(location) || (await lastArchiveDirectory(data)) === location) return;
   try {
     await mkdir(location, 0o700).catch(() => stat(location));
-    await writeFile(noteIn(data), location);
+    await writeFile(directoryNotePath(data), location);
   } catch {
     // The next start tries again.
   }
@@ -42,13 +42,13 @@ export interface RunningArchiver extends Pick<Archiver, "shipper" | "status"> {
 export function startArchiver(config: ArchiveConfig, cluster: string, host: ArchiverHost): RunningArchiver {
   const stopped = new AbortController();
   const archiver = new Archiver(config, host, {
-    objects: within(openArchive(config.location, process.env), `${cluster}/`),
+    objects: objectsInFolder(openArchive(config.location, process.env), `${cluster}/`),
     notes: notesIn(config.data),
     now: () => performance.now(),
     runMaintenance: (run) => runMaintenanceProcess(config, run, stopped.signal),
   });
   let isPrepared = false;
-  void createOnce(config).then(() => {
+  void createDirectoryOnFirstUse(config).then(() => {
     isPrepared = true;
   });
   const timer = setInterval(() => {
@@ -65,7 +65,7 @@ export function startArchiver(config: ArchiveConfig, cluster: string, host: Arch
     close() {
       clearInterval(timer);
       stopped.abort();
-      return archiver.close(sleep(closeMs, undefined, { ref: false }));
+      return archiver.close(sleep(closeTimeoutMs, undefined, { ref: false }));
     },
   };
 }

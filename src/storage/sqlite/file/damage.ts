@@ -25,7 +25,7 @@ export class StoreDamage extends OperatingFailure {
 }
 
 /** The damage found, and the file's new name if it is known. */
-export interface SetAside {
+export interface QuarantinedFile {
   readonly reason: string;
   readonly file: string | undefined;
 }
@@ -74,13 +74,13 @@ function changeIfPossible(dir: string, change: () => void): void {
 }
 
 /** The file that was quarantined by this process or an earlier one, if the store is still being refilled. */
-export function readRefillNote(dir: string): SetAside | undefined {
+export function readRefillNote(dir: string): QuarantinedFile | undefined {
   const note = noteFile(dir);
   if (!existsSync(note)) return undefined;
   return parseNote(dir) ?? { reason: `${note} exists, but cannot be read`, file: undefined };
 }
 
-function parseNote(dir: string): SetAside | undefined {
+function parseNote(dir: string): QuarantinedFile | undefined {
   try {
     const { reason, name } = JSON.parse(readFileSync(noteFile(dir), "utf8")) as Record<string, unknown>;
     const isValid = typeof reason === "string" && typeof name === "string";
@@ -100,10 +100,10 @@ export function endRefilling(dir: string): void {
  * Quarantine the store in `dir`, even if it is not damaged. The next start creates an empty one. Returns `undefined` if
  * there is no store. Throws `OperatingFailure("wrong-data")` if the directory is in use.
  */
-export function setStoreAside(dir: string): SetAside | undefined {
+export function setStoreAside(dir: string): QuarantinedFile | undefined {
   const lock = lockDirectory(dir);
   try {
-    return renameAside(dir, new StoreDamage("it was set aside by request"));
+    return quarantineFiles(dir, new StoreDamage("it was set aside by request"));
   } finally {
     lock.release();
   }
@@ -115,10 +115,10 @@ export function setStoreAside(dir: string): SetAside | undefined {
  * database is renamed before its write-ahead log: a log without a database is recognised as incomplete, but a database
  * without its log would look valid. The mark is removed last.
  */
-export function renameAside(dir: string, damage: StoreDamage): SetAside | undefined {
+export function quarantineFiles(dir: string, damage: StoreDamage): QuarantinedFile | undefined {
   const file = storeFile(dir);
   const existing = suffixes.filter((suffix) => existsSync(file + suffix));
-  const begun = interruptedSetAside(dir, damage, existing);
+  const begun = interruptedQuarantineName(dir, damage, existing);
   const aside = begun ?? unusedName(file);
   const setAside = { reason: damage.message, file: aside };
   if (existing.length > 0) {
@@ -137,7 +137,7 @@ export function renameAside(dir: string, damage: StoreDamage): SetAside | undefi
 }
 
 /** The target name of an earlier, interrupted quarantine for the same reason, if the remaining files belong to it. */
-function interruptedSetAside(
+function interruptedQuarantineName(
   dir: string,
   { message }: StoreDamage,
   remaining: readonly string[],

@@ -43,8 +43,8 @@ const pageBytes = 4_096;
  */
 export function openForWriting(options: DatabaseOptions): Database.Database {
   const { file, checkpointPages } = options;
-  refuseForeignBytes(file);
-  return setUp(new Database(file, { timeout: 5_000 }), (database) => {
+  refuseNonSqliteFile(file);
+  return setUpOrClose(new Database(file, { timeout: 5_000 }), (database) => {
     // The header is checked before the first write, so that a file of another program is not changed.
     const empty = checkHeader(database, file);
     database.pragma("journal_mode = WAL");
@@ -67,7 +67,7 @@ export function openForWriting(options: DatabaseOptions): Database.Database {
       database.exec(laterTables);
       // While the market has older rules, an older program that does not maintain these indexes may have written the
       // file.
-      if ((readState(database)?.rules?.version ?? 1) < indexedSinceRules) {
+      if ((readState(database)?.rules?.version ?? 1) < minRulesForIndexes) {
         indexEarlierSpellings(database);
         indexEarlierSteps(database);
       }
@@ -77,18 +77,21 @@ export function openForWriting(options: DatabaseOptions): Database.Database {
 }
 
 /** Programs that know this version of the rules write `customer_spellings` and `clock_steps`. */
-const indexedSinceRules = 5;
+const minRulesForIndexes = 5;
 
 /** Open a second connection for reading. The writer must have opened the file before. */
 export function openForReading(file: string): Database.Database {
-  return setUp(new Database(file, { readonly: true, fileMustExist: true, timeout: 5_000 }), (database) => {
-    limitMemory(database, cacheKiB.reader);
-    return database;
-  });
+  return setUpOrClose(
+    new Database(file, { readonly: true, fileMustExist: true, timeout: 5_000 }),
+    (database) => {
+      limitMemory(database, cacheKiB.reader);
+      return database;
+    },
+  );
 }
 
 /** Calls `use` with a connection that was just opened, and closes the connection if that throws. */
-export function setUp<T>(database: Database.Database, use: (database: Database.Database) => T): T {
+export function setUpOrClose<T>(database: Database.Database, use: (database: Database.Database) => T): T {
   try {
     return use(database);
   } catch (error) {
@@ -101,8 +104,8 @@ export function setUp<T>(database: Database.Database, use: (database: Database.D
  * Open the file from a process other than its replica. An older program may have written it, so tables that it lacks
  * are shown as empty. With `identity`, this checks the file and throws as `openForWriting` does.
  */
-export function openFromOutside(file: string, identity?: Identity): Database.Database {
-  return setUp(openForReading(file), (database) => {
+export function openFromOtherProcess(file: string, identity?: Identity): Database.Database {
+  return setUpOrClose(openForReading(file), (database) => {
     if (identity !== undefined) {
       if (checkHeader(database, file)) throw wrongData(`${file} is empty.`);
       checkIdentity(database, { file, identity, create: false });
@@ -125,7 +128,7 @@ const wrongData = (message: string): OperatingFailure => new OperatingFailure("w
 /**
  * SQLite treats a file of fewer than 100 bytes as empty and would overwrite it. A database has at least 512 bytes.
  */
-function refuseForeignBytes(file: string): void {
+function refuseNonSqliteFile(file: string): void {
   if (!existsSync(file)) return;
   const start = Buffer.alloc(16);
   const handle = openSync(file, "r");

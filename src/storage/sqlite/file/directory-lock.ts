@@ -13,7 +13,7 @@ export interface DirectoryLock {
 }
 
 /** Keeps the lock's database from being garbage collected if the caller drops its reference. */
-const held = new Set<Database.Database>();
+const heldLocks = new Set<Database.Database>();
 
 /**
  * Lock `dir`, which is created if missing. Throws `OperatingFailure("wrong-data")` at once if another owner, in
@@ -43,10 +43,10 @@ export function lockDirectory(dir: string): DirectoryLock {
       { cause },
     );
   }
-  held.add(database);
+  heldLocks.add(database);
   return {
     release: () => {
-      held.delete(database);
+      heldLocks.delete(database);
       database.close();
     },
   };

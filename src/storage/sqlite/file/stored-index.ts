@@ -2,7 +2,7 @@
 import { statSync } from "node:fs";
 import { readCopyMark, readState } from "../tables/tables.ts";
 import { storeFile } from "./damage.ts";
-import { openFromOutside } from "./database.ts";
+import { openFromOtherProcess } from "./database.ts";
 import { readFailure } from "./file-failure.ts";
 
 /** The last log entry that the database includes; 0 if it is missing, empty or being copied into. Throws `OperatingFailure`. */
@@ -10,7 +10,7 @@ export function storedIndex(dir: string): number {
   const file = storeFile(dir);
   if (!statSync(file, { throwIfNoEntry: false })?.size) return 0;
   try {
-    const database = openFromOutside(file);
+    const database = openFromOtherProcess(file);
     try {
       return readCopyMark(database) === undefined ? (readState(database)?.log_index ?? 0) : 0;
     } finally {

@@ -5,7 +5,7 @@
  */
 
 import type Database from "better-sqlite3";
-import { firstWhere } from "../../../lib/binary-search.ts";
+import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import type { OrderFilter } from "../../store/port.ts";
 import type { RowWriter } from "../tables/bulk-insert.ts";
@@ -16,7 +16,7 @@ const stepMsMin = 10_000;
 const marginMs = 120_000;
 
 /** Records backward steps of the clock as orders are written. Call `end` at the end of each transaction. */
-export function stepWriter(database: Database.Database): RowWriter<OrderRow> {
+export function clockStepWriter(database: Database.Database): RowWriter<OrderRow> {
   const timeBefore = database
     .prepare("SELECT at FROM orders WHERE number < +? ORDER BY number DESC LIMIT 1")
     .pluck();
@@ -60,7 +60,7 @@ export function periodRanges(database: Database.Database): (filter: OrderFilter)
   const count = database.prepare("SELECT max(number) + 1 FROM orders").pluck();
   const stepBelow = database.prepare("SELECT max(number) FROM clock_steps WHERE number < +?").pluck();
   const firstAt = (time: number, from: number, to: number): number =>
-    firstWhere(
+    firstIndexWhere(
       from,
       to,
       (number) => ((timeOf.get(number) as number | undefined) ?? Number.NEGATIVE_INFINITY) >= time,

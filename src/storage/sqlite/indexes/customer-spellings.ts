@@ -7,18 +7,18 @@ import type Database from "better-sqlite3";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { hashOfText } from "./order-runs.ts";
 
-const insert = "INSERT OR IGNORE INTO customer_spellings";
+const insertSpellingSql = "INSERT OR IGNORE INTO customer_spellings";
 
 /** The hash of the customer's normalised key, or `null` if the customer is already spelled like that key. */
-function hashIfMisspelled(customer: string): number | null {
+function keyHashIfVariant(customer: string): number | null {
   const key = customerKey(customer);
   return key === customer ? null : hashOfText("customer", key);
 }
 
 export function spellingWriter(database: Database.Database): (customer: string, order: number) => void {
-  const add = database.prepare(`${insert} VALUES (?, ?)`);
+  const add = database.prepare(`${insertSpellingSql} VALUES (?, ?)`);
   return (customer, order) => {
-    const hash = hashIfMisspelled(customer);
+    const hash = keyHashIfVariant(customer);
     if (hash !== null) add.run(hash, order);
   };
 }
@@ -26,14 +26,14 @@ export function spellingWriter(database: Database.Database): (customer: string, 
 /** Returns a function that removes the spelling of an order's customer when the customer is erased. */
 export function spellingRemover(database: Database.Database): (customer: string, order: number) => void {
   const remove = database.prepare("DELETE FROM customer_spellings WHERE hash = +? AND number = +?");
-  return (customer, order) => remove.run(hashIfMisspelled(customer), order);
+  return (customer, order) => remove.run(keyHashIfVariant(customer), order);
 }
 
 /** Adds the orders that a program without this table has written. Reads all orders. */
 export function indexEarlierSpellings(database: Database.Database): void {
-  database.function("hash_if_misspelled", (customer) => hashIfMisspelled(String(customer)));
+  database.function("hash_if_misspelled", (customer) => keyHashIfVariant(String(customer)));
   // IGNORE also skips the rows with NULL.
   database.exec(
-    `${insert} SELECT hash_if_misspelled(customer), number FROM orders WHERE customer IS NOT NULL`,
+    `${insertSpellingSql} SELECT hash_if_misspelled(customer), number FROM orders WHERE customer IS NOT NULL`,
   );
 }

@@ -10,7 +10,7 @@ import type { OrderRow } from "../../../market/tables/rows.ts";
 import { joinDetails, type OrderStateColumns, stateFromColumns } from "../tables/columns.ts";
 import { changesFinder, type StateBounds } from "../tables/tables.ts";
 import type { NumbersBelow } from "./intersect-descending.ts";
-import { chunk, inChunks, mergeDescending } from "./order-finder.ts";
+import { inChunks, mergeDescending, numbersPerChunk } from "./order-finder.ts";
 
 export interface FulfillmentWriter {
   add(order: OrderRow): void;
@@ -81,13 +81,15 @@ export function fulfillmentFinder(
 ): (states: readonly FulfillmentState[], after: number, asOf?: number) => NumbersBelow {
   const select = database
     .prepare(
-      `SELECT number FROM order_fulfillment WHERE state = +? AND number > +? AND number < +? ORDER BY number DESC LIMIT ${chunk}`,
+      `SELECT number FROM order_fulfillment WHERE state = +? AND number > +? AND number < +? ORDER BY number DESC LIMIT ${numbersPerChunk}`,
     )
     .pluck();
   const inState = inChunks<FulfillmentState>((...values) => select.all(...values) as OrderNumber[]);
   // The plus signs keep SQLite from walking all orders by number.
   const changed = database
-    .prepare(`${changedAfter} AND +number > +? AND +number < +? ORDER BY +number DESC LIMIT ${chunk}`)
+    .prepare(
+      `${changedAfter} AND +number > +? AND +number < +? ORDER BY +number DESC LIMIT ${numbersPerChunk}`,
+    )
     .pluck();
   const changedSince = inChunks<number>((...values) => changed.all(...values) as OrderNumber[]);
   return (states, after, asOf = Number.MAX_SAFE_INTEGER) =>

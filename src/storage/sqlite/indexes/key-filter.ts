@@ -13,7 +13,7 @@ import type { Hash128 } from "../../../lib/hash128.ts";
  * The sizes of the first and the largest filter, in 32-bit words. They are powers of two, and a filter holds one key
  * per word.
  */
-const words = { first: 2 ** 18, most: 2 ** 24 } as const;
+const filterSizesInWords = { first: 2 ** 18, most: 2 ** 24 } as const;
 
 /** Selects three of a word's 32 bits. A shift uses only the lowest five bits of its count. */
 const bitsOf = (word: number): number => (1 << word) | (1 << (word >>> 5)) | (1 << (word >>> 10));
@@ -36,8 +36,8 @@ export class KeyFilter {
   add(key: Hash128): void {
     if (this.mayHave(key)) return;
     let filter = this.#filters.at(-1);
-    if (filter === undefined || (this.#room === 0 && filter.length < words.most)) {
-      filter = new Int32Array(filter === undefined ? words.first : 4 * filter.length);
+    if (filter === undefined || (this.#room === 0 && filter.length < filterSizesInWords.most)) {
+      filter = new Int32Array(filter === undefined ? filterSizesInWords.first : 4 * filter.length);
       this.#filters.push(filter);
       this.#room = filter.length;
     }

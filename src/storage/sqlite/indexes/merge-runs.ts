@@ -41,7 +41,7 @@ const mergeLimits: MergeLimits = { fanIn: 8, movedPerEntry: 8, movedMin: 4_000 }
 /**
  * The minimum number of blocks that a group deletes. For large groups, more are deleted than merging leaves behind.
  */
-const deletedMin = 40;
+const deletedBlocksMin = 40;
 
 /** Returns the entries of the first block that begins after the given entry. */
 type NextBlock = (after: readonly [hash: number, place: number]) => Uint8Array | undefined;
@@ -117,7 +117,7 @@ export function runMerger(
 
   const start = (level: number, runs: readonly Run[]): Merge => {
     const [first, next] = [runs[0]?.first ?? 0, runs.at(-1)?.next ?? 0];
-    assert(next - first < 2 ** 32, "a place has 32 bits");
+    assert(next - first < 2 ** 32, "an order's offset in a run must fit into 32 bits");
     const id = Number(begin.run(level + 1, first, next).lastInsertRowid);
     const inputs = runs.map(
       (run) =>
@@ -156,7 +156,7 @@ export function runMerger(
       left -= moved;
     }
     remove(
-      Math.max(deletedMin, Math.ceil((addedEntries * (movedPerEntry + 2)) / blockEntries)),
+      Math.max(deletedBlocksMin, Math.ceil((addedEntries * (movedPerEntry + 2)) / blockEntries)),
       new Set(Array.from(merges.values(), ({ id }) => id)),
     );
   };

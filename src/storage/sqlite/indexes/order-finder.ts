@@ -13,7 +13,7 @@ import {
   hashAt,
   hashOfItem,
   hashOfText,
-  lastUpTo,
+  lastEntryUpTo,
   liveRuns,
   placeAt,
   type Run,
@@ -30,7 +30,7 @@ export interface OrderFinder {
 }
 
 /** Numbers read at a time: about a page of the API. */
-export const chunk = 100;
+export const numbersPerChunk = 100;
 
 type Chunk<Value> = (value: Value, after: number, before: number) => OrderNumber[];
 
@@ -64,7 +64,7 @@ export function inChunks<Value>(read: Chunk<Value>): FindOrders<Value> {
       const numbers = read(value, after, next);
       yield* numbers;
       const last = numbers.at(-1);
-      if (last === undefined || numbers.length < chunk) return;
+      if (last === undefined || numbers.length < numbersPerChunk) return;
       next = last;
     }
   };
@@ -75,7 +75,7 @@ function earlierOrders(database: Database.Database, column: "customer" | "refere
   const select = database
     .prepare(
       `SELECT number FROM ${column}_orders WHERE ${column} = +? AND number > +? AND number < +? ` +
-        `ORDER BY number DESC LIMIT ${chunk}`,
+        `ORDER BY number DESC LIMIT ${numbersPerChunk}`,
     )
     .pluck();
   return inChunks((value, after, before) => select.all(value, after, before) as OrderNumber[]);
@@ -89,7 +89,7 @@ function otherSpellings(database: Database.Database): FindOrders<string> {
   const select = database
     .prepare(
       "SELECT number FROM customer_spellings CROSS JOIN orders USING (number) " +
-        `WHERE hash = +? AND number > +? AND number < +? ORDER BY number DESC LIMIT ${chunk}`,
+        `WHERE hash = +? AND number > +? AND number < +? ORDER BY number DESC LIMIT ${numbersPerChunk}`,
     )
     .pluck();
   return inChunks(
@@ -117,7 +117,7 @@ function runsReader(database: Database.Database): Chunk<number> {
     const found: OrderNumber[] = [];
     for (const run of live().toReversed()) {
       if (run.first >= before) continue;
-      if (run.next <= after + 1 || found.length === chunk) break;
+      if (run.next <= after + 1 || found.length === numbersPerChunk) break;
       walk(run, hash, after, before, found);
     }
     return found;
@@ -137,9 +137,9 @@ function runWalker(database: Database.Database): WalkRun {
       const bytes = blockUpTo.get(run.id, hash, upTo) as Uint8Array | undefined;
       if (bytes === undefined) return;
       const block = viewOf(bytes);
-      for (let at = lastUpTo(block, hash, upTo); at >= 0; at--) {
+      for (let at = lastEntryUpTo(block, hash, upTo); at >= 0; at--) {
         const number = run.first + placeAt(block, at);
-        if (hashAt(block, at) !== hash || number <= after || found.length === chunk) return;
+        if (hashAt(block, at) !== hash || number <= after || found.length === numbersPerChunk) return;
         found.push(number as OrderNumber);
       }
       upTo = placeAt(block, 0) - 1;

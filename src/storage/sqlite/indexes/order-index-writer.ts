@@ -4,7 +4,7 @@ import type Database from "better-sqlite3";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import type { RowWriter } from "../tables/bulk-insert.ts";
 import { isNewestFormat, upgradeToNewestFormat } from "../tables/newest-format.ts";
-import { stepWriter } from "./clock-steps.ts";
+import { clockStepWriter } from "./clock-steps.ts";
 import { spellingWriter } from "./customer-spellings.ts";
 import { itemOrdersWriter } from "./item-orders.ts";
 import { runWriter } from "./run-writer.ts";
@@ -20,7 +20,7 @@ export function orderIndexWriter(database: Database.Database): OrderIndexWriter 
   // In older formats SQLite maintains the indexes of customers and references.
   const items = itemOrdersWriter(database);
   const addSpelling = spellingWriter(database);
-  const steps = stepWriter(database);
+  const steps = clockStepWriter(database);
   return {
     add(order) {
       steps.add(order);

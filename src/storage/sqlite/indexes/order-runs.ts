@@ -9,7 +9,7 @@
  */
 
 import type Database from "better-sqlite3";
-import { firstWhere } from "../../../lib/binary-search.ts";
+import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 
 export interface Run {
@@ -50,10 +50,10 @@ export const placeAt = (block: DataView, index: number): number =>
   block.getUint32(index * entryBytes + 4, true);
 
 /** The index of the last entry that is not greater than (`hash`, `place`); -1 if all are greater. */
-export function lastUpTo(block: DataView, hash: number, place: number): number {
+export function lastEntryUpTo(block: DataView, hash: number, place: number): number {
   const isGreater = (index: number): boolean =>
     (hashAt(block, index) - hash || placeAt(block, index) - place) > 0;
-  return firstWhere(0, block.byteLength / entryBytes, isGreater) - 1;
+  return firstIndexWhere(0, block.byteLength / entryBytes, isGreater) - 1;
 }
 
 /** Writes the sorted entries of runs into blocks. */
@@ -89,14 +89,14 @@ export function blockWriter(database: Database.Database): BlockWriter {
  * Seeds of the hashes, so that equal values of different kinds have different hashes. They are part of the file
  * format.
  */
-const kinds = { item: 0x9e3779b9, customer: 0x811c9dc5, reference: 0x5bd1e995 } as const;
+const hashSeeds = { item: 0x9e3779b9, customer: 0x811c9dc5, reference: 0x5bd1e995 } as const;
 
 export const hashOfItem = (id: number): number =>
-  finalizeHash(kinds.item ^ id ^ Math.imul(Math.floor(id / 2 ** 32), 0x01000193));
+  finalizeHash(hashSeeds.item ^ id ^ Math.imul(Math.floor(id / 2 ** 32), 0x01000193));
 
 /** FNV-1a over the text's code units. */
 export function hashOfText(kind: "customer" | "reference", text: string): number {
-  let hash: number = kinds[kind];
+  let hash: number = hashSeeds[kind];
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
   return finalizeHash(hash);
 }

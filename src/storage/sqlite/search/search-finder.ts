@@ -3,7 +3,7 @@ import type Database from "better-sqlite3";
 import type { OrderNumber } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
 import type { OrderFilter } from "../../store/port.ts";
-import { chunk, type FindOrders, inChunks } from "../indexes/order-finder.ts";
+import { type FindOrders, inChunks, numbersPerChunk } from "../indexes/order-finder.ts";
 import { type JournalColumns, journalFromColumns } from "../tables/columns.ts";
 import { rowsFrom, type StateBounds } from "../tables/tables.ts";
 import { customerHash, extentReader, oneLine } from "./search-tables.ts";
@@ -57,7 +57,7 @@ export function searchFinder(database: Database.Database): SearchFinder {
   const extent = extentReader(database);
   const selectNumbers = database
     .prepare(
-      `SELECT number FROM orders WHERE number > +? AND number < +? ORDER BY number DESC LIMIT ${chunk}`,
+      `SELECT number FROM orders WHERE number > +? AND number < +? ORDER BY number DESC LIMIT ${numbersPerChunk}`,
     )
     .pluck();
   const allOrders = inChunks<undefined>((_, ...range) => selectNumbers.all(...range) as OrderNumber[]);

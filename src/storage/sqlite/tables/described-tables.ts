@@ -27,13 +27,13 @@ interface Format {
   read(value: never): unknown;
 }
 
-const same = <T>(value: T): T => value;
+const identity = <T>(value: T): T => value;
 
 const formats: Readonly<Record<NonNullable<Codec<unknown>["type"]> | "json", Format>> = {
-  integer: { sql: "INTEGER", write: same, read: checkedInteger },
-  text: { sql: "TEXT", write: same, read: same },
+  integer: { sql: "INTEGER", write: identity, read: checkedInteger },
+  text: { sql: "TEXT", write: identity, read: identity },
   boolean: { sql: "INTEGER", write: Number, read: (value: number) => value === 1 },
-  bytes: { sql: "BLOB", write: same, read: (value: Buffer) => new Uint8Array(value) },
+  bytes: { sql: "BLOB", write: identity, read: (value: Buffer) => new Uint8Array(value) },
   hash: { sql: "BLOB", write: hashToBlob, read: hashFromBlob },
   json: { sql: "TEXT", write: JSON.stringify, read: JSON.parse },
 };
@@ -99,7 +99,7 @@ function layoutOf({ name: table, row, key, columns: named, later = {} }: Table):
   };
 }
 
-const quoted = (name: string): string => `"${name}"`;
+const quoteIdentifier = (name: string): string => `"${name}"`;
 
 /** Creates the tables that are missing. */
 export function createSql(table: Table): string {
@@ -108,10 +108,10 @@ export function createSql(table: Table): string {
     const rowid = all.find((column) => column.name === keys.join() && column.format.sql === "INTEGER");
     const parts = all.map((column) => {
       const constraint = column === rowid ? " PRIMARY KEY" : column.isRequired ? " NOT NULL" : "";
-      return `${quoted(column.name)} ${column.format.sql}${constraint}`;
+      return `${quoteIdentifier(column.name)} ${column.format.sql}${constraint}`;
     });
-    if (rowid === undefined) parts.push(`PRIMARY KEY (${keys.map(quoted).join(", ")})`);
-    return `CREATE TABLE IF NOT EXISTS ${quoted(name)} (\n  ${parts.join(",\n  ")}\n) STRICT${rowid ? "" : ", WITHOUT ROWID"};\n`;
+    if (rowid === undefined) parts.push(`PRIMARY KEY (${keys.map(quoteIdentifier).join(", ")})`);
+    return `CREATE TABLE IF NOT EXISTS ${quoteIdentifier(name)} (\n  ${parts.join(",\n  ")}\n) STRICT${rowid ? "" : ", WITHOUT ROWID"};\n`;
   };
   assert(
     later.length === 0 || key.length === 1,
@@ -142,7 +142,7 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
   const replace = (name: string, names: readonly string[]): RowWriter<readonly SqlValue[]> =>
     bulkInsert(
       database,
-      `${quoted(name)} (${names.map(quoted).join()})`,
+      `${quoteIdentifier(name)} (${names.map(quoteIdentifier).join()})`,
       names.map(() => "?"),
       "REPLACE",
     );
@@ -153,18 +153,18 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
   const others = later.map((column) => ({
     column,
     values: replace(column.table, [column.key, column.name]),
-    anyRow: database.prepare(`SELECT 1 FROM ${quoted(column.table)} LIMIT 1`),
+    anyRow: database.prepare(`SELECT 1 FROM ${quoteIdentifier(column.table)} LIMIT 1`),
     remove: database.prepare(
-      `DELETE FROM ${quoted(column.table)} WHERE ${quoted(column.key)} IN (SELECT value FROM json_each(?))`,
+      `DELETE FROM ${quoteIdentifier(column.table)} WHERE ${quoteIdentifier(column.key)} IN (SELECT value FROM json_each(?))`,
     ),
     /** The keys of the rows without a value. */
     absent: [] as KeyPart[],
   }));
   const removals = key.map((_, last) =>
     database.prepare(
-      `DELETE FROM ${quoted(table.name)} WHERE ${key
+      `DELETE FROM ${quoteIdentifier(table.name)} WHERE ${key
         .slice(0, last + 1)
-        .map((name) => `${quoted(name)} = +?`)
+        .map((name) => `${quoteIdentifier(name)} = +?`)
         .join(" AND ")}`,
     ),
   );
@@ -191,7 +191,7 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
     },
     clear() {
       for (const name of [table.name, ...later.map((column) => column.table)])
-        database.exec(`DELETE FROM ${quoted(name)}`);
+        database.exec(`DELETE FROM ${quoteIdentifier(name)}`);
     },
   };
 }
@@ -213,19 +213,21 @@ export function* readTable<Row>(
   const later = described.filter(
     (each) =>
       database
-        .prepare(`SELECT ${quoted(each.key)}, ${quoted(each.name)} FROM ${quoted(each.table)} LIMIT 1`)
+        .prepare(
+          `SELECT ${quoteIdentifier(each.key)}, ${quoteIdentifier(each.name)} FROM ${quoteIdentifier(each.table)} LIMIT 1`,
+        )
         .get() !== undefined,
   );
-  const own = (name: string): string => `own.${quoted(name)}`;
+  const own = (name: string): string => `own.${quoteIdentifier(name)}`;
   const selected = [
     ...columns.map(({ name }) => own(name)),
-    ...later.map((each) => `${quoted(each.table)}.${quoted(each.name)}`),
+    ...later.map((each) => `${quoteIdentifier(each.table)}.${quoteIdentifier(each.name)}`),
   ];
   const joins = later.map(
     (each) =>
-      `LEFT JOIN ${quoted(each.table)} ON ${quoted(each.table)}.${quoted(each.key)} = ${own(key[0] ?? "")}`,
+      `LEFT JOIN ${quoteIdentifier(each.table)} ON ${quoteIdentifier(each.table)}.${quoteIdentifier(each.key)} = ${own(key[0] ?? "")}`,
   );
-  const select = `SELECT ${selected.join()} FROM ${quoted(table.name)} AS own ${joins.join(" ")}`;
+  const select = `SELECT ${selected.join()} FROM ${quoteIdentifier(table.name)} AS own ${joins.join(" ")}`;
   const keys = key.map(own).join();
   const found =
     part === undefined

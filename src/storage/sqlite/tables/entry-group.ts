@@ -10,7 +10,7 @@
 
 import { schema } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
-import { firstWhere } from "../../../lib/binary-search.ts";
+import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import type { LogIndex, OrderNumber, Position, SessionId, Term } from "../../../lib/units.ts";
@@ -87,7 +87,7 @@ export class EntryGroup {
   /** How many of the group's orders have a lower number. */
   ordersBelow(number: number): number {
     const numbers = this.orderNumbers;
-    return firstWhere(0, numbers.length, (place) => (numbers[place] as number) >= number);
+    return firstIndexWhere(0, numbers.length, (place) => (numbers[place] as number) >= number);
   }
 
   /** Merge the entry at `index` into the group. */

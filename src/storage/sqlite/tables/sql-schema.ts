@@ -39,14 +39,14 @@ export const formats = { firstRules: 3, indexed: 4, newest: 5 } as const;
  * The indexes that find orders outside the runs: all orders in the first format, and in the newest format those
  * from before the upgrade. In upgraded files these views are tables.
  */
-const earlierOrders = `
+const earlierOrdersSql = `
 CREATE VIEW IF NOT EXISTS customer_orders AS
   SELECT customer, number FROM orders WHERE customer IS NOT NULL;
 CREATE VIEW IF NOT EXISTS reference_orders AS
   SELECT reference, number FROM orders WHERE reference IS NOT NULL;
 `;
 
-const runs = `
+const runTablesSql = `
 CREATE TABLE IF NOT EXISTS order_runs (
   id INTEGER PRIMARY KEY,
   level INTEGER NOT NULL,
@@ -69,7 +69,7 @@ CREATE UNIQUE INDEX IF NOT EXISTS order_blocks_by_place ON order_blocks (run, ha
  * the journal has about returned units, so that they are found by order, and `erasures` has the rows of the journal
  * that erase customers.
  */
-const sales = `
+const salesTablesSql = `
 CREATE TABLE IF NOT EXISTS clock (
   one INTEGER PRIMARY KEY CHECK (one = 1),
   at INTEGER NOT NULL
@@ -96,7 +96,7 @@ CREATE TABLE IF NOT EXISTS erasures (
  * Tables for data that only some orders and returns have. `order_events` finds the rows of the journal with an order's
  * events. `refunds` repeats the refunds without returned goods.
  */
-const details = `
+const detailTablesSql = `
 CREATE TABLE IF NOT EXISTS order_details (
   number INTEGER PRIMARY KEY,
   details TEXT NOT NULL
@@ -235,7 +235,7 @@ CREATE TABLE IF NOT EXISTS batches (
   position INTEGER PRIMARY KEY,
   place INTEGER NOT NULL
 ) STRICT;
-${runs}${earlierOrders}${sales}${details}${journalKeys}${orderIndexes}${searchIndex}${revenueSums}${schema.tables.map(createSql).join("")}`;
+${runTablesSql}${earlierOrdersSql}${salesTablesSql}${detailTablesSql}${journalKeys}${orderIndexes}${searchIndex}${revenueSums}${schema.tables.map(createSql).join("")}`;
 
 /** The index of answers by idempotency key. It is dropped while a state is copied into an empty file. */
 export const answersByKey = "CREATE INDEX IF NOT EXISTS answers_by_key ON answers (substr(key, 1, 4))";

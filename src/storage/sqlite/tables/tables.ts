@@ -158,7 +158,7 @@ const journalRangeRows = 8;
  * ends before its first row is yielded. So a slow consumer does not keep a transaction open. The result is still
  * consistent, because these tables are append-only.
  */
-function* inRanges<Key extends string>(
+function* readInRanges<Key extends string>(
   database: Database.Database,
   from: string,
   key: Key,
@@ -177,7 +177,7 @@ function* inRanges<Key extends string>(
   }
 }
 
-const convert: { readonly [Table in AppendOnlyTable]: (columns: unknown) => AppendOnlyRows[Table] } = {
+const rowConverters: { readonly [Table in AppendOnlyTable]: (columns: unknown) => AppendOnlyRows[Table] } = {
   orders: (columns) => orderFromColumns(columns as OrderColumns),
   cancellations: (columns) => cancellationFromColumns(columns as CancellationColumns),
   journal: (columns) => journalFromColumns(columns as JournalColumns),
@@ -193,15 +193,15 @@ export function* rowsFrom<Table extends AppendOnlyTable>(
 ): Iterable<AppendOnlyRows[Table]> {
   const rows =
     table === "orders"
-      ? inRanges(database, `orders ${joinDetails}`, "number", [cursor - 1, nextOrder])
-      : inRanges(
+      ? readInRanges(database, `orders ${joinDetails}`, "number", [cursor - 1, nextOrder])
+      : readInRanges(
           database,
-          table === "answers" ? answersWithPlaces : table,
+          table === "answers" ? answersJoinBatchesSql : table,
           "position",
           [cursor, through + 1],
           table === "journal" ? journalRangeRows : rangeRows,
         );
-  for (const columns of rows) yield convert[table](columns);
+  for (const columns of rows) yield rowConverters[table](columns);
 }
 
 /** The rows of the journal after a position that erase customers. */
@@ -210,7 +210,7 @@ export function* erasuresAfter(database: Database.Database, position: number): I
   for (const row of select.all(position)) yield journalFromColumns(row as JournalColumns);
 }
 
-const answersWithPlaces = "answers LEFT JOIN batches USING (position)";
+const answersJoinBatchesSql = "answers LEFT JOIN batches USING (position)";
 
 /** Returns a function that adds an order's returns and events to its state. */
 export function changesFinder(database: Database.Database): (state: OrderState) => OrderState {
@@ -228,7 +228,10 @@ export function changesFinder(database: Database.Database): (state: OrderState) 
 /** All orders with their state at the position of `extent`. */
 export function* allOrderStates(database: Database.Database, extent: StateBounds): Iterable<OrderState> {
   const withChanges = changesFinder(database);
-  for (const columns of inRanges(database, `order_states ${joinDetails}`, "number", [-1, extent.nextOrder])) {
+  for (const columns of readInRanges(database, `order_states ${joinDetails}`, "number", [
+    -1,
+    extent.nextOrder,
+  ])) {
     const state = withChanges(stateFromColumns(columns as unknown as OrderStateColumns));
     yield { order: state.order, ...changesAsOf(state, position(extent.position)) };
   }
