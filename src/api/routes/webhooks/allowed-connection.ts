@@ -6,7 +6,7 @@
 import { lookup as lookUpInDns } from "node:dns";
 import { connect, isIP, type LookupFunction, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { type AllowsAddress, hasRefusedAddress, hostOf } from "./address-guard.ts";
+import { type AllowsAddress, hostOf, namesRefusedAddress } from "./address-guard.ts";
 import { webhookLimits } from "./limits.ts";
 
 export interface ConnectionOptions {
@@ -48,7 +48,7 @@ export function openAllowedConnection(
   options: ConnectionOptions,
   opened: OnOpened,
 ): Socket | undefined {
-  if (hasRefusedAddress(url, options.allows)) {
+  if (namesRefusedAddress(url, options.allows)) {
     opened(new AddressNotAllowed());
     return undefined;
   }
