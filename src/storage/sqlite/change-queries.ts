@@ -40,6 +40,9 @@ export function changeQueries(
     .pluck();
   const orderCount = database.prepare("SELECT next_order FROM state").pluck();
   const journalRow = database.prepare("SELECT * FROM journal WHERE position = +?");
+  const journalPositionAfter = database
+    .prepare("SELECT position FROM journal WHERE position > +? ORDER BY position LIMIT 1")
+    .pluck();
   const { ofCustomer } = orderFinder(database);
   const journalOf = journalFinder(database);
 
@@ -87,9 +90,19 @@ export function changeQueries(
     };
   }
 
+  /**
+   * The position at which a page of a customer's changes ends. The page is measured from the next stored row, because a
+   * restore skips trillions of positions.
+   */
+  function searchEnd({ after, through }: ChangesFilter): Position {
+    const firstOrder = firstAfter(after, (orderCount.get() as number | undefined) ?? 0);
+    const starts = [positionOf.get(firstOrder), journalPositionAfter.get(after)] as (number | undefined)[];
+    return Math.min(through, ...starts.map((start = through) => start + positionsPerSearch)) as Position;
+  }
+
   return database.transaction((requested: ChangesFilter) => {
-    const through = Math.min(requested.through, requested.after + positionsPerSearch) as Position;
-    const filter = requested.customer === undefined ? requested : { ...requested, through };
+    const filter =
+      requested.customer === undefined ? requested : { ...requested, through: searchEnd(requested) };
     const untilMs = now() + pageTimeMs;
     let rows = 0;
     return changesPage(

@@ -186,3 +186,34 @@ for (const source of ["the log", "a copy"]) {
     assert.deepEqual(bytes().match(/.{0,30}annika/gi), null);
   });
 }
+
+test("a search for a customer's changes crosses the positions that restores have skipped in one page each", async () => {
+  const restored = new Shop();
+  const lines = [named("Ticket", 1)];
+  const hold = { kind: "hold", shape: "single", lines, ticks: 9, ticksMax: 9, unitsMax: 9 } as const;
+  const commands: Command[] = [
+    { kind: "found", rules: correctionsSince, definition: { ...goods, items } },
+    { ...order(id(), "buy", ...lines), customer: "Bob" } as Command,
+    { ...hold, id: id(), hold: [1, 0, 0, 1], customer: "Bob" },
+    { kind: "open-session" },
+  ];
+  const store = await scratch.open();
+  for (const [i, command] of commands.entries()) {
+    restored.market.position = position(i * 1e12);
+    store.append(logIndex(i + 1), term(1), restored.run([command]).rows);
+  }
+  await store.flush();
+  let pages = 0;
+  const changes: Store["changes"] = (filter) => {
+    assert.ok(++pages <= commands.length, "too many pages");
+    return store.changes(filter);
+  };
+  const found = await findChanges(
+    { changes },
+    { customer: "Bob", through: restored.market.position, limit: 99 },
+  );
+  assert.deepEqual(
+    found.map((row) => row.position),
+    [1e12 + 1, 2e12 + 1],
+  );
+});
