@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { subcommands } from "../src/cli/arguments/subcommand-table.ts";
-import { referenceFolder, references } from "./references.ts";
+import { generateReferences, referenceFolder } from "./references.ts";
 
-test("the pages in docs/reference say what the descriptions of routes, errors and subcommands say", () => {
-  for (const [name, text] of references()) {
+test("the pages in docs/reference match what `npm run references` generates", () => {
+  for (const [name, text] of generateReferences()) {
     const isCurrent = readFileSync(new URL(name, referenceFolder), "utf8") === text;
     assert.ok(
       isCurrent,
@@ -15,8 +15,14 @@ test("the pages in docs/reference say what the descriptions of routes, errors an
   }
 });
 
+test("every object has a table of its fields", () => {
+  const [, ...sections] = generateReferences().get("objects.md")?.split("\n## ") ?? [];
+  assert.ok(sections.length > 0);
+  for (const section of sections) assert.match(section, /^\| field \|/m);
+});
+
 test("every command has a section with all of its flags", () => {
-  const sections = references().get("commands.md")?.split("\n## ") ?? [];
+  const sections = generateReferences().get("commands.md")?.split("\n## ") ?? [];
   for (const [subcommand, { internal, flags }] of Object.entries(subcommands)) {
     const section = sections.find((text) => text.startsWith(`${subcommand}\n`));
     assert.equal(section === undefined, internal === true, subcommand);

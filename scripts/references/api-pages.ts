@@ -1,13 +1,16 @@
-/** The references of requests, objects and errors, from the description that `GET /openapi.json` serves. */
+/** Generates the references of requests, objects and errors from the description that `GET /openapi.json` serves. */
 
+import { isDeepStrictEqual } from "node:util";
 import { errorKinds } from "../../src/api/http/feature-api.ts";
+import type { Allow } from "../../src/api/http/request/caller.ts";
 import { commonErrors } from "../../src/api/http/request/problem.ts";
 import { describeApi } from "../../src/api/openapi/openapi.ts";
 import { featureApis } from "../../src/api/routes/index.ts";
 import { present } from "../../src/lib/assert.ts";
 import { operationRoutes } from "../../src/processes/frontend/server/operations.ts";
-import { type Blocks, code, prose, table } from "./blocks.ts";
-import { alternatives, fieldRows, nameOf, type Schema, typeOf } from "./schema-text.ts";
+import { type Blocks, code, table, toMarkdown } from "./blocks.ts";
+import { exampleBlock } from "./examples.ts";
+import { describeAlternatives, describeType, fieldRows, type Schema, schemaNameOf } from "./schema-text.ts";
 
 type Content = Readonly<Record<string, { readonly schema: Schema }>>;
 
@@ -21,11 +24,9 @@ interface Parameter {
 interface Operation {
   readonly "x-topic": string;
   readonly summary: string;
-  /** Who may call it. */
-  readonly description: string;
   readonly parameters: readonly Parameter[];
   readonly requestBody?: { readonly content: Content };
-  /** The description of an error's status lists its reasons. */
+  /** The replies, keyed by status. For an error status, `description` lists the possible reasons. */
   readonly responses: Readonly<Record<string, { readonly description: string; readonly content: Content }>>;
 }
 
@@ -39,58 +40,83 @@ interface Api {
 
 const apis = [...featureApis, { routes: operationRoutes }];
 const { paths, components } = describeApi(apis, { resource: "stocks" }) as unknown as Api;
-const kinds = errorKinds(apis);
+const errorsByReason = errorKinds(apis);
 
 const fieldTable = (schema: Schema): string => table(["field", "type", "meaning"], fieldRows(schema));
 
-/** The schemas that a union refers to, by their names. */
+/** The schemas that a union refers to, keyed by name. */
 function membersOf(union: Schema | undefined): ReadonlyMap<string, Schema> {
-  const names = present(union?.oneOf, "a union").map(({ $ref = "" }) => nameOf($ref));
+  const names = present(union?.oneOf, "a union").map(({ $ref = "" }) => schemaNameOf($ref));
   return new Map(names.map((name) => [name, present(components.schemas[name], name)]));
 }
 
-const errors = membersOf(components.schemas.Error?.properties?.error);
-const changes = membersOf(components.schemas.Change);
+const errorSchemas = membersOf(components.schemas.Error?.properties?.error);
+const changeSchemas = membersOf(components.schemas.Change);
 
 function describeContent(label: string, content: Content): Blocks {
   const { "application/json": json, ...others } = content;
   const types = Object.keys(others).map(code).join(" or ");
   if (json === undefined)
-    return [`**${label}:** ${types}. ${prose(Object.values(others)[0]?.schema.description ?? "")}`.trim()];
+    return [
+      `**${label}:** ${types}. ${toMarkdown(Object.values(others)[0]?.schema.description ?? "")}`.trim(),
+    ];
   const { data, next } = json.schema.properties ?? {};
   const inner = data ?? json.schema;
   if (inner.properties && Object.keys(inner.properties).length === 0) return [];
-  const what = `${typeOf(inner)}${data ? " in `data`" : ""}${next ? ", and `next`" : ""}`;
+  const what = `${describeType(inner)}${data ? " in `data`" : ""}${next ? ", and `next`" : ""}`;
   return [`**${label}:** ${what}${types && `; or ${types}`}.`, fieldTable(inner)];
 }
 
-/** Every read has them; docs/api.md explains them. */
-const freshness = ["consistency", "atLeast"];
+/** Who may call each route, keyed by the route's heading. */
+const permissionsByRoute = new Map<string, Allow>(
+  apis.flatMap(({ routes }) =>
+    routes.map(
+      ({ method, path, allow }) =>
+        [`${method} ${path.replace("{items}", "stocks").replace(/:(\w+)/, "{$1}")}`, allow] as const,
+    ),
+  ),
+);
 
-/** Reasons that say something about this request in particular. */
-const isParticular = (reason: string): boolean =>
-  kinds.has(reason) &&
+const strangerConditions = {
+  shop: ["strangers unless the market is private"],
+  open: ["strangers in an open market"],
+  tokenless: ["strangers in an open market without a token"],
+  never: [],
+} as const;
+
+function describeCallers({ keys, buyers, strangers }: Allow): string {
+  if (strangers === "private") return "everybody";
+  const scopes = keys === "any" ? "any key" : [...keys, "admin"].map(code).join(", ");
+  return [scopes, ...(buyers ? ["buyers"] : []), ...strangerConditions[strangers]].join("; ");
+}
+
+/** Many reads take these parameters, so docs/api.md explains them once. */
+const freshnessParameters = ["consistency", "atLeast"];
+
+/** Whether an error is listed with each route that returns it. Errors that any request may get are not. */
+const isRouteSpecificError = (reason: string): boolean =>
+  errorsByReason.has(reason) &&
   (reason.endsWith("-not-found") || !commonErrors.some((kind) => kind.reason === reason));
 
-function describeRequest(
-  name: string,
-  { summary, description, parameters, requestBody, responses }: Operation,
-): Blocks {
+function describeRequest(name: string, { summary, parameters, requestBody, responses }: Operation): Blocks {
   const query = parameters.filter((parameter) => parameter.in === "query");
-  const own = query.filter((parameter) => !freshness.includes(parameter.name));
+  const own = query.filter((parameter) => !freshnessParameters.includes(parameter.name));
   const reasons = Object.values(responses)
     .flatMap((response) => response.description.split(", "))
-    .filter(isParticular);
+    .filter(isRouteSpecificError);
   return [
     `### ${code(name)}`,
-    prose(summary),
-    prose(description) +
-      (own.length < query.length
-        ? " It takes the parameters of [freshness](../api.md#how-fresh-is-a-read)."
-        : ""),
+    toMarkdown(summary),
+    exampleBlock(name),
+    `**Callers:** ${describeCallers(present(permissionsByRoute.get(name), `the route ${name}`))}.`,
+    own.length < query.length ? "It takes the [freshness parameters](../api.md#how-fresh-is-a-read)." : "",
     table(
       ["parameter", "type", "meaning"],
-      own.map(({ name, schema, description = "" }) => [code(name), typeOf(schema), prose(description)]),
+      own.map(({ name, schema, description = "" }) => [
+        code(name),
+        describeType(schema),
+        toMarkdown(description),
+      ]),
     ),
     ...(requestBody ? describeContent("Body", requestBody.content) : []),
     ...describeContent("Reply", present(responses[200], `the reply of ${name}`).content),
@@ -107,7 +133,8 @@ function requestsPage(): Blocks {
   );
   return [
     "# Requests",
-    "[HTTP API](../api.md) has examples, and the rules for all requests. `stocks` stands for the market's word for its items. A field with `?` may be absent. Errors that any request may get, such as `malformed`, are not repeated for each.",
+    "[HTTP API](../api.md) has the rules for all requests. `stocks` stands for the market's word for its items. A field with `?` may be absent. Errors that any request may get, such as `malformed`, are not repeated for each.",
+    "**Callers** begins with the [scopes of keys](../access.md#keys), any one of which suffices. Send bodies with `Content-Type: application/json`. Examples show only the main fields of a reply, and `$HOLD` stands for a hold's `id`.",
     ...[...Map.groupBy(requests, ({ operation }) => operation["x-topic"])].flatMap(([topic, ofTopic]) => [
       `## ${topic}`,
       ...ofTopic.flatMap(({ name, operation }) => describeRequest(name, operation)),
@@ -115,20 +142,26 @@ function requestsPage(): Blocks {
     "## Reply headers",
     table(
       ["header", "meaning"],
-      Object.entries(components.headers).map(([name, { description }]) => [code(name), prose(description)]),
+      Object.entries(components.headers).map(([name, { description }]) => [
+        code(name),
+        toMarkdown(description),
+      ]),
     ),
   ];
 }
 
-/** The fields that all kinds of change have, and then those of each kind. */
+/** Describes the fields that all changes have, and then the further fields of each kind. */
 function describeChanges(): Blocks {
-  const all = [...changes.values()].map((change) => fieldRows(change));
+  const all = [...changeSchemas.values()].map((change) => fieldRows(change));
   const isCommon = ([field]: readonly string[]): boolean =>
     all.every((rows) => rows.some(([other]) => other === field));
   const isKind = ([field]: readonly string[]): boolean => field === "`kind`";
+  const isNestedInOriginal = ([field = ""]: readonly string[]): boolean => /^`original\.\w+\./.test(field);
   const ownRows = all.flatMap((rows) => {
     const [, kind = ""] = rows.find(isKind) ?? [];
-    const [first = ["", "", ""], ...others] = rows.filter((row) => !isCommon(row));
+    const [first = ["", "", ""], ...others] = rows.filter(
+      (row) => !isCommon(row) && !isNestedInOriginal(row),
+    );
     return [[kind, ...first], ...others.map((row) => ["", ...row])];
   });
   return [
@@ -137,14 +170,47 @@ function describeChanges(): Blocks {
       ["field", "type", "meaning"],
       (all[0] ?? []).filter((row) => isCommon(row) && !isKind(row)),
     ),
-    "Its `kind` tells which others it has. Later versions may add kinds.",
+    "Its `kind` tells which others it has. Later versions may add kinds. The objects in `original` have the same fields as in a change of `original.kind`.",
     table(["kind", "field", "type", "meaning"], ownRows),
   ];
 }
 
+/** Each key is an object that shares many fields with another object. Only that other object's table describes them. */
+const baseObjects: Readonly<Record<string, string>> = {
+  Confirmation: "NewOrder",
+  ItemChange: "NewItem",
+  NewExchange: "NewOrder",
+  NewHold: "NewOrder",
+  PlacedOrder: "Order",
+  Product: "Item",
+  ProductChange: "NewItem",
+};
+
+/** Describes an object's fields. A field that is identical in the object's base is only named. */
+function describeFields(name: string, schema: Schema): Blocks {
+  const base = baseObjects[name];
+  if (base === undefined) return [fieldTable(schema)];
+  const baseFields = rowsByField(present(components.schemas[base], base));
+  const { shared = [], own = [] } = Object.groupBy(rowsByField(schema), ([field, rows]) =>
+    isDeepStrictEqual(rows, baseFields.get(field)) ? "shared" : "own",
+  );
+  const sharedNames = shared.map(([, [firstRow]]) => firstRow?.[0]).join(", ");
+  return [
+    `It has these fields of ${describeType({ $ref: base })}: ${sharedNames}. It also has:`,
+    table(
+      ["field", "type", "meaning"],
+      own.flatMap(([, rows]) => rows),
+    ),
+  ];
+}
+
+/** Groups the row of each top-level field with the rows of its nested fields. */
+const rowsByField = (schema: Schema) =>
+  Map.groupBy(fieldRows(schema), ([path = ""]) => /\w+/.exec(path)?.[0]);
+
 function objectsPage(): Blocks {
   const names = Object.keys(components.schemas).filter(
-    (name) => name !== "Error" && !errors.has(name) && !changes.has(name),
+    (name) => name !== "Error" && !errorSchemas.has(name) && !changeSchemas.has(name),
   );
   return [
     "# Objects",
@@ -154,14 +220,20 @@ function objectsPage(): Blocks {
       const blocks =
         name === "Change"
           ? describeChanges()
-          : [prose(schema.description ?? ""), alternatives(schema), fieldTable(schema)];
+          : [
+              toMarkdown(schema.description ?? ""),
+              describeAlternatives(schema),
+              ...describeFields(name, schema),
+            ];
       return [`## ${name}`, ...blocks];
     }),
   ];
 }
 
 function errorsPage(): Blocks {
-  const sorted = [...kinds.values()].sort((a, b) => a.status - b.status || (a.reason < b.reason ? -1 : 1));
+  const sorted = [...errorsByReason.values()].sort(
+    (a, b) => a.status - b.status || (a.reason < b.reason ? -1 : 1),
+  );
   return [
     "# Errors",
     "Every error has `code`, which is its status, `reason` and `message`. [HTTP API](../api.md#errors) has an example, and says after which errors a request may have taken effect.",
@@ -169,7 +241,11 @@ function errorsPage(): Blocks {
       ["status", "reason", "meaning"],
       sorted.map(({ status, reason, meaning, facts = {} }) => {
         const fields = Object.keys(facts).map(code).join(", ");
-        return [String(status), code(reason), prose(meaning) + (fields && ` Further fields: ${fields}.`)];
+        return [
+          String(status),
+          code(reason),
+          toMarkdown(meaning) + (fields && ` Further fields: ${fields}.`),
+        ];
       }),
     ),
   ];

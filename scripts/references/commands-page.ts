@@ -1,27 +1,28 @@
-/** The reference of subcommands and flags, from the table that `--help` prints. */
+/** Generates the reference of subcommands and flags from the table that `--help` prints. */
 
 import { listedFlags, publicSubcommands } from "../../src/cli/arguments/parse.ts";
 import type { Flag } from "../../src/lib/command-line/flags.ts";
 import { config, data } from "../../src/lib/command-line/subcommand.ts";
-import { type Blocks, code, figure, prose, table } from "./blocks.ts";
+import { type Blocks, code, formatNumber, table, toMarkdown } from "./blocks.ts";
 
-/** Larger bounds only keep numbers exact, and would tell a reader nothing. */
+/** Upper bounds above this value are not shown: they only guard against overflow. */
 const shownBoundMax = 10_000_000;
 
 function flagRow([name, flag]: [string, Flag]): readonly string[] {
   const { placeholder, help, range, isRepeatable, defaultText } = flag;
   const value = defaultText ?? flag.default;
-  // A default that is not a plain value ends the help text.
+  // If the default is not a plain value, the end of the help text describes it.
   const [, meaning = help, described = ""] = /^(.*) \(default:? (.*)\)$/.exec(help) ?? [];
   const plain = typeof value === "number" || typeof value === "string" ? code(String(value)) : undefined;
   const bounds =
-    range && (range[1] > shownBoundMax ? `from ${figure(range[0])}` : range.map(figure).join(" to "));
+    range &&
+    (range[1] > shownBoundMax ? `from ${formatNumber(range[0])}` : range.map(formatNumber).join(" to "));
   return [
     code(placeholder === undefined ? `--${name}` : `--${name} ${placeholder}`),
-    prose(meaning) +
+    toMarkdown(meaning) +
       (isRepeatable && !help.includes("repeated") ? "; may be repeated" : "") +
       (bounds === undefined ? "" : ` (${bounds})`),
-    plain ?? prose(described),
+    plain ?? toMarkdown(described),
   ];
 }
 
@@ -37,15 +38,15 @@ export function commandsPage(): Blocks {
     "`bazaar --help` and `bazaar COMMAND --help` print the same. [Command line](../command-line.md) says how to run commands, and explains their exit codes and output.",
     table(
       ["command", "does"],
-      publicSubcommands.map(([name, { summary }]) => [`[${code(name)}](#${name})`, prose(summary)]),
+      publicSubcommands.map(([name, { summary }]) => [`[${code(name)}](#${name})`, toMarkdown(summary)]),
     ),
     `All commands have these flags, except ${withoutData.join(", ")}:`,
     flagTable(Object.entries({ data, config })),
     ...publicSubcommands.flatMap(([name, { summary, operands = [], notes = [] }]) => [
       `## ${name}`,
-      `${code(["bazaar", name, ...operands].join(" "))}: ${prose(summary)}.`,
+      `${code(["bazaar", name, ...operands].join(" "))}: ${toMarkdown(summary)}.`,
       flagTable(Object.entries(listedFlags(name)).filter(([, flag]) => flag !== data && flag !== config)),
-      ...notes.map(prose),
+      ...notes.map(toMarkdown),
     ]),
   ];
 }

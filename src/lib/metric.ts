@@ -1,6 +1,8 @@
 /** The description of a metric for Prometheus. */
 export interface Family {
   readonly type: "counter" | "gauge" | "histogram";
+  /** The names of its labels, besides `process` and `role`. */
+  readonly labels?: readonly string[];
   readonly help: string;
 }
 

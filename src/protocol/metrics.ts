@@ -9,8 +9,8 @@ import { featureGauges } from "../app/operation.ts";
 import type { DurationCounts } from "../lib/duration-histogram.ts";
 import type { Families, Family } from "../lib/metric.ts";
 
-export const metricFamilies = {
-  // Metrics of every process, measured by the supervisor.
+/** The supervisor measures the first two metrics, and each process measures the others itself. */
+const processFamilies = {
   bazaar_process_up: {
     type: "gauge",
     help: "1 if the process is ready; 0 if it is starting, paused, down or has failed.",
@@ -19,26 +19,6 @@ export const metricFamilies = {
     type: "counter",
     help: "Restarts after an unexpected exit of the process.",
   },
-  bazaar_draining: { type: "gauge", help: "1 for a front-end whose host is draining." },
-  // Metrics of each host, measured by its supervisor.
-  bazaar_data_size_bytes: { type: "gauge", help: "Space that the host's data directory takes on disk." },
-  bazaar_disk_free_bytes: { type: "gauge", help: "Space that is left on the disk of the host's data." },
-  bazaar_disk_size_bytes: { type: "gauge", help: "Size of the disk of the host's data." },
-  bazaar_output_dropped_lines_total: {
-    type: "counter",
-    help: "Lines of the access log and of --print json that were dropped, because standard output did not take them.",
-  },
-  // Metrics of a multi-host market, as seen by the supervisor of the scraped host.
-  bazaar_host_up: { type: "gauge", help: "1 if the host answers. A host is listed until it is removed." },
-  bazaar_host_clock_offset_seconds: {
-    type: "gauge",
-    help: "How far the host's clock is ahead of that of the host that is asked, to within about two seconds.",
-  },
-  bazaar_engine_failing: {
-    type: "gauge",
-    help: "1 if the external engine keeps refusing requests of the process, or does not answer them.",
-  },
-  // Metrics that every process measures itself.
   process_resident_memory_bytes: { type: "gauge", help: "Resident memory." },
   process_cpu_seconds_total: { type: "counter", help: "User and system CPU time of all threads." },
   process_start_time_seconds: { type: "gauge", help: "Unix time of the start of the process." },
@@ -46,16 +26,73 @@ export const metricFamilies = {
     type: "counter",
     help: "Time that the main thread was busy: at a rate of 1 it is fully loaded.",
   },
+} as const;
 
-  // Metrics of order replicas.
-  bazaar_replica_state: { type: "gauge", help: "1 for the replica's current state, 0 for the others." },
+/** Order replicas and catalogs have these metrics, because both answer item queries. */
+const itemQueryFamilies = {
+  bazaar_position: { type: "gauge", help: "Number of commands that the state of the process includes." },
+  bazaar_lists_waiting: {
+    type: "gauge",
+    help: "Searches and lists of items that wait to be processed.",
+  },
+  bazaar_lists_refused_total: {
+    type: "counter",
+    help: "Searches and lists of items that were refused, or that timed out.",
+  },
+} as const;
+
+const termFamily = {
+  bazaar_term: {
+    type: "gauge",
+    help: "The highest term that the replica knows. A front-end reports its leader's term, or 0.",
+  },
+} as const;
+
+const engineFamily = {
+  bazaar_engine_failing: {
+    type: "gauge",
+    help: "1 if the external engine keeps refusing requests of the process, or does not answer them.",
+  },
+} as const;
+
+const supervisorFamilies = {
+  bazaar_data_size_bytes: {
+    type: "gauge",
+    labels: ["host"],
+    help: "Space that the host's data directory takes on disk.",
+  },
+  bazaar_disk_free_bytes: {
+    type: "gauge",
+    labels: ["host"],
+    help: "Space that is left on the disk of the host's data.",
+  },
+  bazaar_disk_size_bytes: { type: "gauge", labels: ["host"], help: "Size of the disk of the host's data." },
+  bazaar_output_dropped_lines_total: {
+    type: "counter",
+    labels: ["host"],
+    help: "Lines of the access log and of `--print json` that were dropped because standard output was read too slowly.",
+  },
+  bazaar_host_up: {
+    type: "gauge",
+    labels: ["host"],
+    help: "1 if the host answers. A host is listed until it is removed.",
+  },
+  bazaar_host_clock_offset_seconds: {
+    type: "gauge",
+    labels: ["host"],
+    help: "How far the host's clock is ahead of the clock of the scraped host, to within about two seconds.",
+  },
+} as const;
+
+const replicaFamilies = {
+  bazaar_replica_state: {
+    type: "gauge",
+    labels: ["state"],
+    help: "1 for the replica's current state, 0 for the others.",
+  },
   bazaar_replica_in_doubt: {
     type: "gauge",
     help: "1 if the end of the replica's log was damaged at the start and it has not caught up yet: its vote counts only if all replicas agree.",
-  },
-  bazaar_term: {
-    type: "gauge",
-    help: "The highest term that the replica knows. Each election starts a new one.",
   },
   bazaar_log_last_index: {
     type: "gauge",
@@ -93,7 +130,6 @@ export const metricFamilies = {
     type: "gauge",
     help: "How long writes to the log have been pending without any being completed; 0: none is pending.",
   },
-  bazaar_position: { type: "gauge", help: "Number of commands that the state of the process includes." },
   bazaar_replica_orders: { type: "gauge", help: "Number of orders in the replica's state." },
   bazaar_commit_duration_seconds: {
     type: "histogram",
@@ -109,29 +145,23 @@ export const metricFamilies = {
   },
   bazaar_disk_full: { type: "gauge", help: "1 if the replica's disk is full: it accepts no new entries." },
   bazaar_leases: { type: "gauge", help: "Front-ends that hold a lease from this leader." },
-
   bazaar_invalidations_total: {
     type: "counter",
     help: "Entries for which this leader sent cache invalidations to front-ends.",
   },
+  ...featureGauges,
+} as const;
 
-  // Metrics of order replicas and catalogs.
-  bazaar_lists_waiting: {
-    type: "gauge",
-    help: "Searches and lists of items that wait to be processed. Beyond 1,000 they are refused.",
-  },
-  bazaar_lists_refused_total: {
-    type: "counter",
-    help: "Searches and lists of items that were refused, or that timed out after 3 seconds.",
-  },
-
-  // Metrics of front-ends.
+/** The features add further metrics to front-ends: `featureMetrics` in api/routes/index.ts. */
+const frontendFamilies = {
+  bazaar_draining: { type: "gauge", help: "1 for a front-end whose host is draining." },
   bazaar_leader_known: {
     type: "gauge",
     help: "1 if the front-end knows the leader, so that orders can be placed.",
   },
   bazaar_errors_total: {
     type: "counter",
+    labels: ["reason"],
     help: "Errors returned to clients, by reason. Each order of a batch counts.",
   },
   bazaar_rejected_total: {
@@ -140,11 +170,11 @@ export const metricFamilies = {
   },
   bazaar_partial_body_bytes: {
     type: "gauge",
-    help: "Memory for incomplete request bodies. Beyond 64 MiB requests get status 429.",
+    help: "Memory for incomplete request bodies.",
   },
   bazaar_unread_reply_bytes: {
     type: "gauge",
-    help: "Memory for large replies that clients have not read yet. Beyond 128 MiB long lists get status 503.",
+    help: "Memory for large replies that clients have not read yet.",
   },
   bazaar_certificate_left_seconds: {
     type: "gauge",
@@ -165,6 +195,7 @@ export const metricFamilies = {
   },
   bazaar_http_request_duration_seconds: {
     type: "histogram",
+    labels: ["route"],
     help: "Time from reading the headers of a request to its reply, by route; `cached`: found in the cache by its URL.",
   },
   bazaar_orders_pending: { type: "gauge", help: "Orders that wait for their result." },
@@ -172,9 +203,10 @@ export const metricFamilies = {
     type: "counter",
     help: "Orders that were resent with the same id after the leader was lost.",
   },
-  bazaar_reads_total: { type: "counter", help: "Reads by outcome." },
+  bazaar_reads_total: { type: "counter", labels: ["outcome"], help: "Reads by outcome." },
   bazaar_cache_reads_total: {
     type: "counter",
+    labels: ["cache"],
     help: "Answered reads by result of the cache: hit, miss or bypass.",
   },
   bazaar_reads_pending: { type: "gauge", help: "Reads that wait for a catalog or an order replica." },
@@ -197,8 +229,22 @@ export const metricFamilies = {
   },
   bazaar_replicas_connected: { type: "gauge", help: "Order replicas that the front-end is connected to." },
   bazaar_catalogs_connected: { type: "gauge", help: "Catalogs that the front-end is connected to." },
-  ...featureGauges,
-} as const satisfies Families;
+} as const;
+
+/** The metrics of each kind of process. docs/reference/metrics.md is generated from this table. */
+export const metricsByRole = {
+  order: { ...processFamilies, ...replicaFamilies, ...itemQueryFamilies, ...termFamily, ...engineFamily },
+  catalog: { ...processFamilies, ...itemQueryFamilies },
+  frontend: { ...processFamilies, ...frontendFamilies, ...termFamily },
+  supervisor: { ...supervisorFamilies, ...engineFamily },
+} as const satisfies Record<string, Families>;
+
+export const metricFamilies = {
+  ...metricsByRole.order,
+  ...metricsByRole.catalog,
+  ...metricsByRole.frontend,
+  ...metricsByRole.supervisor,
+};
 
 export type MetricName = keyof typeof metricFamilies;
 

@@ -11,6 +11,7 @@ import { call, seriesOf } from "../../lab/harness/http.ts";
 import { Market, type ProcessRow } from "../../lab/harness/market.ts";
 import { bazaar, entry, isAlive, outputOf } from "../../lab/harness/processes.ts";
 import { eventually, poll } from "../../lab/harness/wait.ts";
+import { documentedMetrics } from "../../scripts/references/metrics-page.ts";
 import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import { isFullDepth, shareMarket, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
@@ -70,6 +71,19 @@ test("metrics and status show every process, and one that is down, as the API de
   assert.match((await theMarket().run("check")).stdout, /order-1 is down/);
   await theMarket().start("order-1");
   await becomes("order-1", "ready");
+});
+
+test("the reference lists every served metric with its role and its labels", async () => {
+  const { body } = await call(`${theMarket().url}/metrics`);
+  const series = [...body.matchAll(/^(\w+?)(?:_bucket|_sum|_count)?\{process="[^"]+",role="(\w+)"(.*)\} /gm)];
+  assert.equal(series.length, body.match(/^\w/gm)?.length);
+  for (const [line, name = "", role, labels = ""] of series) {
+    const family = documentedMetrics[role as keyof typeof documentedMetrics][name];
+    assert.ok(family, `not in the reference: ${line}`);
+    const served = Array.from(labels.matchAll(/,(?!le=)(\w+)="/g), ([, label]) => label);
+    // Only a market on several machines has the label `host`.
+    assert.deepEqual(served, family.labels?.filter((label) => label !== "host") ?? [], line);
+  }
 });
 
 test("check compares the replicas", async () => {

@@ -3,9 +3,10 @@
 /** The first words of the paths of each topic. */
 const topics: Readonly<Record<string, readonly string[]>> = {
   Orders: ["orders", "customers"],
+  Shipping: ["to-ship"],
   Holds: ["holds"],
-  "Items and stock": ["{items}", "product-groups", "locations", "transfers", "live"],
-  "Sales and waiting lists": ["sales", "waiting-list"],
+  "Items and stock": ["{items}", "item-defaults", "product-groups", "locations", "transfers", "live"],
+  "Sales and waiting lists": ["sales", "sale-warnings", "waiting-list"],
   "Reports and changes": ["reports", "changes", "webhooks"],
   Access: ["access", "keys", "caller", "office"],
   Operation: ["leader", "cluster", "livez", "readyz", "metrics", "openapi.json", "openapi.html"],

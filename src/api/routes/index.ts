@@ -66,7 +66,9 @@ export const changeCounters = featureApis.flatMap(({ routes }) =>
 
 /** The metrics that features have in front-ends. */
 export const featureMetrics: Readonly<Record<string, Family>> = Object.assign(
-  Object.fromEntries(changeCounters.map(({ name, help }) => [name, { type: "counter", help }])),
+  Object.fromEntries(
+    changeCounters.map(({ name, help }) => [name, { type: "counter", labels: ["outcome"], help }]),
+  ),
   ...featureApis.map(({ metrics }) => metrics),
 );
 

@@ -21,7 +21,7 @@ type JsonFile = typeof jsonFile;
 const problemsShown = 50;
 
 /** The largest market file: enough for a million items with long titles. */
-const fileBytesMax = 256 * 1024 * 1024;
+export const marketFileBytesMax = 256 * 1024 * 1024;
 const chunkBytes = 1024 * 1024;
 /** Files below this size are compared in the main thread, which is faster than starting a worker. */
 const threadBytesMin = 1024 * 1024;
@@ -29,8 +29,10 @@ const threadBytesMin = 1024 * 1024;
 async function readBytes(path: string): Promise<Uint8Array> {
   try {
     // Stops one byte after the limit, because the path may be a device without an end, such as /dev/zero.
-    const bytes = await buffer(createReadStream(path, { end: fileBytesMax, highWaterMark: chunkBytes }));
-    if (bytes.length <= fileBytesMax) return bytes;
+    const bytes = await buffer(
+      createReadStream(path, { end: marketFileBytesMax, highWaterMark: chunkBytes }),
+    );
+    if (bytes.length <= marketFileBytesMax) return bytes;
   } catch (error) {
     const names = [...builtinMarkets.keys()];
     const meant = nearest(path, names);
@@ -40,7 +42,7 @@ async function readBytes(path: string): Promise<Uint8Array> {
       ...(meant === undefined ? [] : [`Did you mean --market ${meant}?`]),
     );
   }
-  const mebibytes = fileBytesMax / 1024 / 1024;
+  const mebibytes = marketFileBytesMax / 1024 / 1024;
   throw usageFailure(
     `${path} has more than ${mebibytes} MiB, the limit for a market file.`,
     "Create the market with some of its items, and add the others with `POST` requests (docs/market-files.md).",
@@ -50,7 +52,7 @@ async function readBytes(path: string): Promise<Uint8Array> {
 /** Whether this is a regular file that is large, but within the limit. `readBytes` reports any error. */
 async function isLarge(path: string): Promise<boolean> {
   const found = await stat(path).catch(() => undefined);
-  return found?.isFile() === true && found.size >= threadBytesMin && found.size <= fileBytesMax;
+  return found?.isFile() === true && found.size >= threadBytesMin && found.size <= marketFileBytesMax;
 }
 
 /** Comparing takes ten times the file's size in memory, which the supervisor would keep. A thread frees it when it ends. */

@@ -70,7 +70,7 @@ export const customers = {
   },
   gauges: {
     bazaar_purchase_counts: {
-      help: "Pairs of a customer and an item or product with maxPerCustomer. Beyond 1,000,000 new ones are refused.",
+      help: "Pairs of a customer and an item or product with maxPerCustomer.",
       of: purchaseCounts,
     },
   },

@@ -258,7 +258,7 @@ export const holds = {
   tick: { changes: [holdEnded], affects: affectsExpired, run: expireHolds },
   gauges: {
     bazaar_active_holds: {
-      help: "Number of holds that reserve units. Beyond 100,000 new ones are refused.",
+      help: "Number of holds that reserve units. Their limit counts parts, of which a hold may have many.",
       of: (market) => indexOf(market, holdsTable).active.byId.size,
     },
   },

@@ -189,7 +189,7 @@ export const waitingLists = {
   paused: pauseNotes,
   gauges: {
     bazaar_waiting_list_entries: {
-      help: "Number of entries in all waiting lists. Beyond 100,000 new ones are refused.",
+      help: "Number of entries in all waiting lists.",
       of: (market) => rowsOf(market, entriesTable).size,
     },
   },

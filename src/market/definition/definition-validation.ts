@@ -56,7 +56,7 @@ const restockTicksMax = 30 * 24 * 60 * 60;
  * A restock may change every item in one command. With ten times as many items, replicas are busy for so long that
  * they miss heartbeats, and elections follow one another.
  */
-const restockedItemsMax = 100_000;
+export const restockedItemsMax = 100_000;
 
 /**
  * Maximum size of the items' stock data in one bootstrap command, which must fit into a log entry: about 25 locations

@@ -219,10 +219,12 @@ export const api = featureApi({
   metrics: {
     bazaar_access: {
       type: "gauge",
+      labels: ["kind"],
       help: "1 for the kind of access that the front-end enforces, 0 for the others.",
     },
     bazaar_access_refusals_total: {
       type: "counter",
+      labels: ["reason"],
       help: "Requests with wrong credentials, beyond a limit, or of callers whose keys could not be checked (`unknown`).",
     },
   },

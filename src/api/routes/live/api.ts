@@ -56,6 +56,7 @@ export const api = featureApi<LiveStreams>({
     },
     bazaar_live_refusals_total: {
       type: "counter",
+      labels: ["limit"],
       help: "Requests for live stock beyond a limit, by that limit.",
     },
   },

@@ -397,6 +397,7 @@ export const api = featureApi({
   metrics: {
     bazaar_queue_answers_total: {
       type: "counter",
+      labels: ["status"],
       help: "Answers to buyers in the queues of sales, by status.",
     },
   },

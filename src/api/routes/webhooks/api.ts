@@ -234,10 +234,12 @@ export const api = featureApi({
   metrics: {
     bazaar_webhook_attempts_total: {
       type: "counter",
+      labels: ["outcome"],
       help: "Changes that were sent to webhooks, by outcome. A change may be sent several times.",
     },
     bazaar_webhook_lag_seconds: {
       type: "gauge",
+      labels: ["webhook"],
       help: "Age of the oldest change that a webhook has not received; 0: it has all of them.",
     },
     bazaar_webhooks_failed: {

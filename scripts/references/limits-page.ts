@@ -1,0 +1,207 @@
+/** Generates the reference of limits. Each figure comes from the constant that the product enforces. */
+
+import {
+  batchLimits,
+  changeLimits,
+  exportLimits,
+  httpLimits,
+  listLimits,
+  outboxLimits,
+  queryLimits,
+} from "../../src/api/http/request/limits.ts";
+import { secondsWithoutToken } from "../../src/api/routes/holds/limits.ts";
+import { importLimits } from "../../src/api/routes/imports/limits.ts";
+import { liveLimits } from "../../src/api/routes/live/limits.ts";
+import { parcelRowsMax } from "../../src/api/routes/packing/parcel-file.ts";
+import { workbookLimits } from "../../src/api/spreadsheets/xlsx/workbook-limits.ts";
+import { latestRules, rulesOf } from "../../src/app/schema.ts";
+import { marketFileBytesMax } from "../../src/cli/startup/market-choice.ts";
+import { itemsPerBuyerMax } from "../../src/features/access/buyer-holds.ts";
+import { keysMax } from "../../src/features/access/tables.ts";
+import { customerRules } from "../../src/features/customers/purchases.ts";
+import { refusedPaymentsMax } from "../../src/features/holds/payment-outcomes.ts";
+import { holdRequestLimits, holdRules } from "../../src/features/holds/requests.ts";
+import { importRules } from "../../src/features/imports/rules.ts";
+import { eventsOfKindMax } from "../../src/features/orders/amendments.ts";
+import { listLimits as waitingListLimits } from "../../src/features/waiting-lists/tables.ts";
+import { saleLimits } from "../../src/features/waiting-room/tables.ts";
+import { webhookRules } from "../../src/features/webhooks/tables.ts";
+import { restockedItemsMax } from "../../src/market/definition/definition-validation.ts";
+import { metadataLimits } from "../../src/market/values/metadata.ts";
+import { requestLimits } from "../../src/market/values/request-limits.ts";
+import { workPerPart } from "../../src/market/values/work.ts";
+import { orderReplicasMax } from "../../src/processes/supervisor/control/control.ts";
+import { listsMax } from "../../src/protocol/reads/list-queue.ts";
+import { orderTimes } from "../../src/protocol/request-deadlines.ts";
+import { type Blocks, formatNumber, table } from "./blocks.ts";
+
+/** `beyond` is the HTTP status of the refusal, or says what else happens. */
+type Limit = readonly [what: string, limit: number | string, beyond: number | string];
+
+const formatBytes = (bytes: number): string =>
+  bytes < 2 ** 20 ? `${bytes / 2 ** 10} KiB` : `${bytes / 2 ** 20} MiB`;
+const formatSeconds = (ms: number): string => `${ms / 1_000} s`;
+const formatDays = (seconds: number): string =>
+  (seconds / 86_400).toLocaleString("en", { style: "unit", unit: "day", unitDisplay: "long" });
+
+/** Converts an amount of work to parts. It rounds down, because the orders themselves take some of the work. */
+const formatParts = (work: number): string =>
+  `about ${formatNumber(Math.floor(work / workPerPart / 100_000) * 100_000)}`;
+
+const market = { rules: rulesOf(latestRules) };
+const holds = holdRules.of(market);
+const customers = customerRules.of(market);
+
+const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
+  "Market and items": [
+    ["items", market.rules.itemsMax, 422],
+    ["variants of a product", requestLimits.variantsPerProduct, 422],
+    ["`options` of an item", requestLimits.optionsPerItem, 400],
+    ["items in `uses`", requestLimits.usesPerItem, 400],
+    ["locations, including `default`", requestLimits.locationsMax, 422],
+    ["keys that are not revoked", keysMax, 409],
+    ["webhooks", webhookRules.of(market).webhooksMax, 409],
+    ["order replicas", orderReplicasMax, "`member add` fails"],
+  ],
+  "Orders and holds": [
+    ["lines of an order, hold or transfer", requestLimits.linesPerOrder, 400],
+    ["units of an order's line", requestLimits.quantityMax, 400],
+    ["adjustments of an order", requestLimits.adjustmentsPerOrder, 400],
+    [
+      "metadata",
+      `${metadataLimits.keys} keys of ${metadataLimits.keyCodePoints} characters; ${metadataLimits.valueCodePoints} characters in a value; ${formatBytes(metadataLimits.bytes)} in all`,
+      "400; 422 after merging",
+    ],
+    ["[parts](../stock.md#limits) of an order or hold", requestLimits.partsPerOrder, 422],
+    [
+      "parts of an order's returns",
+      requestLimits.returnedPartsPerOrder,
+      "422, unless all the rest is returned",
+    ],
+    [
+      "parts of an order's fulfillments and their cancellations",
+      requestLimits.shippedPartsPerOrder,
+      "409, unless all the rest is shipped",
+    ],
+    ["an order's partial refunds, partial fulfillments and corrections, of each kind", eventsOfKindMax, 409],
+    ["orders of a batch", requestLimits.ordersPerBatch, 400],
+    ["parts of a batch", formatParts(batchLimits.work), 413],
+    [
+      "duration of a hold",
+      `${formatDays(holdRequestLimits.ticksByDefault)}; ${formatDays(holdRequestLimits.ticksMax)} with \`--longest-hold\`; ${secondsWithoutToken} s for buyers`,
+      "400 or 409",
+    ],
+    ["items that one buyer has held recently", itemsPerBuyerMax, 429],
+    ["refused payments of a hold", refusedPaymentsMax, 409],
+    ["parts of all active holds", holds.activeHoldLinesMax, 409],
+    [
+      "parts of ended holds in memory",
+      `${formatNumber(holds.endedHoldLinesMax)}, for ${formatDays(holds.endedHoldTicks)}`,
+      "older holds are [only on disk](../payments.md#for-how-long)",
+    ],
+  ],
+  "Sales and waiting lists": [
+    ["running sales", saleLimits.running, 409],
+    ["contents of a sale", `${saleLimits.items} items and ${saleLimits.products} products`, 400],
+    ["issued admissions of all running sales", saleLimits.issued, 409],
+    ["used admissions of all running sales", saleLimits.uses, 422],
+    [
+      "entries in waiting lists",
+      `${formatNumber(waitingListLimits.entries)}; ${waitingListLimits.perCustomer} for each customer`,
+      409,
+    ],
+    [
+      "pairs of a customer and an item with `maxPerCustomer`",
+      customers.purchaseCountsMax,
+      `422 for new pairs. Above ${formatNumber(customers.purchaseCountsKept)}, the counts of items that are retired, past their \`availableUntil\` or no longer limited are dropped, oldest item first. If such an item is sold again, its limits begin anew.`,
+    ],
+  ],
+  Files: [
+    ["imported file", formatBytes(importLimits.fileBytes), 413],
+    [
+      "workbook",
+      `${formatBytes(workbookLimits.unpackedBytes)} unpacked; ${formatBytes(workbookLimits.textBytes)} of text; ${formatNumber(workbookLimits.cells)} cells; ${workbookLimits.heapMiB} MiB of heap to read it`,
+      422,
+    ],
+    [
+      "stocks that one import lowers; each location of an item counts",
+      importRules.of(market).importRemovalsMax,
+      422,
+    ],
+    ["concurrent imports", "one", 409],
+    ["rows in a table of parcels", parcelRowsMax, 422],
+    [
+      "market file",
+      `${formatBytes(marketFileBytesMax)}; ${formatNumber(restockedItemsMax)} items with \`restock\``,
+      "`up` fails",
+    ],
+  ],
+  Requests: [
+    [
+      "body",
+      `${formatBytes(requestLimits.bodyBytes)}; ${formatBytes(httpLimits.buyerBodyBytes)} for buyers`,
+      413,
+    ],
+    ["headers", formatBytes(httpLimits.headerBytes), 431],
+    ["characters of a name, title, topic, customer or reference", requestLimits.nameCodePoints, 400],
+    ["characters of a sku", requestLimits.skuCodePoints, 400],
+    ["elements of a list's page", requestLimits.pageMax, 400],
+    ["time to answer an order", formatSeconds(orderTimes.deadlineMs), 504],
+    ["time to answer a read", formatSeconds(orderTimes.readDeadlineMs), 503],
+    [
+      "time to submit a batch",
+      `${formatSeconds(orderTimes.deadlineMs)}, plus up to ${formatSeconds(batchLimits.queuedMsMax)} behind other bodies of over ${formatBytes(httpLimits.largeBodyBytes)}`,
+      "503 for the remaining orders",
+    ],
+    ["time without a leader", formatSeconds(orderTimes.leaderlessMs), "new orders get 503 at once"],
+    [
+      "age of an idempotency key",
+      `${formatDays(market.rules.answerLifetimeTicks)} in which the market runs`,
+      "the request is executed again; 422 if Bazaar issued the key",
+    ],
+    ["lists of items that wait at a catalog or replica", listsMax, 503],
+  ],
+  "Each front-end": [
+    [
+      "[connections](../operations.md#connections)",
+      `${formatNumber(httpLimits.connections)}, or fewer under a low \`ulimit -n\``,
+      "503, or closed",
+    ],
+    [
+      "idle connection",
+      `${formatSeconds(httpLimits.keepAliveMs)} (\`--keep-alive\`); ${formatSeconds(httpLimits.headersTimeoutMs)} if it was never used`,
+      "closed",
+    ],
+    [
+      "orders in progress",
+      `${formatNumber(outboxLimits.pendingOrders)}, or ${formatBytes(outboxLimits.pendingBytes)}`,
+      429,
+    ],
+    ["parts of batches in progress", formatParts(batchLimits.admittedWork), "429 for further batches"],
+    ["reads in progress", queryLimits.pending, 503],
+    ["lists in progress, of each kind", `${listLimits.concurrent}, and ${listLimits.waiting} waiting`, 503],
+    ["exports in progress", exportLimits.concurrent, 503],
+    ["readers of the change feed", changeLimits.concurrent, 503],
+    [
+      "live stock",
+      `${formatNumber(liveLimits.streams)} items and products; ${liveLimits.connectionShare * 100} % of the connections`,
+      503,
+    ],
+    ["incomplete request bodies", formatBytes(httpLimits.partialBodyBytes), 429],
+    ["unread replies", formatBytes(httpLimits.unreadReplyBytes), "503 for long lists"],
+  ],
+};
+
+const formatCell = (cell: number | string): string => (typeof cell === "number" ? formatNumber(cell) : cell);
+
+export const limitsPage = (): Blocks => [
+  "# Limits",
+  "The last column has the HTTP status of the refusal. [Objects](objects.md) has the range of each field, and [Access](../access.md#limits) the limits that you set for buyers.",
+  ...Object.entries(limitsByTopic).flatMap(([topic, limits]) => [
+    `## ${topic}`,
+    table(
+      ["what", "limit", "beyond it"],
+      limits.map((limit) => limit.map(formatCell)),
+    ),
+  ]),
+];

@@ -1,0 +1,52 @@
+/** Generates the reference of metrics from the descriptions that `GET /metrics` serves. */
+
+import { featureMetrics } from "../../src/api/routes/index.ts";
+import { durationBounds } from "../../src/lib/duration-histogram.ts";
+import type { Families } from "../../src/lib/metric.ts";
+import { metricFamilies, metricsByRole, type ProcessMetrics } from "../../src/protocol/metrics.ts";
+import { type Blocks, code, table, toMarkdown } from "./blocks.ts";
+
+type Role = ProcessMetrics["role"];
+
+/** The metrics that the page lists for each role. */
+export const documentedMetrics: Readonly<Record<Role, Families>> = {
+  ...metricsByRole,
+  frontend: { ...metricsByRole.frontend, ...featureMetrics },
+};
+
+const roleNames: Readonly<Record<Role, string>> = {
+  order: "order replicas",
+  catalog: "catalogs",
+  frontend: "front-ends",
+  supervisor: "supervisors",
+};
+
+/** A metric's heading names all processes that have the metric. */
+function headingOf(metric: string): string {
+  const names = Object.entries(roleNames)
+    .filter(([role]) => metric in documentedMetrics[role as Role])
+    .map(([, name]) => name);
+  return `## ${new Intl.ListFormat("en-GB").format(names).replace(/^./, (first) => first.toUpperCase())}`;
+}
+
+export function metricsPage(): Blocks {
+  const families: Families = { ...metricFamilies, ...featureMetrics };
+  return [
+    "# Metrics",
+    `\`GET /metrics\` returns the metrics of all processes; [Operations](../operations.md) has the setup and the alerts. Every series has the labels \`process\` and \`role\`. Further labels are shown in braces; \`host\` exists only in a market on several machines. Histograms have buckets from ${durationBounds[0]} to ${durationBounds.at(-1)} seconds.`,
+    "The `outcome` of a write is `done` (for orders, `placed`), `refused`, `replayed`, `unavailable` (503) or `unknown` (504).",
+    ...[...Map.groupBy(Object.entries(families), ([name]) => headingOf(name))].flatMap(
+      ([heading, metrics]) => [
+        heading,
+        table(
+          ["metric", "type", "meaning"],
+          metrics.map(([name, { type, labels, help }]) => [
+            code(labels === undefined ? name : `${name}{${labels.join()}}`),
+            type,
+            toMarkdown(help),
+          ]),
+        ),
+      ],
+    ),
+  ];
+}
