@@ -21,7 +21,7 @@ export function fields(value: unknown, what: string): Fields {
 
 export function integer(from: Fields, name: string): number {
   const value = from[name];
-  if (!Number.isSafeInteger(value)) throw new MalformedReply(`"${name}" is not a whole number`);
+  if (!Number.isSafeInteger(value)) throw new MalformedReply(`"${name}" is not an integer`);
   return value as number;
 }
 

@@ -59,7 +59,7 @@ export class ItemPath {
     // None of the known paths exists. The market may just have been slow to report its own path.
     const late = await this.#reportedResource();
     if (late !== undefined) return late;
-    throw new ClientFailure("bad-reply", "the service does not report the path of its items", {
+    throw new ClientFailure("bad-reply", "the service does not report its item path; set the option `resource`", {
       definite: true,
     });
   }

@@ -52,7 +52,7 @@ async function* connect(
       clearTimeout(silence);
       api.sender.checkOpen(signal);
       if (piece === undefined)
-        throw new ClientFailure("unreachable", `GET ${request.path}: the stream broke off`, {
+        throw new ClientFailure("unreachable", `GET ${request.path}: the stream was interrupted`, {
           definite: true,
         });
       // A caller who is slower than the stream needs only the newest event.

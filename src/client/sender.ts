@@ -148,7 +148,7 @@ export class Sender {
     };
     this.#checkWanted(call);
     if (this.#pending >= pendingMax) {
-      throw failure(call, "overloaded", `${pendingMax} calls are already pending`);
+      throw failure(call, "overloaded", `${pendingMax} calls are already pending; retry when some have finished`);
     }
     this.#pending++;
     try {
@@ -188,7 +188,7 @@ export class Sender {
       }
       this.#checkWanted(call);
       if (cause === undefined)
-        throw gaveUp(call, outcome, "the request has no key, so it cannot be repeated");
+        throw gaveUp(call, outcome, "the request has no idempotency key, so it cannot be retried safely");
       const waitMs = waitBeforeRetryMs(outcome, call.attempts, random);
       if ((endNs - startNs) / 1e6 + waitMs >= deadlineMs) {
         throw gaveUp(call, outcome, `no answer in ${call.attempts} attempts over ${deadlineMs} ms`);
@@ -206,7 +206,7 @@ export class Sender {
     const { definite, key } = call;
     try {
       // If both promises are already settled, `race` takes the first in the list.
-      return await Promise.race([renewal, Promise.reject(new Error("no token before the deadline"))]);
+      return await Promise.race([renewal, Promise.reject(new Error("the function returned no token before the deadline"))]);
     } catch (cause) {
       tokens.abandon(renewal);
       const message = `the function in the option "token" failed: ${cause instanceof Error ? cause.message : cause}`;
@@ -308,6 +308,6 @@ function failure(
 function gaveUp(call: PendingCall, outcome: AttemptOutcome, why: string): ClientFailure {
   const { what, definite } = call;
   const last = outcome.kind === "lost" ? outcome.cause.message : `status ${outcome.status}`;
-  const message = `${what.method} ${what.path}: ${why}; last: ${last}`;
+  const message = `${what.method} ${what.path}: ${why}; last attempt: ${last}`;
   return failure(call, definite ? "unreachable" : "outcome-unknown", message, outcome);
 }

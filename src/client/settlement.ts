@@ -21,11 +21,11 @@ function confirmationOf({
       `settlePayment needs "${name}", ${form}; got ${typeof value === "string" ? JSON.stringify(value) : value}`,
     );
   if (typeof reference !== "string" || reference === "")
-    throw wrong("reference", "the payment's id as a text", reference);
+    throw wrong("reference", "the payment's id as a string", reference);
   if (!Number.isSafeInteger(totalMinor))
-    throw wrong("totalMinor", "the amount paid as a whole number", totalMinor);
+    throw wrong("totalMinor", "the amount paid as an integer", totalMinor);
   if (!Number.isSafeInteger(version))
-    throw wrong("version", "the hold's version when the payment began, as a whole number", version);
+    throw wrong("version", "the hold's version when the payment began, as an integer", version);
   return { ifExpired: "retake", reference, totalMinor, version, adjustments, grandTotalMinor, metadata };
 }
 

@@ -21,7 +21,7 @@ export async function signBuyerToken({
   const [, keyId] = /^bzk_(\d+)_[\w-]+$/.exec(secret) ?? [];
   if (keyId === undefined)
     throw new TypeError(
-      "secret must be that of a key, which begins with bzk_. `bazaar key add web --scope checkout` makes one.",
+      "secret must be an API key's secret, which begins with bzk_. `bazaar key add web --scope checkout` makes one.",
     );
   // Normalising here could give two of the shop's accounts the same holds and orders.
   if (
@@ -31,7 +31,7 @@ export async function signBuyerToken({
     customer !== customer.normalize()
   )
     throw new TypeError(
-      `customer must be a text of 1 to ${customerCharactersMax} characters in Unicode's form NFC.`,
+      `customer must be a string of 1 to ${customerCharactersMax} characters in Unicode's form NFC.`,
     );
   if (!Number.isInteger(expiresIn) || expiresIn < 1 || expiresIn > secondsMax)
     throw new TypeError(`expiresIn must be an integer number of seconds from 1 to ${secondsMax}.`);

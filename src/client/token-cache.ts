@@ -46,7 +46,7 @@ export class TokenCache {
   async #obtainChecked(): Promise<string> {
     const token: unknown = await this.#obtain();
     if (typeof token === "string" && /^[!-~]+$/.test(token.trim())) return token.trim();
-    throw new TypeError("it must return a token, which is a text without blanks");
+    throw new TypeError("the function must return a token: a non-empty string without spaces");
   }
 }
 

@@ -68,8 +68,8 @@ async function copyInto(store: Store, { orders, cancellations, answers, state }:
   if (market === undefined) return false;
   if (!(await taken(() => copy.install(logIndex(entries), term(1), market)))) return false;
   const digest = await store.digest();
-  assert.ok(equalHash(digest.stored, digest.computed), "an installed state makes up its hash");
-  assert.ok(whole || digest.orders === 0, "what was refused is not there");
+  assert.ok(equalHash(digest.stored, digest.computed), "an installed state must match its hash");
+  assert.ok(whole || digest.orders === 0, "a refused state must not be installed");
   return true;
 }
 

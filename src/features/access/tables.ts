@@ -113,7 +113,7 @@ export const keysTable = table({
   key: ["id"],
   problem: (rows, { position }) =>
     rows.length > keyRowsMax || rows.some(({ id }) => id > position)
-      ? "too many keys, or one from the future"
+      ? "there are too many keys, or a key is newer than the state"
       : undefined,
   // A restore suspends the key, because it may have been revoked after the backup was taken.
   restored: (key): KeyRow => (key.status === "active" ? { ...key, status: "suspended" } : key),

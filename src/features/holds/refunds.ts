@@ -133,7 +133,7 @@ export const keepRefund = command({
   problem: ({ refunded: { end, marks }, refused }) =>
     end === undefined ||
     (refused === undefined && (end.order !== undefined || marks?.refundCause === undefined))
-      ? "a hold for which no refund is due"
+      ? "the command keeps a refund, but none is due for its hold"
       : undefined,
   loads: nothing,
   affects: allItemsAffected,

@@ -29,7 +29,7 @@ const holdEnd = checked(
   ({ how, order }) =>
     (how === "confirmed") === (order !== undefined)
       ? undefined
-      : "the order of a hold that was not confirmed",
+      : "a hold must have an order if and only if it was confirmed",
 );
 export type HoldEnd = Described<typeof holdEnd>;
 

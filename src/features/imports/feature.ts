@@ -45,7 +45,7 @@ const stage = command({
     rows: importRows,
   },
   later: { code: 171, body: { isDryRun: optional(1, constant(true)) } },
-  problem: ({ rows }) => (rows.length === 0 ? "a part of an import without rows" : undefined),
+  problem: ({ rows }) => (rows.length === 0 ? "an import part has no rows" : undefined),
   affects: noItems,
   work: ({ rows }) => rows.length / bytesPerWork,
   refusals: importRefusals,

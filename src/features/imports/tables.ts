@@ -88,9 +88,9 @@ export const partsTable = table({
     const parts = rows.toSorted((a, b) => a.position - b.position);
     if (parts.some(({ position, tick }) => position > counters.position || tick > counters.ticks))
       return "a part of an import is newer than the state";
-    if (new Set(parts.map((part) => formatHash(part.import))).size > 1) return "parts of two imports";
+    if (new Set(parts.map((part) => formatHash(part.import))).size > 1) return "the staged parts belong to different imports";
     return parts.slice(0, -1).some((part) => part.rows.length === 0)
-      ? "a part of an import without rows"
+      ? "an import part has no rows"
       : undefined;
   },
 });

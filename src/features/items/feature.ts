@@ -170,7 +170,7 @@ const edit = command({
     ),
   },
   problem: ({ delta, count }) =>
-    delta !== undefined && count !== undefined ? "a count with a delta" : undefined,
+    delta !== undefined && count !== undefined ? "an item edit cannot have both a count and a delta" : undefined,
   affects: affectsEdited,
   decide: decideEdit,
   describe: describeEdit,

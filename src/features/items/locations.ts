@@ -101,7 +101,7 @@ const transfer = command({
       "a number of lines",
     ),
   },
-  problem: ({ from, to }) => (hasRepeatedName([from, to]) ? "a transfer within one location" : undefined),
+  problem: ({ from, to }) => (hasRepeatedName([from, to]) ? "a transfer's source and destination must differ" : undefined),
   affects({ lines }, writeSet) {
     for (const { item } of lines) writeSet.addItem(item);
   },

@@ -26,7 +26,7 @@ const body = record("an order", orderBody);
 export function readBodies(bytes: Uint8Array): readonly OrderRequest[] {
   const orders: OrderRequest[] = [];
   for (const reader = new ByteReader(bytes); reader.remaining > 0; ) {
-    if (reader.u8() !== placeCode) throw new DecodeError("a command that is no order");
+    if (reader.u8() !== placeCode) throw new DecodeError("expected an order, but found another kind of command");
     orders.push(body.read(reader));
   }
   return orders;

@@ -45,7 +45,7 @@ const place = command({
   from: "client",
   body: orderBody,
   problem: (request) =>
-    request.side === "sell" && request.adjustments ? "adjustments of a sale" : shapeProblem(request),
+    request.side === "sell" && request.adjustments ? "a sell order cannot have adjustments" : shapeProblem(request),
   loads: nothing,
   affects(request, writeSet) {
     affectsLines(request, writeSet);

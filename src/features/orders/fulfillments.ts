@@ -100,7 +100,7 @@ const fulfill = command({
     /** Refuse a tracking text that the order has already, so that a table of parcels can be sent again. */
     once: optional(8, constant(true)),
   },
-  problem: ({ lines = [] }) => (repeatsLine(lines) ? "a line that is shipped twice" : undefined),
+  problem: ({ lines = [] }) => (repeatsLine(lines) ? "a fulfilment lists the same line twice" : undefined),
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   refusals: [
     ...reversalRefusals,

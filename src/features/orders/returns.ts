@@ -75,8 +75,8 @@ export const repeatsLine = (lines: ReturnRequest["lines"]): boolean =>
   new Set(lines.map(({ line }) => line)).size < lines.length;
 
 export function returnProblem({ lines, states }: ReturnRequest): string | undefined {
-  if (states !== undefined && states.length !== lines.length) return "states that do not match the lines";
-  return repeatsLine(lines) ? "a line that is returned twice" : undefined;
+  if (states !== undefined && states.length !== lines.length) return "a return must have one state for each line";
+  return repeatsLine(lines) ? "a return lists the same line twice" : undefined;
 }
 
 interface PlannedLine extends Pick<ReturnRow["lines"][number], "line" | "fulfilled" | "uncommitted"> {

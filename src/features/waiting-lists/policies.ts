@@ -17,7 +17,7 @@ import { drop } from "./removal.ts";
 import { holdOffered, listLeft } from "./replies.ts";
 import { entriesTable } from "./tables.ts";
 
-/** Withholds the units for which an entry waits, unless a sale's queue comes first. */
+/** Withholds the units for which an entry waits, unless a sale's queue has priority. */
 export const {
   making: waitingListPriority,
   changing: waitingListPriorityOnChange,

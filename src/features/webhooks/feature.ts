@@ -109,7 +109,7 @@ const rotate = command({
   body: {
     ...ofExisting.body,
     overlapSeconds: checked(varint(), (seconds) =>
-      seconds > overlapSeconds.max ? "an overlap is too long" : undefined,
+      seconds > overlapSeconds.max ? "the overlap of a webhook's secrets is too long" : undefined,
     ),
   },
   replies: [webhookReply("webhook-rotated", 48)],

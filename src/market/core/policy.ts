@@ -53,7 +53,7 @@ export interface PolicyTable<C extends AnyCommand = AnyCommand> {
   readonly onStockReleased: readonly StockReleaseHandler[];
 }
 
-/** A table of any commands, for the kernel, which does not know their types. */
+/** An untyped policy table for the kernel, which does not know the features' commands. */
 export interface AnyPolicyTable extends Omit<PolicyTable, "commands"> {
   readonly commands: Readonly<Record<string, readonly PolicyFor<never>[]>>;
 }

@@ -96,7 +96,7 @@ function answerCodec(replies: readonly ReplyKind[]): Codec<StoredReply> {
       if (code === numberCodes.cancellation)
         return { kind: "cancellation", number: orderNumber(reader.varint()) };
       const found = remembered.find((each) => each.code === code);
-      if (found === undefined) throw new DecodeError(`an answer of unknown kind ${code}`);
+      if (found === undefined) throw new DecodeError(`a stored reply has the unknown kind ${code}`);
       return { kind: "reply", reply: found.codec.read(reader) };
     },
   };

@@ -78,7 +78,7 @@ const sides: Codec<readonly Side[]> = {
     const sell: readonly Side[] = flags & canSell ? ["sell"] : [];
     if ((flags & sellFirst) === 0) return [...buy, ...sell];
     if (buy.length + sell.length < 2)
-      throw new DecodeError("a flag for the order of sides, but fewer than two sides");
+      throw new DecodeError("the definition's sell-first flag requires both the buy and the sell side");
     return ["sell", "buy"];
   },
 };

@@ -47,11 +47,11 @@ export class Fields {
   objects(name: string, known: readonly string[], most: number): readonly Fields[] {
     const values = this.has(name) ? this.list(name, "objects") : [];
     if (values.length <= most) return values.map((value, i) => this.child(`${name}[${i}]`, value, known));
-    this.add(name, `has ${values.length} entries, and may have ${most}; leave some out`);
+    this.add(name, `has ${values.length} entries, but at most ${most} are allowed; leave some out`);
     return [];
   }
 
-  /** Reads and cleans a text that will be stored. */
+  /** Reads and validates a text that will be stored. */
   newText(name: string): string {
     const text = this.text(name);
     return typeof this.get(name) === "string" ? this.checkedText(name, text) : text;
@@ -89,7 +89,7 @@ export class Fields {
     if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
     const meant = numberInText(value);
     const advice = Number.isSafeInteger(meant) ? `; write ${meant} without quotes` : "";
-    const problem = `${value === undefined ? "is missing; it " : ""}must be a whole number, not negative`;
+    const problem = `${value === undefined ? "is missing; it " : ""}must be a non-negative integer`;
     this.add(name, problem + advice);
     return 0;
   }

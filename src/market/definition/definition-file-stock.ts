@@ -37,7 +37,7 @@ export class StockReader {
     });
     for (const fields of market.objects("products", ["name", ...saleTerms], itemsMax)) {
       const name = foldName(fields.newText("name"));
-      if (this.#products.has(name)) fields.add("name", "is that of an earlier product; list each once");
+      if (this.#products.has(name)) fields.add("name", "repeats the name of an earlier product; list each product once");
       this.#products.set(name, { terms: readTerms(fields), fields, variants: 0 });
     }
   }
@@ -63,7 +63,7 @@ export class StockReader {
   end(): void {
     for (const { fields, variants } of this.#products.values())
       if (variants === 0)
-        fields?.add("name", "is the product of no item; correct it, or give it to its variants");
+        fields?.add("name", "is not the product of any item; correct the name, or set product on its variants");
   }
 
   #stocks(item: Fields): Pick<ItemDefinition, "quantity" | "stocks"> {
@@ -73,20 +73,20 @@ export class StockReader {
     const stocks = item.objects("locations", ["name", "quantity"], locationsMax).map((fields) => {
       const name = fields.text("name");
       if (!known.includes(foldName(name)))
-        fields.add("name", "is no location of the market; add it to the file's locations");
+        fields.add("name", "is not a location of the market; add it to the file's locations");
       return { name, quantity: fields.number("quantity") };
     });
     const most = this.#market.get("maxQuantity");
     if (
       stocks.reduce((sum, { quantity }) => sum + quantity, 0) > (typeof most === "number" ? most : stockMax)
     )
-      item.add("locations", "have more units together than the market allows of one item; lower them");
+      item.add("locations", "add up to more than the maximum stock of one item; lower the quantities");
     return definedStocks(stocks);
   }
 
   #product(item: Fields): ProductRequest | undefined {
     if (!item.has("product")) {
-      if (item.has("options")) item.add("options", "tell the variants of a product apart; add product");
+      if (item.has("options")) item.add("options", "are allowed only for a variant of a product; add the field product");
       return undefined;
     }
     const name = item.newText("product");
@@ -109,13 +109,13 @@ export class StockReader {
       const units = fields.has("units") ? fields.number("units") : 1;
       const usesOthers = this.#items.get(foldName(name));
       if (usesOthers === undefined)
-        fields.add("name", "is no earlier item; list a used item before those that use it");
-      if (usesOthers) fields.add("name", "uses other items itself; name those instead");
+        fields.add("name", "does not name an earlier item; list each item before the items that use it");
+      if (usesOthers) fields.add("name", "uses other items itself, and uses cannot be nested; list those items instead");
       if (units < 1 || units > quantityMax) fields.add("units", `must be from 1 to ${quantityMax}`);
       names.push(name);
       return { item: { kind: "name", name }, units } as const;
     });
-    if (hasRepeatedName(names)) item.add("uses", "has an item twice; add its units up");
+    if (hasRepeatedName(names)) item.add("uses", "lists an item twice; merge the two entries");
     return uses;
   }
 }

@@ -78,7 +78,7 @@ test("names and titles of a market file are cleaned and normalised", () => {
 
 const rose = file.items[0];
 const aText = "it must be a text of 1 to 128 characters";
-const aCount = "must be a whole number, not negative";
+const aCount = "must be a non-negative integer";
 const marketFields =
   "name, resource, currency, sides, items, restock, maxQuantity, maxPerOrder, locations, products, itemDefaults, hideSalesFigures";
 const itemFields =
@@ -144,7 +144,7 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     },
     "items[0].name has the invisible character U+200B ZERO WIDTH SPACE; delete it",
     "items[0].title has the invisible character U+FEFF ZERO WIDTH NO-BREAK SPACE; delete it",
-    "items[1].name cannot stand in a URL; choose a name with another character",
+    "items[1].name cannot be used in a URL; choose a name with another character",
   ],
   "a name that differs in white space only": [
     { ...file, items: [rose, { ...rose, name: " Rose" }] },
@@ -179,7 +179,7 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
         { ...rose, name: "b", sku: "0042" },
       ],
     },
-    "items[1].sku is the sku of items[0] too; each item has its own",
+    "items[1].sku is the sku of items[0] too; give each item its own sku",
   ],
   "a name twice": [
     { ...file, items: [rose, { ...rose, name: "ROSE" }] },
@@ -215,7 +215,7 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
   ],
   "too high a price in minor units": [
     { ...file, items: [{ name: "Rose", priceMinor: 1e13, quantity: 1 }] },
-    "items[0].priceMinor must be a whole number from 0 to 1000000000000",
+    "items[0].priceMinor must be an integer from 0 to 1000000000000",
   ],
   "both prices": [
     { ...file, items: [{ ...rose, priceMinor: 450 }] },
@@ -243,23 +243,23 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
   ],
   "a bound of nothing": [
     { ...file, maxPerOrder: 0 },
-    "maxPerOrder must be a whole number from 1 to 100000000",
+    "maxPerOrder must be an integer from 1 to 100000000",
   ],
   "a stock beyond maxQuantity": [
     { ...file, maxQuantity: 9 },
-    "items[0].quantity is more than maxQuantity, 9; lower the one or raise the other",
+    "items[0].quantity is more than maxQuantity, 9; lower the quantity or raise maxQuantity",
   ],
   "a restock that ends where it starts": [
     { ...file, restock: { every: 1, when: 5, to: 5 } },
-    "restock.when must be less than restock.to, or nothing is ever filled up",
+    "restock.when must be less than restock.to, or nothing is ever restocked",
   ],
   "a restock that never comes": [
     { ...file, restock: { every: 0, when: 0, to: 5 } },
-    "restock.every must be a whole number from 1 to 2592000",
+    "restock.every must be an integer from 1 to 2592000",
   ],
   "a restock beyond maxQuantity": [
     { ...file, maxQuantity: 10, restock: { every: 1, when: 0, to: 11 } },
-    "restock.to must be a whole number from 1 to 10",
+    "restock.to must be an integer from 1 to 10",
   ],
   "a restock without its parts": [
     { ...file, restock: {} },

@@ -44,7 +44,7 @@ const fields = {
 } satisfies Fields<ItemTerms>;
 
 const notEmpty = (terms: object): string | undefined =>
-  Object.keys(terms).length === 0 ? "terms without any content" : undefined;
+  Object.keys(terms).length === 0 ? "an item's terms must have at least one field" : undefined;
 
 export const itemTerms = checked(record("terms", fields), notEmpty);
 

@@ -39,7 +39,7 @@ export const exactSum: Codec<ExactSum> = {
     const code = reader.varint();
     if (code !== digitsFollow) return (code & 1) === 0 ? code / 2 : (1 - code) / 2;
     const digits = reader.string();
-    if (!/^-?\d+$/.test(digits)) throw new DecodeError("a sum is no integer");
+    if (!/^-?\d+$/.test(digits)) throw new DecodeError("an encoded revenue sum is not an integer");
     return toExactSum(digits);
   },
 };

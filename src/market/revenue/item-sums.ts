@@ -57,7 +57,7 @@ export class ItemSums {
   }
 
   #grow(id: number): void {
-    if (id >= idLimit) throw new DecodeError(`sums of an item with the id ${id}`);
+    if (id >= idLimit) throw new DecodeError(`the item id ${id} in the revenue sums is out of range`);
     const larger = new Float64Array(4 * (id + 1));
     larger.set(this.#sums);
     this.#sums = larger;

@@ -251,7 +251,7 @@ export function forgetInSession(transaction: Transaction, session: Session, sequ
 /** Store the answer to a request with an idempotency key. */
 export function rememberKey(transaction: Transaction, answer: StoredReply): void {
   const { id } = answer;
-  assert(id.kind === "key", "the answer to a client's key has one");
+  assert(id.kind === "key", "a reply that is stored by idempotency key must have a key");
   transaction.answers.push(answer);
   transaction.market.stateHash.add(transaction.market.schema.answerHash(answer));
   transaction.keyAnswers ??= new KeyAnswers();

@@ -41,7 +41,7 @@ export function adjustmentProblem({ kind, amountMinor, included, line, of }: Adj
   if (Math.abs(amountMinor) > priceMinorMax) return "has too large an amount";
   if (kind === "discount" && amountMinor > 0) return "is a discount, so its amountMinor must be negative";
   if (kind !== "discount" && amountMinor < 0) return 'has a negative amountMinor; use the kind "discount"';
-  return included && kind !== "tax" ? "is no tax, so it cannot be included in the price" : undefined;
+  return included && kind !== "tax" ? "is not a tax, so it cannot be included in the price" : undefined;
 }
 
 export const adjustments = list(
@@ -73,6 +73,6 @@ export const orderDetails = checked(
     /** The lines that need shipping. They are fixed when the order is placed, so that later item edits do not affect them. */
     shipping: optional(16, list(shippingLine, 1, linesPerOrder, "a number of lines")),
   }),
-  (details) => (Object.keys(details).length === 0 ? "details without any content" : undefined),
+  (details) => (Object.keys(details).length === 0 ? "an order's details must have at least one field" : undefined),
 );
 export type OrderDetails = Described<typeof orderDetails>;

@@ -28,7 +28,7 @@ export const skippedOrdersTable = table({
 export const isSkipped = (skipped: readonly SkippedRange[], number: number): boolean =>
   skipped.some(({ first, next }) => number >= first && number < next);
 
-/** Returns the first order number at or after `cursor` that no restore has skipped. */
+/** Returns `cursor`, or the first number after the skipped range that begins there. */
 export const numberAt = (skipped: readonly SkippedRange[], cursor: number): number =>
   skipped.find(({ first }) => first === cursor)?.next ?? cursor;
 

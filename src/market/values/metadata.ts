@@ -29,7 +29,7 @@ export function metadataProblem(pairs: MetadataChange): string | undefined {
   for (const { key, value } of pairs) {
     if (key === "" || exceedsCodePoints(key, keyCodePoints))
       return `needs keys of 1 to ${keyCodePoints} characters`;
-    if (key <= previous) return "has keys that do not ascend";
+    if (key <= previous) return "has keys that are not in ascending order";
     if (exceedsCodePoints(value ?? "", valueCodePoints))
       return `has more than ${valueCodePoints} characters under ${JSON.stringify(key)}`;
     previous = key;

@@ -20,7 +20,7 @@ test("wrong metadata and adjustments are refused with the reason", () => {
     [metadataField, { a: "\ud800" }, /surrogate/],
     [adjustmentsField, [{ kind: "discount", amountMinor: 5 }], /must be negative/],
     [adjustmentsField, [{ kind: "fee", amountMinor: -5 }], /use the kind "discount"/],
-    [adjustmentsField, [{ kind: "fee", amountMinor: 5, included: true }], /is no tax/],
+    [adjustmentsField, [{ kind: "fee", amountMinor: 5, included: true }], /is not a tax/],
   ];
   for (const [schema, given, message] of cases) {
     const read = readValue(schema, given, "field");
