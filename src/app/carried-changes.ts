@@ -15,7 +15,7 @@ import { unitsWrittenOff } from "../features/orders/write-off.ts";
 import type { ValueOf } from "../lib/codec.ts";
 import type { OrderNumber, Position } from "../lib/units.ts";
 import type { AnyChange, PersonalRow } from "../market/changes/change.ts";
-import { refundable, refundOfReturn, refundSteps } from "../market/changes/order-amounts.ts";
+import { refundableAmount, refundOfReturn, refundSteps } from "../market/changes/order-amounts.ts";
 import type { orderCancelled, unitsReturned } from "../market/changes/order-changes.ts";
 import { countUnits, orderUnits } from "../market/changes/order-units.ts";
 import type { Market } from "../market/state/market.ts";
@@ -129,7 +129,7 @@ const positionOfFulfillment = ({ id }: { readonly id: number }, source: OrderSta
   eventsOfKind(source, "order-fulfilled")[id - 1]?.position;
 
 function copyRefund(change: RecordedEvent<"order-refunded">, { state }: CarryContext): Copy {
-  const refundMinor = Math.min(change.refundMinor, refundable(state));
+  const refundMinor = Math.min(change.refundMinor, refundableAmount(state));
   const isExact = refundMinor === change.refundMinor;
   if (refundMinor === 0 && !isExact) return { isExact };
   const reference = unlessErased(change.texts, state)?.reference;
@@ -186,7 +186,7 @@ function copyReturn(change: ValueOf<typeof unitsReturned>, { market, state }: Ca
   });
   const { order, exchangedFor } = change;
   const paidMinor = refundOfReturn(state.order, change);
-  const refundMinor = Math.min(paidMinor, refundable(state));
+  const refundMinor = Math.min(paidMinor, refundableAmount(state));
   const location = change.lines[0]?.location;
   // Units that were kept off sale must not go on sale because their location is missing.
   const hasLocation = location === undefined || findLocation(market, location) !== undefined;
@@ -204,12 +204,12 @@ function copyReturn(change: ValueOf<typeof unitsReturned>, { market, state }: Ca
 function copyCancellation(change: ValueOf<typeof orderCancelled>, { state, changes }: CarryContext): Copy {
   const order = change.order.number;
   const writeOff = changes.some(({ kind }) => kind === unitsWrittenOff.name);
-  const refundMinor = refundable(state);
+  const refundMinor = refundableAmount(state);
   const all = orderUnits(state);
   if (all.every(({ fulfilled }) => fulfilled.length === 0))
     return {
       command: { kind: "cancel", order, ...(writeOff && { writeOff }) },
-      isExact: refundMinor === refundable(change),
+      isExact: refundMinor === refundableAmount(change),
     };
   // Another market has shipped units. Only the others come back, but the buyer has got all the money.
   const unshipped = all.map(

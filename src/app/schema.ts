@@ -5,7 +5,7 @@
 
 import { ByteReader, ByteWriter, DecodeError } from "../lib/bytes.ts";
 import { type Codec, integer, type ValueOf } from "../lib/codec.ts";
-import type { Actor, acted } from "../market/changes/actor.ts";
+import type { Actor, actorRecorded } from "../market/changes/actor.ts";
 import type { ChangeRow } from "../market/changes/change.ts";
 import { type ApplyResult, applyBatch, type Batch } from "../market/core/apply.ts";
 import type { AnyCommand } from "../market/core/command.ts";
@@ -55,7 +55,7 @@ export type Reply =
   | ValueOf<typeof sessionOpened>;
 export type JournalChange =
   | OneOf<(Commands | PolicyWithChanges | FeatureTick)["changes"]>
-  | ValueOf<typeof acted>;
+  | ValueOf<typeof actorRecorded>;
 export type FeatureQuery = OneOf<ListedFeature["queries"]>;
 
 /** The market before its first command. */

@@ -13,7 +13,7 @@ const ticketReasons: ReadonlySet<string | undefined> = new Set(["not-admitted", 
 /** Parses the data in the reply to a read. */
 export function readData<T>(answer: Answered, parse: (body: Fields) => T): T {
   if (answer.status !== 200) throw unexpected(answer, undefined);
-  return parsed(answer, undefined, (body) => parse(parseBody(body)));
+  return parseOrThrow(answer, undefined, (body) => parse(parseBody(body)));
 }
 
 /** Parses the data in the reply to a read. Returns `undefined` for a 404 with this `reason`. */
@@ -33,7 +33,7 @@ export function readOptionalData<T>(
 export function changeResult<T>(reply: FinalReply, key: string, parse: (body: Fields) => T): T | Refused {
   const { answer } = reply;
   if (answer.status !== 200) return refusalOf(reply, key);
-  return parsed(answer, key, (body) => parse(parseBody(body)));
+  return parseOrThrow(answer, key, (body) => parse(parseBody(body)));
 }
 
 /**
@@ -75,7 +75,7 @@ export function isBatchWhole(body: string): boolean {
 
 /** Parses the refusal in the body of a reply. */
 export function refusalIn(answer: Answered, key: string | undefined): Refused {
-  return parsed(answer, key, (body) => parseRefusal(parseBody(body).error, answer.status));
+  return parseOrThrow(answer, key, (body) => parseRefusal(parseBody(body).error, answer.status));
 }
 
 function isRefusal(status: number): boolean {
@@ -97,7 +97,7 @@ export function unexpected({ status, body }: Answered, key: string | undefined, 
 }
 
 /** Parse a body; throws a `ClientFailure` if it is malformed. `key` is a write's idempotency key. */
-function parsed<T>(answer: Answered, key: string | undefined, read: (body: string) => T): T {
+function parseOrThrow<T>(answer: Answered, key: string | undefined, read: (body: string) => T): T {
   try {
     return read(answer.body);
   } catch (cause) {

@@ -1,7 +1,7 @@
 /** Retries of the client after broken connections, timeouts, 503 and 504. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { against, wish } from "./client.test-support.ts";
+import { sampleOrder, startClientAndService } from "./client.test-support.ts";
 import { BazaarClient } from "./client.ts";
 import { ClientFailure } from "./failure.ts";
 import type { Fault } from "./fake-http.test-support.ts";
@@ -15,7 +15,7 @@ function firstOrders(count: number, fault: Fault): FakeOptions {
 
 test("a change whose connection breaks after it was carried out is repeated, and carried out once", async (t) => {
   let dropped = false;
-  const { client } = await against(t, {
+  const { client } = await startClientAndService(t, {
     fault: () => {
       if (dropped) return undefined;
       dropped = true;
@@ -29,8 +29,8 @@ test("a change whose connection breaks after it was carried out is repeated, and
 });
 
 test("an order whose connection breaks after it was carried out is repeated with its key, and carried out once", async (t) => {
-  const { client, service } = await against(t, firstOrders(2, { kind: "drop-after" }));
-  const result = await client.order(wish);
+  const { client, service } = await startClientAndService(t, firstOrders(2, { kind: "drop-after" }));
+  const result = await client.order(sampleOrder);
   assert(result.kind === "placed");
   assert.equal(result.facts.replayed, true);
   assert.equal(result.facts.attempts, 3);
@@ -44,8 +44,10 @@ test("an order whose connection breaks after it was carried out is repeated with
 });
 
 test("an order that is never answered is sent again on another connection", async (t) => {
-  const { client, service } = await against(t, firstOrders(1, { kind: "hang" }), { attemptTimeoutMs: 30 });
-  assert.equal((await client.order(wish)).kind, "placed");
+  const { client, service } = await startClientAndService(t, firstOrders(1, { kind: "hang" }), {
+    attemptTimeoutMs: 30,
+  });
+  assert.equal((await client.order(sampleOrder)).kind, "placed");
   const [first, ...later] = service.requests;
   assert(later.length > 0);
   assert(later.every(({ key, connection }) => key === first?.key && connection !== first?.connection));
@@ -53,22 +55,24 @@ test("an order that is never answered is sent again on another connection", asyn
 });
 
 test("the timeout doubles with every attempt that gets no reply", async (t) => {
-  const { client } = await against(t, firstOrders(2, { kind: "hang" }), { attemptTimeoutMs: 30 });
-  const { facts } = await client.order(wish);
+  const { client } = await startClientAndService(t, firstOrders(2, { kind: "hang" }), {
+    attemptTimeoutMs: 30,
+  });
+  const { facts } = await client.order(sampleOrder);
   assert(facts.attempts >= 3);
   assert(facts.endNs - facts.startNs >= 90e6);
 });
 
 test("after a timeout, the client does not reuse the connections that were already open", async (t) => {
   let stopped = 0;
-  const { client, service } = await against(
+  const { client, service } = await startClientAndService(
     t,
     { fault: ({ connection }) => (connection <= stopped ? { kind: "hang" } : undefined) },
     { attemptTimeoutMs: 30 },
   );
   await Promise.all([client.item("FishCo"), client.item("FishCo"), client.item("FishCo")]);
   stopped = Math.max(...service.requests.map(({ connection }) => connection));
-  await client.order(wish);
+  await client.order(sampleOrder);
   const [first = 0, ...later] = service.requests
     .filter(({ method }) => method === "POST")
     .map(({ connection }) => connection);
@@ -78,7 +82,7 @@ test("after a timeout, the client does not reuse the connections that were alrea
 
 test("old connections are not reused, so that all front-ends get requests", async (t) => {
   let nowNs = 0;
-  const { client, service } = await against(t, {}, { clock: () => nowNs });
+  const { client, service } = await startClientAndService(t, {}, { clock: () => nowNs });
   const connections: number[] = [];
   for (let seconds = 0; seconds <= 13; seconds++) {
     nowNs = seconds * 1e9;
@@ -89,11 +93,11 @@ test("old connections are not reused, so that all front-ends get requests", asyn
 });
 
 test("after 503, a request is repeated no earlier than Retry-After says", async (t) => {
-  const { client, service } = await against(
+  const { client, service } = await startClientAndService(
     t,
     firstOrders(1, { kind: "status", status: 503, headers: { "retry-after": "1" } }),
   );
-  const result = await client.order(wish);
+  const result = await client.order(sampleOrder);
   assert(result.kind === "placed");
   assert(result.facts.endNs - result.facts.startNs >= 1e9);
   assert.equal(new Set(service.requests.map(({ key }) => key)).size, 1);
@@ -101,8 +105,11 @@ test("after 503, a request is repeated no earlier than Retry-After says", async 
 });
 
 test("after 504, a retry with the same key returns the outcome of the order", async (t) => {
-  const { client, service } = await against(t, firstOrders(1, { kind: "status", status: 504, apply: true }));
-  const result = await client.order(wish);
+  const { client, service } = await startClientAndService(
+    t,
+    firstOrders(1, { kind: "status", status: 504, apply: true }),
+  );
+  const result = await client.order(sampleOrder);
   assert(result.kind === "placed");
   assert.equal(result.facts.replayed, true);
   assert.equal(service.market.orders.length, 1);
@@ -112,13 +119,13 @@ test("after 504, a retry with the same key returns the outcome of the order", as
 test("a batch is repeated as a whole while one of its orders has no result", async (t) => {
   const slot = (status: number) => ({ error: { code: status, reason: "some reason", message: "" } });
   const bodies = [503, 504].map((status) => JSON.stringify({ data: [slot(409), slot(status)] }));
-  const { client, service } = await against(t, {
+  const { client, service } = await startClientAndService(t, {
     fault: () => {
       const body = bodies.shift();
       return body === undefined ? undefined : { kind: "body", body };
     },
   });
-  const result = await client.batch([wish, wish]);
+  const result = await client.batch([sampleOrder, sampleOrder]);
   assert(result.kind === "batch");
   assert.deepEqual(
     result.results.map(({ kind }) => kind),
@@ -132,22 +139,26 @@ test("a batch is repeated as a whole while one of its orders has no result", asy
 
 test("a batch that is still incomplete at the deadline has an unknown outcome", async (t) => {
   const body = JSON.stringify({ data: [{ error: { code: 503, reason: "unavailable", message: "" } }] });
-  const { client } = await against(t, { fault: () => ({ kind: "body", body }) }, { deadlineMs: 200 });
-  await assert.rejects(client.batch([wish]), { code: "outcome-unknown", definite: false });
+  const { client } = await startClientAndService(
+    t,
+    { fault: () => ({ kind: "body", body }) },
+    { deadlineMs: 200 },
+  );
+  await assert.rejects(client.batch([sampleOrder]), { code: "outcome-unknown", definite: false });
 });
 
 test("a 503 after an attempt that may have arrived does not make the failure definite", async (t) => {
   for (const status of [401, 404]) {
     const faults: Fault[] = [{ kind: "drop-after" }, { kind: "status", status, reason: "not-found" }];
-    const { client, service } = await against(t, { fault: () => faults.shift() });
-    await assert.rejects(client.order(wish), { status, definite: false });
+    const { client, service } = await startClientAndService(t, { fault: () => faults.shift() });
+    await assert.rejects(client.order(sampleOrder), { status, definite: false });
     assert.equal(service.market.orders.length, 1);
   }
 });
 
 test("reads are repeated after a lost connection and after 503", async (t) => {
   let asked = 0;
-  const { client } = await against(t, {
+  const { client } = await startClientAndService(t, {
     fault: () => [{ kind: "drop-before" } as const, { kind: "status", status: 503 } as const][asked++],
   });
   assert.equal((await client.item("FishCo")).kind, "found");
@@ -159,8 +170,8 @@ test("reads are repeated after a lost connection and after 503", async (t) => {
 test("a call that gets only 503 replies until its deadline fails definitely", async (t) => {
   // The second delay would exceed the deadline, so the call fails before it. No attempt is aborted.
   const fault = { kind: "status", status: 503, headers: { "retry-after": "1" } } as const;
-  const { client } = await against(t, { fault: () => fault }, { deadlineMs: 1_500 });
-  await assert.rejects(client.order(wish), (failure) => {
+  const { client } = await startClientAndService(t, { fault: () => fault }, { deadlineMs: 1_500 });
+  await assert.rejects(client.order(sampleOrder), (failure) => {
     assert(failure instanceof ClientFailure);
     assert.equal(failure.code, "unreachable");
     assert.equal(failure.definite, true);
@@ -170,12 +181,12 @@ test("a call that gets only 503 replies until its deadline fails definitely", as
 });
 
 test("a change that loses every connection until its deadline reports an unknown outcome and its key", async (t) => {
-  const { client, service } = await against(
+  const { client, service } = await startClientAndService(
     t,
     { fault: () => ({ kind: "drop-after" }) },
     { deadlineMs: 400 },
   );
-  await assert.rejects(client.order(wish), (failure) => {
+  await assert.rejects(client.order(sampleOrder), (failure) => {
     assert(failure instanceof ClientFailure);
     assert.equal(failure.code, "outcome-unknown");
     assert.equal(failure.definite, false);
@@ -186,13 +197,13 @@ test("a change that loses every connection until its deadline reports an unknown
 });
 
 test("a call that still waits for a connection at its deadline fails definitely", async (t) => {
-  const { client, service } = await against(
+  const { client, service } = await startClientAndService(
     t,
     { fault: () => ({ kind: "hang" }) },
     { connections: 1, deadlineMs: 300 },
   );
   const startedMs = performance.now();
-  const calls = await Promise.allSettled(Array.from({ length: 20 }, () => client.order(wish)));
+  const calls = await Promise.allSettled(Array.from({ length: 20 }, () => client.order(sampleOrder)));
   // If the calls were sequential, they would take twenty times as long as one.
   assert(performance.now() - startedMs < 3_000);
   const definite = calls.filter((call) => call.status === "rejected" && call.reason.definite === true).length;
@@ -204,7 +215,11 @@ test("refused connections are a definite failure", async () => {
   await service.close();
   const client = new BazaarClient({ url: service.url, resource: "stocks", deadlineMs: 400 });
   try {
-    await assert.rejects(client.order(wish), { name: "ClientFailure", code: "unreachable", definite: true });
+    await assert.rejects(client.order(sampleOrder), {
+      name: "ClientFailure",
+      code: "unreachable",
+      definite: true,
+    });
   } finally {
     client.close();
   }
@@ -212,7 +227,7 @@ test("refused connections are a definite failure", async () => {
 
 test("a long poll for changes does not time out within the requested wait", async (t) => {
   const faults: Fault[] = [{ kind: "hang" }];
-  const { client } = await against(
+  const { client } = await startClientAndService(
     t,
     { fault: () => faults.shift() },
     { attemptTimeoutMs: 30, deadlineMs: 500 },
@@ -223,9 +238,15 @@ test("a long poll for changes does not time out within the requested wait", asyn
 });
 
 test("`close` fails all pending and later calls", async (t) => {
-  const { client, service } = await against(t, { fault: () => ({ kind: "hang" }) }, { connections: 1 });
-  const waiting = assert.rejects(client.order(wish), { code: "closed", definite: false });
-  const queued = [1, 2, 3].map(() => assert.rejects(client.order(wish), { code: "closed", definite: true }));
+  const { client, service } = await startClientAndService(
+    t,
+    { fault: () => ({ kind: "hang" }) },
+    { connections: 1 },
+  );
+  const waiting = assert.rejects(client.order(sampleOrder), { code: "closed", definite: false });
+  const queued = [1, 2, 3].map(() =>
+    assert.rejects(client.order(sampleOrder), { code: "closed", definite: true }),
+  );
   while (service.requests.length === 0) await new Promise(setImmediate);
   client.close();
   await Promise.all([waiting, ...queued]);

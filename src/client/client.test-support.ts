@@ -4,9 +4,9 @@ import { BazaarClient } from "./client.ts";
 import { type FakeOptions, type FakeService, startFakeService } from "./fake-service.test-support.ts";
 import type { ClientOptions } from "./options.ts";
 
-export const wish = { name: "FishCo", quantity: 2 };
+export const sampleOrder = { name: "FishCo", quantity: 2 };
 
-export async function against(
+export async function startClientAndService(
   t: TestContext,
   fake: FakeOptions,
   options: Partial<ClientOptions> = {},

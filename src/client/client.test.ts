@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { inspect } from "node:util";
-import { against, wish } from "./client.test-support.ts";
+import { sampleOrder, startClientAndService } from "./client.test-support.ts";
 import { BazaarClient } from "./client.ts";
 import type { OrderFilter } from "./types.ts";
 
 test("an item is read by name and by id, with the reply's metadata", async (t) => {
-  const { client } = await against(t, {});
+  const { client } = await startClientAndService(t, {});
   const byName = await client.item("BoarCo");
   const byId = await client.item(2);
   assert(byName.kind === "found" && byId.kind === "found");
@@ -18,12 +18,12 @@ test("an item is read by name and by id, with the reply's metadata", async (t) =
 });
 
 test("an unknown item is returned as missing", async (t) => {
-  const { client } = await against(t, {});
+  const { client } = await startClientAndService(t, {});
   assert.equal((await client.item("no such")).kind, "missing");
 });
 
 test("a client without a `resource` option finds the item path", async (t) => {
-  const { service } = await against(t, {});
+  const { service } = await startClientAndService(t, {});
   const client = new BazaarClient({ url: service.url });
   t.after(() => client.close());
   assert.equal((await client.item("FishCo")).kind, "found");
@@ -33,7 +33,7 @@ test("a client without a `resource` option finds the item path", async (t) => {
 });
 
 test("the known item paths are tried if a proxy guards `/cluster` of an older service", async (t) => {
-  const { service } = await against(t, {
+  const { service } = await startClientAndService(t, {
     fault: ({ path }) => (path === "/api/cluster" ? { kind: "status", status: 403 } : undefined),
   });
   const client = new BazaarClient({ url: service.url });
@@ -50,7 +50,7 @@ function hurried(t: TestContext, url: string): BazaarClient {
 }
 
 test("the known item paths are tried if the service cannot report its own", async (t) => {
-  const { service } = await against(t, {
+  const { service } = await startClientAndService(t, {
     fault: ({ path }) => (path === "/api/cluster" ? { kind: "status", status: 503 } : undefined),
   });
   assert.equal(await hurried(t, service.url).resource(), "stocks");
@@ -58,7 +58,7 @@ test("the known item paths are tried if the service cannot report its own", asyn
 
 test("the client waits for the service to report a custom item path", async (t) => {
   const cluster = { market: "garden", resource: "plants", leader: null, term: 1, processes: [] };
-  const { service } = await against(t, {
+  const { service } = await startClientAndService(t, {
     fault: ({ path }) => {
       if (path !== "/api/cluster") return { kind: "status", status: 404 };
       if (service.requests.length === 1) return { kind: "status", status: 503 };
@@ -69,7 +69,7 @@ test("the client waits for the service to report a custom item path", async (t) 
 });
 
 test("all items are read page by page, and each page only when it is needed", async (t) => {
-  const { client, service } = await against(t, {});
+  const { client, service } = await startClientAndService(t, {});
   const page = await client.items({ limit: 2 });
   assert.equal(page.items.length, 2);
   assert.equal(page.next, "i2");
@@ -84,7 +84,7 @@ test("all items are read page by page, and each page only when it is needed", as
 });
 
 test("items are filtered by topic and by text", async (t) => {
-  const { client } = await against(t, { topics: ["sea", "land"] });
+  const { client } = await startClientAndService(t, { topics: ["sea", "land"] });
   const names = async (filter: { readonly topic?: string; readonly q?: string }): Promise<string[]> =>
     (await client.allItems(filter)).map(({ name }) => name);
   assert.deepEqual(await names({ topic: "sea" }), ["FishCo", "MenhirCo"]);
@@ -92,7 +92,7 @@ test("items are filtered by topic and by text", async (t) => {
 });
 
 test("orders are listed in pages, newest first, and can be filtered by item or number range", async (t) => {
-  const { client } = await against(t, {});
+  const { client } = await startClientAndService(t, {});
   for (const name of ["FishCo", "BoarCo", "FishCo", "FishCo", "BoarCo"])
     await client.order({ name, quantity: 1 });
   const numbers = async (filter: OrderFilter): Promise<number[]> => {
@@ -109,7 +109,7 @@ test("orders are listed in pages, newest first, and can be filtered by item or n
 });
 
 test("an item is added, repriced and restocked, each change with an idempotency key", async (t) => {
-  const { client, service } = await against(t, {});
+  const { client, service } = await startClientAndService(t, {});
   const added = await client.addItem({ name: "CowCo", priceMinor: 100, quantity: 3 });
   assert(added.kind === "changed");
   assert.equal(added.item.id, 4);
@@ -131,7 +131,7 @@ test("an item is added, repriced and restocked, each change with an idempotency 
 });
 
 test("some units of an order are taken back, and the order lists them", async (t) => {
-  const { client, service } = await against(t, {});
+  const { client, service } = await startClientAndService(t, {});
   const placed = await client.order({ name: "FishCo", quantity: 3 });
   assert(placed.kind === "placed");
   assert.deepEqual(placed.order.returns, []);
@@ -144,7 +144,7 @@ test("some units of an order are taken back, and the order lists them", async (t
 });
 
 test("erasing a customer sends as many requests as the service needs", async (t) => {
-  const { client } = await against(t, {});
+  const { client } = await startClientAndService(t, {});
   assert.partialDeepStrictEqual(await client.forgetCustomer("Ann"), {
     kind: "forgotten",
     orders: 3,
@@ -153,7 +153,7 @@ test("erasing a customer sends as many requests as the service needs", async (t)
 });
 
 test("list filters are sent to the service unchanged", async (t) => {
-  const { client, service } = await against(t, {});
+  const { client, service } = await startClientAndService(t, {});
   await client.items({ sort: "stock", maxQuantity: 5, retired: true });
   await client.orders({ since: "2026-01-01T00:00:00Z", until: "2026-02-01", status: "filled" });
   assert.deepEqual(
@@ -169,7 +169,9 @@ test("the client parses an item's terms of sale", async (t) => {
   const price = { priceMinor: 100, currency: "USD" };
   const terms = { maxPerCustomer: 2, availableFrom: "2026-01-01T00:00:00.000Z", unit: "g", retired: true };
   const data = { id: 1, name: "Tea", ...price, ...terms, quantity: 3, held: 4, volume: 0 };
-  const { client } = await against(t, { fault: () => ({ kind: "body", body: JSON.stringify({ data }) }) });
+  const { client } = await startClientAndService(t, {
+    fault: () => ({ kind: "body", body: JSON.stringify({ data }) }),
+  });
   const found = await client.item("Tea");
   assert(found.kind === "found");
   const none = { title: undefined, topic: undefined, sku: undefined };
@@ -177,9 +179,9 @@ test("the client parses an item's terms of sale", async (t) => {
 });
 
 test("the client follows the change feed page by page, including future changes", async (t) => {
-  const { client, service } = await against(t, {}, { consistency: "session" });
-  await client.order(wish);
-  await client.order(wish);
+  const { client, service } = await startClientAndService(t, {}, { consistency: "session" });
+  await client.order(sampleOrder);
+  await client.order(sampleOrder);
   const page = await client.changes();
   assert.deepEqual(
     page.changes.map((change) => change.kind === "order-placed" && change.order.number),
@@ -192,7 +194,7 @@ test("the client follows the change feed page by page, including future changes"
     assert(change.kind === "order-placed");
     numbers.push(change.order.number);
     if (numbers.length === 3) break;
-    await client.order(wish);
+    await client.order(sampleOrder);
   }
   assert.deepEqual(numbers, [1, 2, 3]);
   assert.deepEqual(
@@ -217,7 +219,7 @@ test("each kind of change is parsed with its data, and unknown kinds are passed 
   ];
   const stock = [{ id: 1, quantity: 2, held: -2 }];
   const data = about.map((change, i) => ({ id: `9-${i}`, position: 9, at, stock, ...change }));
-  const { client } = await against(t, {
+  const { client } = await startClientAndService(t, {
     fault: () => ({ kind: "body", body: JSON.stringify({ data, next: "9" }) }),
   });
   const { changes, next } = await client.changes({ after: 8 });
@@ -235,8 +237,8 @@ test("each kind of change is parsed with its data, and unknown kinds are passed 
 });
 
 test("an order is cancelled once, and its units return to stock", async (t) => {
-  const { client } = await against(t, {});
-  await client.order(wish);
+  const { client } = await startClientAndService(t, {});
+  await client.order(sampleOrder);
   const cancelled = await client.cancelOrder(0);
   assert(cancelled.kind === "cancelled");
   assert.equal(cancelled.order.status, "cancelled");
@@ -252,9 +254,9 @@ test("an order is cancelled once, and its units return to stock", async (t) => {
 });
 
 test("only session reads request a state at least as new as the client has seen", async (t) => {
-  const { client, service } = await against(t, {}, { consistency: "session" });
+  const { client, service } = await startClientAndService(t, {}, { consistency: "session" });
   await client.item("FishCo");
-  await client.order(wish);
+  await client.order(sampleOrder);
   await client.item("BoarCo");
   await client.orderByNumber(0);
   await client.items({ limit: 1 });
@@ -276,7 +278,7 @@ test("only session reads request a state at least as new as the client has seen"
 
 test("after a restore loses state that a session has seen, one read fails and later reads succeed", async (t) => {
   let lost = true;
-  const { client, service } = await against(
+  const { client, service } = await startClientAndService(
     t,
     {
       fault: ({ method }) =>
@@ -284,7 +286,7 @@ test("after a restore loses state that a session has seen, one read fails and la
     },
     { consistency: "session" },
   );
-  await client.order(wish);
+  await client.order(sampleOrder);
   await assert.rejects(client.item("FishCo"), { code: "state-lost", definite: true, status: 410 });
   lost = false;
   await client.item("FishCo");
@@ -292,25 +294,25 @@ test("after a restore loses state that a session has seen, one read fails and la
 });
 
 test("a 404 for an unknown route throws, instead of reporting a missing item", async (t) => {
-  const { client } = await against(t, {}, { resource: "toys" });
+  const { client } = await startClientAndService(t, {}, { resource: "toys" });
   await assert.rejects(client.item("FishCo"), { code: "bad-reply", status: 404 });
   await assert.rejects(client.changeItem("FishCo", { delta: 1 }), { code: "bad-reply", definite: true });
 });
 
 test("a reply that the idempotency key has expired leaves the order's outcome unknown", async (t) => {
-  const { client } = await against(t, {
+  const { client } = await startClientAndService(t, {
     fault: () => ({
       kind: "status",
       status: 422,
       reason: "idempotency-key-expired",
     }),
   });
-  await assert.rejects(client.order(wish, "long ago"), { code: "outcome-unknown", definite: false });
+  await assert.rejects(client.order(sampleOrder, "long ago"), { code: "outcome-unknown", definite: false });
 });
 
 test("the result of a placed order has its fields, idempotency key and log position", async (t) => {
-  const { client, service } = await against(t, {}, { token: "secret" });
-  const result = await client.order({ ...wish, type: "sell" });
+  const { client, service } = await startClientAndService(t, {}, { token: "secret" });
+  const result = await client.order({ ...sampleOrder, type: "sell" });
   assert(result.kind === "placed");
   assert.equal(result.order.number, 0);
   assert.equal(result.order.side, "sell");
@@ -322,8 +324,8 @@ test("the result of a placed order has its fields, idempotency key and log posit
 });
 
 test("a refused order returns its reason and the available quantity instead of throwing", async (t) => {
-  const { client } = await against(t, { quantity: 1 });
-  const result = await client.order(wish);
+  const { client } = await startClientAndService(t, { quantity: 1 });
+  const result = await client.order(sampleOrder);
   assert(result.kind === "refused");
   assert.equal(result.reason, "insufficient-stock");
   assert.equal(result.available, 1);
@@ -331,8 +333,8 @@ test("a refused order returns its reason and the available quantity instead of t
 });
 
 test("a batch uses one idempotency key and returns a result for each order", async (t) => {
-  const { client, service } = await against(t, {});
-  const result = await client.batch([wish, { name: "no such", quantity: 1 }, wish]);
+  const { client, service } = await startClientAndService(t, {});
+  const result = await client.batch([sampleOrder, { name: "no such", quantity: 1 }, sampleOrder]);
   assert(result.kind === "batch");
   assert.deepEqual(
     result.results.map(({ kind }) => kind),
@@ -342,8 +344,8 @@ test("a batch uses one idempotency key and returns a result for each order", asy
 });
 
 test("an order that is looked up by number equals the acknowledged order", async (t) => {
-  const { client } = await against(t, {});
-  const placed = await client.order(wish);
+  const { client } = await startClientAndService(t, {});
+  const placed = await client.order(sampleOrder);
   assert(placed.kind === "placed");
   const found = await client.orderByNumber(placed.order.number);
   assert(found.kind === "found");
@@ -352,7 +354,7 @@ test("an order that is looked up by number equals the acknowledged order", async
 });
 
 test("the client reads the leader and the cluster's status", async (t) => {
-  const { client } = await against(t, {});
+  const { client } = await startClientAndService(t, {});
   assert.deepEqual(await client.leader(), { leader: "order-3", id: 3, port: 1, term: 2 });
   const cluster = await client.cluster();
   assert.equal(cluster.market, "stocks");
@@ -360,19 +362,19 @@ test("the client reads the leader and the cluster's status", async (t) => {
 });
 
 test("a malformed reply throws, and leaves an order's outcome unknown", async (t) => {
-  const { client } = await against(t, {
+  const { client } = await startClientAndService(t, {
     fault: () => ({ kind: "body", body: `{"data":{"name":"FishCo"}}` }),
   });
   await assert.rejects(client.item("FishCo"), { code: "bad-reply", definite: true });
-  await assert.rejects(client.order(wish), { code: "bad-reply", definite: false, body: /FishCo/ });
-  await assert.rejects(client.order(wish), (failure) => !inspect(failure).includes("FishCo"));
+  await assert.rejects(client.order(sampleOrder), { code: "bad-reply", definite: false, body: /FishCo/ });
+  await assert.rejects(client.order(sampleOrder), (failure) => !inspect(failure).includes("FishCo"));
 });
 
 test("a request id is sent with every retry, unless it is not a valid header value", async (t) => {
   const ids = ["first", "two\nlines", undefined];
   let faults = 1;
   const fault = () => (faults-- > 0 ? ({ kind: "drop-before" } as const) : undefined);
-  const { client, service } = await against(t, { fault }, { requestId: () => ids.shift() });
+  const { client, service } = await startClientAndService(t, { fault }, { requestId: () => ids.shift() });
   for (let i = 0; i < 3; i++) await client.item("FishCo");
   assert.deepEqual(
     service.requests.map(({ requestId }) => requestId),

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import http from "node:http";
 import { test } from "node:test";
-import { wish } from "./client.test-support.ts";
+import { sampleOrder } from "./client.test-support.ts";
 import { type Answer, startFakeHttp } from "./fake-http.test-support.ts";
 import { NodeTransport } from "./node-transport.ts";
-import { refusal, scripted } from "./scripted.test-support.ts";
+import { refusal, startScriptedClient } from "./scripted.test-support.ts";
 import { Sender } from "./sender.ts";
 
 /** The delay is longer than the deadline, so the client gives up at once. */
@@ -23,19 +23,19 @@ test("a proxy's error counts neither as a definite failure nor as a refusal, wha
       refusal(504, "outcome-unknown").body,
       refusal(503, "backendError").body,
     ]) {
-      const { client } = await scripted(t, [lasting({ status, body })]);
-      await assert.rejects(client.order(wish, "k"), { definite: false, status, key: "k" });
+      const { client } = await startScriptedClient(t, [lasting({ status, body })]);
+      await assert.rejects(client.order(sampleOrder, "k"), { definite: false, status, key: "k" });
     }
 });
 
 test("Bazaar's own rejection is definite, unless a proxy has answered an earlier attempt", async (t) => {
   const reasons = { unauthorized: 401, "request-timeout": 408, "too-many-requests": 429, unavailable: 503 };
   for (const [reason, status] of Object.entries(reasons)) {
-    const { client } = await scripted(t, [proxyError, lasting(refusal(status, reason))], {
+    const { client } = await startScriptedClient(t, [proxyError, lasting(refusal(status, reason))], {
       attemptTimeoutMs: 30_000,
     });
-    await assert.rejects(client.order(wish), { definite: false, status });
-    await assert.rejects(client.order(wish), { definite: true, status });
+    await assert.rejects(client.order(sampleOrder), { definite: false, status });
+    await assert.rejects(client.order(sampleOrder), { definite: true, status });
   }
 });
 
@@ -71,6 +71,9 @@ test("a lost reply is not definite if `node:http` has no `socket` event", async 
       event !== "socket" && emit(event, ...values);
     return outgoing;
   });
-  const { client } = await scripted(t, [{ kind: "drop-after" }, lasting(refusal(503, "unavailable"))]);
-  await assert.rejects(client.order(wish), { code: "outcome-unknown", definite: false });
+  const { client } = await startScriptedClient(t, [
+    { kind: "drop-after" },
+    lasting(refusal(503, "unavailable")),
+  ]);
+  await assert.rejects(client.order(sampleOrder), { code: "outcome-unknown", definite: false });
 });

@@ -67,11 +67,11 @@ function changeBody(order: FakeOrder): object {
   };
 }
 
-function refused({ status, reason, ...facts }: FakeRefusal): Answer {
+function refusalReply({ status, reason, ...facts }: FakeRefusal): Answer {
   return { status, body: { error: { code: status, reason, message: reason, ...facts } } };
 }
 
-const nothingHere = refused({ status: 404, reason: "not-found" });
+const notFoundReply = refusalReply({ status: 404, reason: "not-found" });
 
 /** The first page of `rows`, with a cursor if there are more. */
 function pageOf<Row>(
@@ -88,7 +88,7 @@ function pageOf<Row>(
 /** The cursor for a page that begins after this item. Not a number, so that clients do not rely on its form. */
 const cursorOf = ({ id }: FakeItem): string => `i${id}`;
 
-interface Wish {
+interface OrderBody {
   readonly name: string;
   readonly quantity: number;
   readonly type?: string;
@@ -108,7 +108,7 @@ class Api {
   answer(seen: SeenRequest, body: string): Answer {
     const url = new URL(seen.path, "http://fake");
     const [api, ...path] = url.pathname.split("/").slice(1).map(decodeURIComponent);
-    if (api !== "api") return nothingHere;
+    if (api !== "api") return notFoundReply;
     if (seen.method === "GET") return this.#read(path, url.searchParams);
     const known = seen.key === undefined ? undefined : this.#answers.get(seen.key);
     if (known !== undefined) return { ...known, headers: { "idempotent-replayed": "true" } };
@@ -123,8 +123,8 @@ class Api {
       if (third === "cancel") return this.#told(market.cancel(Number(second)));
       if (third === "return")
         return this.#told(market.takeBack(Number(second), content as Parameters<FakeMarket["takeBack"]>[1]));
-      if (second !== "batch") return this.#place(content as Wish);
-      const { orders } = content as { readonly orders: readonly Wish[] };
+      if (second !== "batch") return this.#place(content as OrderBody);
+      const { orders } = content as { readonly orders: readonly OrderBody[] };
       const slots = orders.map((order) => this.#place(order).body);
       return { status: 200, position: market.position, body: { data: slots } };
     }
@@ -133,22 +133,22 @@ class Api {
       const data = after === "0" ? { orders: 2, unshipped: [4], next: "9" } : { orders: 1 };
       return { status: 200, position: market.position, body: { data } };
     }
-    if (first !== "stocks") return nothingHere;
+    if (first !== "stocks") return notFoundReply;
     const item =
       method === "PATCH" && second !== undefined
         ? market.change(second, content as { readonly delta?: number })
         : market.add(content as FakeItem);
-    if ("reason" in item) return { ...refused(item), position: market.position };
+    if ("reason" in item) return { ...refusalReply(item), position: market.position };
     return { status: 200, position: market.position, body: { data: itemBody(item) } };
   }
 
-  #place({ name, quantity, type = "buy" }: Wish): Answer {
+  #place({ name, quantity, type = "buy" }: OrderBody): Answer {
     return this.#told(this.#market.place(name, type, quantity));
   }
 
   #told(order: FakeOrder | FakeRefusal): Answer {
     const { position } = this.#market;
-    if ("reason" in order) return { ...refused(order), position };
+    if ("reason" in order) return { ...refusalReply(order), position };
     const { number } = order;
     const data = { order_number: number, transaction_number: number, ...orderBody(order) };
     return { status: 200, position, body: { data } };
@@ -193,12 +193,12 @@ class Api {
         return { status: 200, position: told, body: pageOf(chosen, query, cursorOf, itemBody) };
       }
       default:
-        return nothingHere;
+        return notFoundReply;
     }
   }
 
   #item(item: FakeItem | undefined): Answer {
-    if (item === undefined) return refused({ status: 404, reason: "item-not-found" });
+    if (item === undefined) return refusalReply({ status: 404, reason: "item-not-found" });
     const position = this.#options.readPosition?.(item) ?? item.position;
     return { status: 200, position, body: { data: itemBody(item) } };
   }
@@ -206,7 +206,8 @@ class Api {
   #order(order: FakeOrder | undefined): Answer {
     const { lie = (said) => said } = this.#options;
     const told = order && lie({ number: order.number, ...orderBody(order) });
-    if (order === undefined || told === undefined) return refused({ status: 404, reason: "order-not-found" });
+    if (order === undefined || told === undefined)
+      return refusalReply({ status: 404, reason: "order-not-found" });
     return { status: 200, position: order.position, body: { data: told } };
   }
 }

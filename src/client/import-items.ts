@@ -9,7 +9,7 @@ import type { Requester } from "./requester.ts";
 import type { ImportOptions, ImportResult } from "./types.ts";
 
 /** An import of 100,000 items takes half a minute. */
-const importMs = 120_000;
+const importTimeoutMs = 120_000;
 
 export async function importItems(
   api: Requester,
@@ -46,7 +46,7 @@ async function upload<Summary>(
     body,
   };
   const key = api.newKey();
-  const reply = await api.sender.send(what, { kind: "change", key }, { delayMs: importMs });
+  const reply = await api.sender.send(what, { kind: "change", key }, { delayMs: importTimeoutMs });
   const parse = ({ data }: Fields) => ({ kind: "imported", ...parseSummary(data) }) as const;
   return { ...changeResult(reply, key, parse), key, facts: reply.facts };
 }

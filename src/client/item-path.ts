@@ -6,7 +6,7 @@ import type { Query, Requester } from "./requester.ts";
 import type { FinalReply } from "./sender.ts";
 
 /** The path of the items in every market, whatever it calls them. Services before 0.3 lack it. */
-const anyResource = "-/items";
+const genericItemPath = "-/items";
 
 /** The item paths of the built-in markets, which are tried if a service does not report its own. */
 const knownResources = ["stocks", "products", "books"] as const;
@@ -15,7 +15,7 @@ const knownResources = ["stocks", "products", "books"] as const;
  * How long to wait for the service to report its item path before trying the known ones, because `GET /cluster` may
  * be slow.
  */
-const resourceWithinMs = 1_000;
+const discoveryTimeoutMs = 1_000;
 
 export class ItemPath {
   readonly #requester: Requester;
@@ -39,7 +39,7 @@ export class ItemPath {
   /** Reads a path under the item path. Only an older service must first be queried for its item path. */
   async read(below: string, query: Query = {}): Promise<FinalReply> {
     if (this.#resource === undefined) {
-      const reply = await this.#requester.read(`/${anyResource}${below}`, query);
+      const reply = await this.#requester.read(`/${genericItemPath}${below}`, query);
       const { status, body } = reply.answer;
       if (status !== 404 || reasonIn(body) === "item-not-found") return reply;
     }
@@ -47,7 +47,7 @@ export class ItemPath {
   }
 
   async #findResource(): Promise<string> {
-    const reported = await this.#reportedResource(resourceWithinMs).catch((error: unknown) => {
+    const reported = await this.#reportedResource(discoveryTimeoutMs).catch((error: unknown) => {
       if (error instanceof ClientFailure && error.code === "unreachable") return undefined;
       throw error;
     });
@@ -59,16 +59,20 @@ export class ItemPath {
     // None of the known paths exists. The market may just have been slow to report its own path.
     const late = await this.#reportedResource();
     if (late !== undefined) return late;
-    throw new ClientFailure("bad-reply", "the service does not report its item path; set the option `resource`", {
-      definite: true,
-    });
+    throw new ClientFailure(
+      "bad-reply",
+      "the service does not report its item path; set the option `resource`",
+      {
+        definite: true,
+      },
+    );
   }
 
   async #reportedResource(withinMs?: number): Promise<string | undefined> {
     const { answer } = await this.#requester.get("/cluster", {}, { withinMs });
     if (answer.status === 401 || answer.status === 403) {
-      const page = await this.#requester.get(`/${anyResource}`, { limit: 1 });
-      if (page.answer.status !== 404) return anyResource;
+      const page = await this.#requester.get(`/${genericItemPath}`, { limit: 1 });
+      if (page.answer.status !== 404) return genericItemPath;
     }
     if (answer.status !== 200) return undefined;
     const { resource } = readData(answer, (body) => parseCluster(body.data));

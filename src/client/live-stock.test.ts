@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
 import { BazaarClient } from "./client.ts";
 import { eventDataReader } from "./event-data.ts";
-import { refusal, scripted } from "./scripted.test-support.ts";
+import { refusal, startScriptedClient } from "./scripted.test-support.ts";
 
 const update = (available: number) => ({ items: [{ name: "Rare", available, held: 0 }], stale: true });
 const event = (available: number): string => `data: ${JSON.stringify(update(available))}\n\n`;
@@ -91,7 +91,7 @@ test("aborting and closing each end a stream and its connection", limit, async (
 });
 
 test("a stream that is refused, or never begins, throws", async (t) => {
-  const { client } = await scripted(t, [
+  const { client } = await startScriptedClient(t, [
     refusal(404, "item-not-found"),
     refusal(401, "unauthorized"),
     { status: 200, body: "<html>" },

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import type { Answer } from "./fake-http.test-support.ts";
-import { ok, refusal, scripted } from "./scripted.test-support.ts";
+import { ok, refusal, startScriptedClient } from "./scripted.test-support.ts";
 import { Sender } from "./sender.ts";
 
 const queued = (status: string, ticket: string, retryIn = 0): Answer =>
@@ -10,7 +10,7 @@ const queued = (status: string, ticket: string, retryIn = 0): Answer =>
 
 test("the client polls at the queue's interval with its latest ticket, even after a missed admission", async (t) => {
   const steps = [queued("waiting", "a", 0.15), queued("missed", "b"), queued("admitted", "b")];
-  const { client, bodies, requests } = await scripted(t, steps);
+  const { client, bodies, requests } = await startScriptedClient(t, steps);
   const { signal } = new AbortController();
   const seen: string[] = [];
   const times: number[] = [];
@@ -37,7 +37,7 @@ test("the client polls at the queue's interval with its latest ticket, even afte
 
 test("the client obeys polling intervals of up to ten minutes", async (t) => {
   const pause = t.mock.method(Sender.prototype, "pause", () => Promise.resolve());
-  const { client } = await scripted(t, [
+  const { client } = await startScriptedClient(t, [
     queued("waiting", "a", 538),
     queued("waiting", "a", 1e9),
     queued("admitted", "a"),
@@ -51,7 +51,7 @@ test("the client obeys polling intervals of up to ten minutes", async (t) => {
 
 test("a buyer with a ticket keeps waiting through lost connections, server errors and the deadline", async (t) => {
   const late: Answer = { ...refusal(503, "unavailable"), headers: { "retry-after": "60" } };
-  const { client, bodies } = await scripted(t, [
+  const { client, bodies } = await startScriptedClient(t, [
     { kind: "drop-before" },
     late,
     refusal(500, "internal"),
@@ -68,13 +68,13 @@ test("a buyer with a ticket keeps waiting through lost connections, server error
 });
 
 test("without a ticket, an outage ends the wait at the deadline", async (t) => {
-  const { client } = await scripted(t, [{ kind: "drop-before" }], { deadlineMs: 20 });
+  const { client } = await startScriptedClient(t, [{ kind: "drop-before" }], { deadlineMs: 20 });
   await assert.rejects(client.waitInQueue("drop"), { code: "unreachable", definite: true });
 });
 
 test("a 403 about a ticket is a refusal, and one about the credentials is a failure", async (t) => {
   const facts = { sale: "drop", why: "used" };
-  const { client } = await scripted(t, [
+  const { client } = await startScriptedClient(t, [
     refusal(403, "not-admitted", facts),
     refusal(403, "invalid-ticket"),
     refusal(403, "forbidden"),
@@ -92,7 +92,7 @@ test("a 403 about a ticket is a refusal, and one about the credentials is a fail
 });
 
 test("aborting or closing immediately ends the pause between polls", { timeout: 20_000 }, async (t) => {
-  const { client, requests } = await scripted(t, [queued("waiting", "a", 60)]);
+  const { client, requests } = await startScriptedClient(t, [queued("waiting", "a", 60)]);
   const stop = new AbortController();
   const { signal } = stop;
   const onProgress = (): void => void setImmediate(() => stop.abort(new Error("left")));
@@ -106,7 +106,7 @@ test("aborting or closing immediately ends the pause between polls", { timeout: 
 });
 
 test("aborting ends the wait for a reply at once", { timeout: 20_000 }, async (t) => {
-  const { client } = await scripted(t, [{ kind: "hang" }], { attemptTimeoutMs: 60_000 });
+  const { client } = await startScriptedClient(t, [{ kind: "hang" }], { attemptTimeoutMs: 60_000 });
   await assert.rejects(client.waitInQueue("drop", { signal: AbortSignal.timeout(20) }), {
     name: "TimeoutError",
   });

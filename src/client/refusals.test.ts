@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isRefused } from "./refusals.ts";
-import { refusal, scripted } from "./scripted.test-support.ts";
+import { refusal, startScriptedClient } from "./scripted.test-support.ts";
 import type { OrderResult, Refused } from "./types.ts";
 
 const wish = { name: "Tea", quantity: 5 };
@@ -15,7 +15,7 @@ function excess(result: OrderResult): number | undefined {
 }
 
 test("`isRefused` narrows a refusal's type to the fields of its reason", async (t) => {
-  const { client } = await scripted(t, [
+  const { client } = await startScriptedClient(t, [
     refusal(409, "insufficient-stock", { name: "Tea", requested: 5, available: 2 }),
     refusal(409, "price-changed", { name: "Tea", priceMinor: 900, limitMinor: 800 }),
     refusal(409, "item-retired", { name: "Tea" }),
@@ -27,7 +27,7 @@ test("the types let a program use an unknown reason, extend a refusal and constr
   interface Logged extends Refused {
     readonly shop: string;
   }
-  const { client } = await scripted(t, [refusal(409, "embargo", { name: "Tea" })]);
+  const { client } = await startScriptedClient(t, [refusal(409, "embargo", { name: "Tea" })]);
   const result = await client.order(wish);
   assert(!isRefused(result, "item-retired") && result.kind === "refused" && result.reason === "embargo");
   assert.equal(result.name, "Tea");

@@ -19,7 +19,7 @@ type Headers = Readonly<Record<string, string>>;
 type Outcome<T> = (T | Refused) & { readonly key: string; readonly facts: ReplyFacts };
 
 /** A request id may come from a visitor. An id that is not a valid header value must not fail the call. */
-const sendableId = /^[!-~]{1,128}$/;
+const requestIdPattern = /^[!-~]{1,128}$/;
 
 export class Requester {
   readonly sender: Sender;
@@ -94,7 +94,7 @@ export class Requester {
     const id = this.#requestId?.();
     const headers = {
       ...this.#headers,
-      ...(id !== undefined && sendableId.test(id) && { "x-request-id": id }),
+      ...(id !== undefined && requestIdPattern.test(id) && { "x-request-id": id }),
       ...(body !== undefined && { "content-type": "application/json" }),
       ...more,
     };

@@ -11,7 +11,7 @@ export const refusal = (status: number, reason: string, facts: object = {}): Ans
   body: { error: { code: status, reason, message: reason, ...facts } },
 });
 
-export interface Scripted {
+export interface ScriptedClient {
   readonly client: BazaarClient;
   readonly requests: readonly SeenRequest[];
   /** The bodies of the requests that were answered without a fault. */
@@ -19,11 +19,11 @@ export interface Scripted {
 }
 
 /** Once the script is used up, its last step answers all further requests. */
-export async function scripted(
+export async function startScriptedClient(
   t: TestContext,
   steps: readonly (Answer | Fault)[],
   options: Partial<ClientOptions> = {},
-): Promise<Scripted> {
+): Promise<ScriptedClient> {
   const bodies: unknown[] = [];
   const step = (): Answer | Fault | undefined => steps[service.requests.length - 1] ?? steps.at(-1);
   const service = await startFakeHttp(

@@ -23,7 +23,7 @@ import type { ClientCounters, ReplyFacts } from "./types.ts";
 const pendingMax = 10_000;
 
 /** The longest pause before a long-running call retries after an interruption. */
-const interruptionMsMax = 2_000;
+const reconnectDelayMsMax = 2_000;
 
 export type { Answered };
 
@@ -148,7 +148,11 @@ export class Sender {
     };
     this.#checkWanted(call);
     if (this.#pending >= pendingMax) {
-      throw failure(call, "overloaded", `${pendingMax} calls are already pending; retry when some have finished`);
+      throw failure(
+        call,
+        "overloaded",
+        `${pendingMax} calls are already pending; retry when some have finished`,
+      );
     }
     this.#pending++;
     try {
@@ -188,10 +192,18 @@ export class Sender {
       }
       this.#checkWanted(call);
       if (cause === undefined)
-        throw gaveUp(call, outcome, "the request has no idempotency key, so it cannot be retried safely");
+        throw retriesEndedFailure(
+          call,
+          outcome,
+          "the request has no idempotency key, so it cannot be retried safely",
+        );
       const waitMs = waitBeforeRetryMs(outcome, call.attempts, random);
       if ((endNs - startNs) / 1e6 + waitMs >= deadlineMs) {
-        throw gaveUp(call, outcome, `no answer in ${call.attempts} attempts over ${deadlineMs} ms`);
+        throw retriesEndedFailure(
+          call,
+          outcome,
+          `no answer in ${call.attempts} attempts over ${deadlineMs} ms`,
+        );
       }
       this.counters[counterOf[cause]]++;
       if (!reads) this.counters.ordersResent++;
@@ -206,7 +218,10 @@ export class Sender {
     const { definite, key } = call;
     try {
       // If both promises are already settled, `race` takes the first in the list.
-      return await Promise.race([renewal, Promise.reject(new Error("the function returned no token before the deadline"))]);
+      return await Promise.race([
+        renewal,
+        Promise.reject(new Error("the function returned no token before the deadline")),
+      ]);
     } catch (cause) {
       tokens.abandon(renewal);
       const message = `the function in the option "token" failed: ${cause instanceof Error ? cause.message : cause}`;
@@ -252,7 +267,7 @@ export class Sender {
 
   /** Works like `pause`, for a random time, so that the clients of a dead front-end do not all return at once. */
   async pauseAfterInterruption(signal: AbortSignal | undefined): Promise<void> {
-    await this.pause(interruptionMsMax * this.#options.random(), signal);
+    await this.pause(reconnectDelayMsMax * this.#options.random(), signal);
   }
 
   /** Throws if the client is closed or `signal` is aborted. */
@@ -305,7 +320,7 @@ function failure(
   });
 }
 
-function gaveUp(call: PendingCall, outcome: AttemptOutcome, why: string): ClientFailure {
+function retriesEndedFailure(call: PendingCall, outcome: AttemptOutcome, why: string): ClientFailure {
   const { what, definite } = call;
   const last = outcome.kind === "lost" ? outcome.cause.message : `status ${outcome.status}`;
   const message = `${what.method} ${what.path}: ${why}; last attempt: ${last}`;

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Answer, Fault } from "./fake-http.test-support.ts";
 import type { Payment } from "./sale-types.ts";
-import { ok, refusal, scripted } from "./scripted.test-support.ts";
+import { ok, refusal, startScriptedClient } from "./scripted.test-support.ts";
 
 const payment: Payment = { reference: "pay-1", totalMinor: 900, version: 2 };
 const order = { number: 7, type: "buy", status: "filled", lines: [], totalMinor: 900, currency: "EUR" };
 
 test("settling a payment sends its amount and version, retries a transient error and returns the order", async (t) => {
-  const { client, requests, bodies } = await scripted(t, [
+  const { client, requests, bodies } = await startScriptedClient(t, [
     refusal(503, "hold-unloaded"),
     ok({ ...order, reference: "pay-1" }),
   ]);
@@ -22,7 +22,7 @@ test("settling a payment sends its amount and version, retries a transient error
 
 test("a payment built from a hold or its version type-checks without a cast", async (t) => {
   const held = ok({ ...order, id: "h", status: "active", version: 2, at: "", expiresAt: "" });
-  const { client, bodies } = await scripted(t, [held, ok({ ...order, reference: "pay-1" })]);
+  const { client, bodies } = await startScriptedClient(t, [held, ok({ ...order, reference: "pay-1" })]);
   const result = await client.hold({ name: "Tea", quantity: 1 });
   assert(result.kind === "held");
   const { hold } = result;
@@ -34,7 +34,7 @@ test("a payment built from a hold or its version type-checks without a cast", as
 });
 
 test("a payment still matches its order after the service has normalised its reference", async (t) => {
-  const { client } = await scripted(t, [ok({ ...order, reference: "caf\u00e9" })]);
+  const { client } = await startScriptedClient(t, [ok({ ...order, reference: "caf\u00e9" })]);
   assert.equal((await client.settlePayment("h", { ...payment, reference: "cafe\u0301" })).outcome, "ordered");
 });
 
@@ -43,7 +43,7 @@ test("`settlePayment` reports a refund only after a final reply about the hold",
     "hold-changed": refusal(409, "hold-changed", { version: 3 }),
     "insufficient-stock": refusal(409, "refund-due", { cause: "insufficient-stock" }),
   };
-  const { client } = await scripted(t, Object.values(causes));
+  const { client } = await startScriptedClient(t, Object.values(causes));
   for (const cause of Object.keys(causes))
     assert.deepEqual(await client.settlePayment("h", payment), { outcome: "refund", cause });
 });
@@ -52,7 +52,7 @@ test("an order with a different reference causes a refund only if another paymen
   const other = ok({ ...order, reference: "pay-0" });
   const hold = { ...order, id: "h", status: "confirmed", at: "", expiresAt: "" };
   const lookups = [ok({ ...hold, settled: true }), ok(hold), refusal(404, "hold-not-found")];
-  const { client } = await scripted(
+  const { client } = await startScriptedClient(
     t,
     lookups.flatMap((lookup) => [other, lookup]),
   );
@@ -76,7 +76,7 @@ test("`settlePayment` throws on a reply that means neither an order nor a refund
     [refusal(500, "refund-due"), "bad-reply"],
     [{ status: 409, body: "<h1>refund-due</h1>" }, "bad-reply"],
   ];
-  const { client } = await scripted(
+  const { client } = await startScriptedClient(
     t,
     cases.map(([answer]) => answer),
   );
@@ -91,13 +91,13 @@ test("`settlePayment` throws during an outage", async (t) => {
     { kind: "drop-after" },
   ];
   for (const outage of outages) {
-    const { client } = await scripted(t, [outage], { deadlineMs: 20 });
+    const { client } = await startScriptedClient(t, [outage], { deadlineMs: 20 });
     await assert.rejects(client.settlePayment("h", payment), { code: /^(unreachable|outcome-unknown)$/ });
   }
 });
 
 test("a payment without its reference, amount or version is not sent", async (t) => {
-  const { client, requests } = await scripted(t, [ok(order)]);
+  const { client, requests } = await startScriptedClient(t, [ok(order)]);
   for (const name of Object.keys(payment))
     for (const value of [undefined, "", Number.NaN])
       await assert.rejects(client.settlePayment("h", { ...payment, [name]: value }), {

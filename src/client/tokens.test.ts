@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
-import { against, wish } from "./client.test-support.ts";
+import { sampleOrder, startClientAndService } from "./client.test-support.ts";
 import type { Fault } from "./fake-http.test-support.ts";
 import { signBuyerToken } from "./sign-buyer-token.ts";
 
@@ -40,8 +40,8 @@ test("a token is not signed with options that the market would refuse", async ()
 test("calls share one cached token until shortly before it expires", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 0 });
   const token = t.mock.fn(() => signBuyerToken({ secret, customer: "ada", expiresIn: 60 }));
-  const { client, service } = await against(t, {}, { token });
-  await Promise.all([client.order(wish), client.item("FishCo")]);
+  const { client, service } = await startClientAndService(t, {}, { token });
+  await Promise.all([client.order(sampleOrder), client.item("FishCo")]);
   t.mock.timers.tick(49_000);
   await client.item("FishCo");
   assert.equal(token.mock.callCount(), 1);
@@ -54,7 +54,7 @@ test("a device whose clock is ahead does not ask for a token with every call", a
   const signed = await signBuyerToken({ secret, customer: "ada" });
   t.mock.timers.enable({ apis: ["Date"], now: Date.now() + 7_200_000 });
   const token = t.mock.fn(() => signed);
-  const { client } = await against(t, {}, { token });
+  const { client } = await startClientAndService(t, {}, { token });
   for (let i = 0; i < 2; i++) await client.item("FishCo");
   assert.equal(token.mock.callCount(), 1);
 });
@@ -62,13 +62,13 @@ test("a device whose clock is ahead does not ask for a token with every call", a
 test("a call renews a rejected token once, and keeps its idempotency key", async (t) => {
   let count = 0;
   const faults = [invalid, undefined, invalid, invalid];
-  const { client, service } = await against(
+  const { client, service } = await startClientAndService(
     t,
     { fault: () => faults.shift() },
     { token: () => `t${++count}` },
   );
-  assert.equal((await client.order(wish, "a")).kind, "placed");
-  await assert.rejects(client.order(wish, "b"), { code: "not-authorised", definite: true });
+  assert.equal((await client.order(sampleOrder, "a")).kind, "placed");
+  await assert.rejects(client.order(sampleOrder, "b"), { code: "not-authorised", definite: true });
   assert.deepEqual(
     service.requests.map(({ key, authorization }) => `${key} ${authorization}`),
     ["a Bearer t1", "a Bearer t2", "b Bearer t2", "b Bearer t3"],
@@ -82,17 +82,26 @@ test("if token renewal fails after a lost attempt, the outcome is unknown, and t
     throw cause;
   }, 1);
   const faults: Fault[] = [{ kind: "drop-after" }, invalid];
-  const { client } = await against(t, { fault: () => faults.shift() }, { token });
-  await assert.rejects(client.order(wish, "a"), { code: "not-authorised", definite: false, key: "a", cause });
-  assert.equal((await client.order(wish, "a")).facts.replayed, true);
+  const { client } = await startClientAndService(t, { fault: () => faults.shift() }, { token });
+  await assert.rejects(client.order(sampleOrder, "a"), {
+    code: "not-authorised",
+    definite: false,
+    key: "a",
+    cause,
+  });
+  assert.equal((await client.order(sampleOrder, "a")).facts.replayed, true);
 });
 
 test("a token callback that hangs or returns no token fails the call, and `close` ends the wait", async (t) => {
   const results = [new Promise<string>(() => {}), "<h1>Sign in</h1>", new Promise<string>(() => {})];
-  const { client, service } = await against(t, {}, { token: () => results.shift() ?? "", deadlineMs: 200 });
+  const { client, service } = await startClientAndService(
+    t,
+    {},
+    { token: () => results.shift() ?? "", deadlineMs: 200 },
+  );
   for (const message of [/before the deadline/, /must return a token/])
-    await assert.rejects(client.order(wish), { code: "not-authorised", definite: true, message });
-  const waiting = client.order(wish);
+    await assert.rejects(client.order(sampleOrder), { code: "not-authorised", definite: true, message });
+  const waiting = client.order(sampleOrder);
   client.close();
   await assert.rejects(waiting, { code: "closed", definite: true });
   assert.deepEqual(service.requests, []);

@@ -8,12 +8,12 @@ import type { components } from "./api.generated.ts";
 type Api = components["schemas"];
 
 /** Makes all fields of a reply's schema required, except those named in `Optional`. */
-type Read<Reply, Optional extends keyof Reply = never> = {
+type ParsedReply<Reply, Optional extends keyof Reply = never> = {
   readonly [Name in keyof Required<Reply> as Exclude<Name, Optional>]: Reply[Name];
 } & Partial<Pick<Reply, Optional>>;
 
 /** Fields that the client omits: inexact decimal amounts, and top-level copies of an order's only line. */
-type Repeated = "price" | "total" | "name" | "quantity";
+type RedundantField = "price" | "total" | "name" | "quantity";
 
 export type Side = "buy" | "sell";
 
@@ -50,7 +50,7 @@ type StockFields =
   | "ownQuantity"
   | "locations";
 
-export interface Item extends Omit<Read<Api["Item"], StockFields>, "price" | "retired" | "volume"> {
+export interface Item extends Omit<ParsedReply<Api["Item"], StockFields>, "price" | "retired" | "volume"> {
   /** Units that all orders have traded. 0 if sales figures are hidden from the caller. */
   readonly volume: number;
   /** A retired item cannot be ordered, and is missing from lists. */
@@ -60,7 +60,7 @@ export interface Item extends Omit<Read<Api["Item"], StockFields>, "price" | "re
 export interface OrderLine extends Omit<Api["OrderLine"], "price"> {}
 
 export interface OrderReturn
-  extends Read<
+  extends ParsedReply<
     Api["OrderReturn"],
     "location" | "refundMinor" | "exchangedFor" | "refundId" | "breakdown" | "reversedAt"
   > {}
@@ -82,8 +82,8 @@ type OrderDetails =
 
 export interface Order
   extends Omit<
-    Read<Api["Order"], "hold" | OrderDetails>,
-    Repeated | "order_number" | "type" | "status" | "lines" | "returns"
+    ParsedReply<Api["Order"], "hold" | OrderDetails>,
+    RedundantField | "order_number" | "type" | "status" | "lines" | "returns"
   > {
   readonly side: Side;
   /** What was paid: the goods and the adjustments. */
@@ -104,8 +104,8 @@ export interface Order
 /** Units that are reserved for a buyer. `version` is absent if the service cannot change the lines of a hold. */
 export interface Hold
   extends Omit<
-    Read<Api["Hold"], "version" | "offer" | "settled" | "refundDue" | "metadata">,
-    Repeated | "status" | "lines"
+    ParsedReply<Api["Hold"], "version" | "offer" | "settled" | "refundDue" | "metadata">,
+    RedundantField | "status" | "lines"
   > {
   /** `active`, `confirmed`, `released` or `expired`. */
   readonly status: string;
@@ -135,7 +135,7 @@ export type OrderWish = Wish<Api["NewOrder"], LineWish>;
 export type HoldWish = Wish<Api["NewHold"], Omit<LineWish, "minPriceMinor">>;
 
 /** Units of a sale need the `ticket` with which its queue has admitted this customer. */
-interface Admitted {
+interface WithTicket {
   readonly ticket?: string | undefined;
 }
 
@@ -148,7 +148,7 @@ type AnyOf<Forms> = {
 
 /** This type is looser than the API's schema: the service checks which price limit is valid for which `type`. */
 type Wish<Forms, Line> = Omit<AnyOf<Forms>, "lines" | "ticket"> &
-  Admitted &
+  WithTicket &
   (
     | (({ readonly name: string } | { readonly sku: string }) & { readonly quantity: number })
     | { readonly lines: readonly Line[] }
@@ -160,7 +160,7 @@ interface KnownVersion {
 }
 
 /** The complete new list of a hold's lines. */
-export interface HoldChange extends KnownVersion, Admitted {
+export interface HoldChange extends KnownVersion, WithTicket {
   readonly lines: readonly Omit<LineWish, "minPriceMinor">[];
 }
 
@@ -302,7 +302,7 @@ export type ReturnWish = Api["NewReturn"];
 /** `order` shows the state after the return. */
 export type ReturnResult = ({ readonly kind: "returned"; readonly order: Order } | Refused) & Concluded;
 
-export interface Webhook extends Pick<Read<Api["Webhook"]>, "id" | "url" | "delivered" | "error"> {
+export interface Webhook extends Pick<ParsedReply<Api["Webhook"]>, "id" | "url" | "delivered" | "error"> {
   /** `active`, `failing` or `failed`. */
   readonly status: string;
   /** The signing secret. It appears only in the results of `addWebhook` and `rotateWebhook`. */
@@ -341,7 +341,7 @@ export type AccessChange = Api["AccessChange"];
 export type AccessResult = ({ readonly kind: "changed"; readonly access: Access } | Refused) & Concluded;
 
 /** Who made a change: a key, or a buyer whose token that key has signed. */
-export type Actor = Read<Api["Actor"]>;
+export type Actor = ParsedReply<Api["Actor"]>;
 
 export interface ImportOptions {
   /** Only say what would change, and list every problem. */
@@ -369,9 +369,9 @@ export interface Imported
   extends Pick<Api["Imported"], "added" | "changed" | "unchanged" | "ignoredColumns">,
     Partial<Pick<Api["Imported"], "format" | "sheet" | "skipped" | "addedLocations">> {
   /** The problems that a dry run found. A real import refuses a file with problems. */
-  readonly problems: readonly Read<Api["FileProblem"]>[];
+  readonly problems: readonly ParsedReply<Api["FileProblem"]>[];
   /** Up to 100 warnings about rows that are imported but may be mistakes, such as new items without stock. */
-  readonly warnings: readonly Read<Api["FileWarning"]>[];
+  readonly warnings: readonly ParsedReply<Api["FileWarning"]>[];
 }
 
 export type ImportResult = ((Imported & { readonly kind: "imported" }) | Refused) & Concluded;

@@ -12,7 +12,11 @@ import {
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
 import { testObjects } from "../../src/storage/archive/objects/objects.test-support.ts";
 import { keysOf } from "../../src/storage/archive/objects/objects.ts";
-import { archiveOf, caughtUp, loseEverything } from "../processes/archive.test-support.ts";
+import {
+  caughtUp,
+  checkRestoreAfterTotalLoss,
+  waitForArchiveReport,
+} from "../processes/archive.test-support.ts";
 import { firstHost, joinMarket, secretOf } from "../processes/hosts.test-support.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "../processes/market.test-support.ts";
 import { skipWithoutS3, startS3 } from "./seaweed.ts";
@@ -47,11 +51,19 @@ test("an archive in S3", { skip: skipWithoutS3 }, async (t) => {
   });
 
   await t.test("a market on one machine is restored from S3", async (part) => {
-    await loseEverything(part, [await startMarket(part, archived("s3://shop/one"))], "s3://shop/one");
+    await checkRestoreAfterTotalLoss(
+      part,
+      [await startMarket(part, archived("s3://shop/one"))],
+      "s3://shop/one",
+    );
   });
 
   await t.test("a market on three hosts is restored from S3", { skip: skipWithoutEtcd }, async (part) => {
-    await loseEverything(part, await threeHosts(part, () => archived("s3://shop/three")), "s3://shop/three");
+    await checkRestoreAfterTotalLoss(
+      part,
+      await threeHosts(part, () => archived("s3://shop/three")),
+      "s3://shop/three",
+    );
   });
 
   await t.test("orders continue while S3 hangs, and --archive-keep deletes old files", async (part) => {
@@ -66,7 +78,7 @@ test("an archive in S3", { skip: skipWithoutS3 }, async (t) => {
     server.kill("SIGSTOP");
     try {
       assert.equal(await sell(), 200);
-      await archiveOf(market, ({ problem }) => problem?.includes("does not answer"));
+      await waitForArchiveReport(market, ({ problem }) => problem?.includes("does not answer"));
       assert.equal(await sell(), 200);
     } finally {
       server.kill("SIGCONT");
@@ -91,5 +103,5 @@ test("if three hosts archive to separate directories, any one directory restores
 }, async (t) => {
   const root = temporaryDirectory(t);
   const hosts = await threeHosts(t, (name) => ({ words: ["--archive", `${root}/${name}`] }));
-  await loseEverything(t, hosts, `${root}/b`, "b");
+  await checkRestoreAfterTotalLoss(t, hosts, `${root}/b`, "b");
 });

@@ -10,8 +10,8 @@ import { missingCondaProgram, provideCondaProgram } from "../../scripts/conda-to
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { cleanUp, temporaryDirectory } from "../processes/market.test-support.ts";
 
-const weed = provideCondaProgram("weed");
-export const skipWithoutS3 = weed === undefined && missingCondaProgram("weed");
+const seaweedProgram = provideCondaProgram("weed");
+export const skipWithoutS3 = seaweedProgram === undefined && missingCondaProgram("weed");
 
 /** Starts a server with the empty bucket `shop`, and points this process's environment variables at it. */
 export async function startS3(t: TestContext) {
@@ -33,7 +33,7 @@ export async function startS3(t: TestContext) {
     flags.push(`-${name}=${await choosePort()}`);
   for (const name of ["master", "volume", "filer", "s3"])
     flags.push(`-${name}.port.grpc=${await choosePort()}`);
-  const server = spawn(weed ?? "weed", ["server", ...flags], { cwd: directory, stdio: "ignore" });
+  const server = spawn(seaweedProgram ?? "weed", ["server", ...flags], { cwd: directory, stdio: "ignore" });
   const exited = once(server, "exit");
   cleanUp(t, () => server.kill("SIGKILL") && exited);
   const environment = {

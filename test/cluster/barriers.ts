@@ -10,7 +10,7 @@ import type { RecoverGrant } from "../../src/replication/raft/message.ts";
 import type { Raft } from "../../src/replication/raft/raft.ts";
 import type { SimReplica } from "./replica.ts";
 
-interface Known {
+interface PeerTerm {
   readonly incarnation: number;
   readonly term: number;
 }
@@ -20,7 +20,7 @@ export class Barriers {
   /** For each recovering replica: its incarnation, and the terms of all others when it began. */
   readonly #begun = new Map<
     ReplicaId,
-    { readonly incarnation: number; readonly others: Map<ReplicaId, Known> }
+    { readonly incarnation: number; readonly others: Map<ReplicaId, PeerTerm> }
   >();
 
   constructor(replicas: readonly SimReplica[]) {
@@ -29,7 +29,7 @@ export class Barriers {
 
   started({ config: { id, incarnation }, recovery }: Raft): void {
     if (recovery === undefined) return;
-    const others = new Map<ReplicaId, Known>();
+    const others = new Map<ReplicaId, PeerTerm>();
     for (const { id: other, incarnation, disk } of this.#replicas) {
       if (other !== id) others.set(other, { incarnation, term: disk.hardState.term });
     }

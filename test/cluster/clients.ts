@@ -3,7 +3,7 @@
 import type { LogCluster } from "./cluster.ts";
 import type { SimReplica } from "./replica.ts";
 
-const big = new ArrayBuffer(4 * 1024 * 1024);
+const largePayloadBuffer = new ArrayBuffer(4 * 1024 * 1024);
 
 export class Clients {
   readonly #cluster: LogCluster;
@@ -45,9 +45,9 @@ export class Clients {
   propose(replica: SimReplica): void {
     const { schedule } = this.#cluster;
     const length = schedule.chance(this.#bigShare)
-      ? schedule.between(1, big.byteLength)
+      ? schedule.between(1, largePayloadBuffer.byteLength)
       : schedule.between(1, 40);
-    replica.handle({ kind: "propose", payload: new Uint8Array(big, 0, length) });
+    replica.handle({ kind: "propose", payload: new Uint8Array(largePayloadBuffer, 0, length) });
   }
 
   read(replica: SimReplica): void {

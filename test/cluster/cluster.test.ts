@@ -9,7 +9,7 @@ import { testSeed } from "../../scripts/test-seed.ts";
 import { byDepth, longTest } from "../../src/lib/depth.test-support.ts";
 import { type HistoryOptions, runHistory } from "./history.ts";
 import keptSeeds from "./kept-seeds.json" with { type: "json" };
-import type { Broken } from "./rule-breaker.ts";
+import type { BrokenRule } from "./rule-breaker.ts";
 
 const histories = byDepth(10, 25, 8_000);
 
@@ -58,7 +58,7 @@ const violations = {
   "ends with its connection": /holder/,
   "does not wait": /holder/,
   "starts as if new": /believes|lacks|promised|voted for|both led|committed|delivered/,
-} as const satisfies Partial<Record<Broken, RegExp>>;
+} as const satisfies Partial<Record<BrokenRule, RegExp>>;
 
 const changeViolations = {
   "changes before its term": /./,
@@ -67,7 +67,7 @@ const changeViolations = {
   "counts by the old members": /durable on/,
   // This violation appears only after hundreds of histories.
   ...byDepth({}, {}, { "believes the bootstrap members": /./ }),
-} as const satisfies Partial<Record<Broken, RegExp>>;
+} as const satisfies Partial<Record<BrokenRule, RegExp>>;
 
 /** This is far more histories than it takes to detect any of the broken rules. */
 const searched = 2_000;
@@ -78,7 +78,7 @@ function testBroken(table: Readonly<Record<string, RegExp>>, changes: { readonly
       // A broken rule may cause a different violation first, so keep searching.
       for (let seed = 1; seed <= searched; seed++) {
         try {
-          runHistory({ seed, broken: broken as Broken, ...changes });
+          runHistory({ seed, broken: broken as BrokenRule, ...changes });
         } catch (error) {
           if (violation.test(String(error))) return;
         }

@@ -17,7 +17,7 @@ import { drawLosses, type LossProfile } from "./crash-losses.ts";
 import { Invariants } from "./invariants.ts";
 import { SimHolder } from "./lease-holder.ts";
 import { SimReplica } from "./replica.ts";
-import type { Broken } from "./rule-breaker.ts";
+import type { BrokenRule } from "./rule-breaker.ts";
 
 export interface LogClusterOptions {
   readonly seed: number;
@@ -27,7 +27,7 @@ export interface LogClusterOptions {
   readonly size?: number | undefined;
   /** The number of replicas that may join later. */
   readonly spare: number;
-  readonly broken: Broken | undefined;
+  readonly broken: BrokenRule | undefined;
 }
 
 export class LogCluster implements SimulatedSystem {
@@ -35,7 +35,7 @@ export class LogCluster implements SimulatedSystem {
   readonly network: Network;
   readonly coverage: Coverage;
   readonly invariants: Invariants;
-  readonly broken: Broken | undefined;
+  readonly broken: BrokenRule | undefined;
   /** The initial members of the group. */
   readonly bootstrapIds: readonly ReplicaId[];
   /** All replicas that exist or may join later, by id. */

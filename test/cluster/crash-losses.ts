@@ -6,7 +6,7 @@
 import type { LogBase } from "../../src/replication/raft/log-view.ts";
 import type { LogCluster } from "./cluster.ts";
 import type { CrashRules } from "./disk.ts";
-import { configurations, isWhole, votersAmong } from "./operator.ts";
+import { configurations, hasLostNothing, votersAmong } from "./operator.ts";
 import type { SimReplica } from "./replica.ts";
 
 export interface LossProfile {
@@ -29,14 +29,14 @@ export function drawLosses(cluster: LogCluster, replica: SimReplica, profile: Lo
   });
   // In every replica's view of the membership, the other voters that have lost no acknowledged data must form a majority.
   const minority = groups.every((voters) => {
-    const able = voters.filter((voter) => voter !== replica && isWhole(voter));
+    const able = voters.filter((voter) => voter !== replica && hasLostNothing(voter));
     return able.length > voters.length / 2;
   });
   // While the replicas disagree about the members, the newest log may be needed: its uncommitted entries may have
   // reached only a learner, which then neither votes for others nor campaigns.
   const isSettled = groups.every((voters) => voters.length === groups[0]?.length);
   const term = lastTerm(replica);
-  const isNewest = others.every((other) => !isWhole(other) || lastTerm(other) < term);
+  const isNewest = others.every((other) => !hasLostNothing(other) || lastTerm(other) < term);
   const counting = others.filter(({ disk }) => !disk.recovering);
   // Another replica must be able to provide the entries that this log no longer holds. In a group of two, one
   // member may have committed entries alone while the removal of the other was in progress and later failed.

@@ -40,7 +40,7 @@ export interface CrashRules {
  * The content of a log before it was wiped. The other replicas may rely on what it acknowledged, although its own
  * replica no longer knows.
  */
-interface Forgotten {
+interface WipedLog {
   readonly base: LogBase;
   readonly entries: readonly Entry[];
 }
@@ -68,7 +68,7 @@ export class LogDisk {
   behind = false;
   /** Acknowledged entries that were lost with a cut tail and have not been replicated again. */
   lost: readonly Entry[] = [];
-  forgotten: Forgotten | undefined;
+  forgotten: WipedLog | undefined;
   pending: DiskWrite[] = [];
   #undo: Undo | undefined;
   /** Whether a cut tail may contain membership entries. */

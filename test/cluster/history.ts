@@ -12,7 +12,7 @@ import { LogCluster } from "./cluster.ts";
 import { reachAgreement, watchAnswers, watchCommits } from "./liveness.ts";
 import { LogFaults } from "./log-faults.ts";
 import { Operator } from "./operator.ts";
-import type { Broken } from "./rule-breaker.ts";
+import type { BrokenRule } from "./rule-breaker.ts";
 
 export interface HistoryOptions {
   readonly seed: number;
@@ -24,7 +24,7 @@ export interface HistoryOptions {
   /** Whether the disks of a minority hang and nothing else happens; drawn from the seed if not given. */
   readonly hungDisks?: boolean;
   /** Break a rule on purpose, to check that the invariants detect it. */
-  readonly broken?: Broken | undefined;
+  readonly broken?: BrokenRule | undefined;
   readonly coverage?: Coverage;
   readonly trace?: (line: string) => void;
 }
@@ -63,7 +63,7 @@ export function runHistory(options: HistoryOptions): Verdict {
     if (!faults || logFaults.sparesReplicas) watchCommits(cluster, clients);
   }
   schedule.runNow(schedule.pick([1_500, 4_000, 4_000, 8_000, 20_000]));
-  if (!faults) checkUndisturbed(cluster);
+  if (!faults) checkFaultFreeRun(cluster);
   schedule.trace(() => "== the faults end");
   operator.stop();
   logFaults.nemesis.end();
@@ -72,7 +72,7 @@ export function runHistory(options: HistoryOptions): Verdict {
 }
 
 /** Without faults there are very few elections: the first leader may have to transfer leadership. */
-function checkUndisturbed({ leader, invariants }: LogCluster): void {
+function checkFaultFreeRun({ leader, invariants }: LogCluster): void {
   const { term } = present(leader, "a leader, with no fault").running;
   assert(term <= 4, () => `term ${term} was reached without a fault`);
   assert(invariants.deliveredMax > 0, "something was delivered");

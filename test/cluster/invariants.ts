@@ -22,12 +22,12 @@ function samePayload(a: Entry, b: Entry): boolean {
 }
 
 /** Whether the sender is counted in a majority. */
-function counts(message: Message): boolean {
+function countsInQuorum(message: Message): boolean {
   if (message.kind === "recover-request") return false;
   return !("readiness" in message) || (message.readiness !== "recovering" && message.knowsMembers);
 }
 
-interface Before {
+interface StateBeforeStep {
   readonly raft: Raft;
   readonly term: number;
   readonly commit: number;
@@ -106,7 +106,7 @@ export class Invariants {
     );
   }
 
-  before(raft: Raft): Before {
+  before(raft: Raft): StateBeforeStep {
     const { term, commit, delivered, log } = raft;
     return {
       raft,
@@ -119,7 +119,7 @@ export class Invariants {
     };
   }
 
-  after(replica: SimReplica, before: Before, input: Input, effects: readonly Effect[]): void {
+  after(replica: SimReplica, before: StateBeforeStep, input: Input, effects: readonly Effect[]): void {
     const { raft } = before;
     if (raft.log.members !== before.members)
       this.#changes.set(raft.config.id, { at: raft.now, before: before.members });
@@ -159,7 +159,7 @@ export class Invariants {
    * At a tick, a leader that has heard no majority for an election timeout must step down. After a pause it
    * may wait one heartbeat interval longer.
    */
-  #checkQuorum(raft: Raft, before: Before, input: Input): void {
+  #checkQuorum(raft: Raft, before: StateBeforeStep, input: Input): void {
     const { id } = raft.config;
     const members = present(raft.log.members, "a leader knows the members");
     let heard = this.#heard.get(id);
@@ -168,7 +168,7 @@ export class Invariants {
       this.#heard.set(id, heard);
     }
     heard.set(id, raft.now);
-    if (input.kind === "message" && counts(input.message)) heard.set(input.message.from, raft.now);
+    if (input.kind === "message" && countsInQuorum(input.message)) heard.set(input.message.from, raft.now);
     if (input.kind !== "tick") return;
     if (raft.now - before.tickedAt > raftTimes.heartbeatMs) this.#wokeAt.set(id, raft.now);
     if (raft.now - (this.#wokeAt.get(id) ?? Number.NEGATIVE_INFINITY) < raftTimes.heartbeatMs) return;
@@ -339,7 +339,11 @@ export class Invariants {
   }
 
   /** State machine safety, checked on disk: delivered entries are durable here. */
-  #checkDelivery(replica: SimReplica, before: Before, effect: Effect & { readonly kind: "deliver" }): void {
+  #checkDelivery(
+    replica: SimReplica,
+    before: StateBeforeStep,
+    effect: Effect & { readonly kind: "deliver" },
+  ): void {
     check(
       effect.through <= replica.disk.lastIndex,
       () => `delivered ${effect.through} before it was durable`,

@@ -15,23 +15,23 @@ import type { SimReplica } from "./replica.ts";
  * The time for a group to agree after the faults. Copying a snapshot may take 4 s of it, and begins again if the log was
  * compacted meanwhile.
  */
-const agreeMs = 24_000;
+const agreementTimeoutMs = 24_000;
 /** A replica whose disk hung until the end is not promoted, and does not become the leader, for this long. */
 const suspectMs = raftTimes.diskSuspectMs;
 const highestLeadsMs = 30_000 + suspectMs;
 /** The time for a commit without faults, in addition to a lease. */
 const commitMs = 400;
-const outlivedMs = leaseTimes.leaseMs * leaseTimes.driftMargin + commitMs;
+const leaseExpiryTimeoutMs = leaseTimes.leaseMs * leaseTimes.driftMargin + commitMs;
 
 export function reachAgreement(cluster: LogCluster, clients: Clients): void {
   const { schedule, invariants } = cluster;
-  const end = schedule.now + agreeMs;
-  until(cluster, end, "one leader that may append", () => agreedLeader(cluster) !== undefined);
+  const end = schedule.now + agreementTimeoutMs;
+  runUntil(cluster, end, "one leader that may append", () => agreedLeader(cluster) !== undefined);
   clients.stop();
   // Messages from before the end of the faults may still depose a leader, and its proposal may be lost.
   let term = 0;
   let target = Number.POSITIVE_INFINITY;
-  until(cluster, end, "a new entry everywhere", () => {
+  runUntil(cluster, end, "a new entry everywhere", () => {
     const leader = agreedLeader(cluster);
     if (leader !== undefined && leader.running.term !== term) {
       term = leader.running.term;
@@ -42,15 +42,15 @@ export function reachAgreement(cluster: LogCluster, clients: Clients): void {
       leader !== undefined && membersOf(cluster, leader).every(({ running }) => running.delivered >= target)
     );
   });
-  until(cluster, end, "everyone is whole", () => {
+  runUntil(cluster, end, "everyone is whole", () => {
     const leader = agreedLeader(cluster);
-    return leader !== undefined && membersOf(cluster, leader).every(isWhole);
+    return leader !== undefined && membersOf(cluster, leader).every(isFullyRecovered);
   });
-  until(cluster, end + suspectMs, "every member is a voter", () => {
+  runUntil(cluster, end + suspectMs, "every member is a voter", () => {
     const leader = agreedLeader(cluster);
     return leader?.running.log.members?.every(({ role }) => role === "voter") === true;
   });
-  until(cluster, schedule.now + highestLeadsMs, "the highest id leads, and all logs are equal", () => {
+  runUntil(cluster, schedule.now + highestLeadsMs, "the highest id leads, and all logs are equal", () => {
     const leader = agreedLeader(cluster);
     if (leader === undefined) return false;
     if (leader.running.term !== term) {
@@ -59,13 +59,13 @@ export function reachAgreement(cluster: LogCluster, clients: Clients): void {
     }
     const members = membersOf(cluster, leader);
     const through = leader.running.log.lastIndex;
-    return members.at(-1) === leader && members.every((replica) => hasAll(replica, through));
+    return members.at(-1) === leader && members.every((replica) => hasAllEntries(replica, through));
   });
   const highest = present(agreedLeader(cluster), "a leader");
-  outliveHolders(cluster, clients, highest);
+  checkCommitWithoutHolders(cluster, clients, highest);
   invariants.finally();
   clients.read(highest);
-  until(cluster, schedule.now + 500, "a read is served", () => !highest.isReading);
+  runUntil(cluster, schedule.now + 500, "a read is served", () => !highest.isReading);
 }
 
 /**
@@ -108,7 +108,7 @@ export function watchCommits(cluster: LogCluster, clients: Clients): void {
       waiting = undefined;
     if (waiting !== undefined) {
       const { index, since } = waiting;
-      assert(schedule.now - since < outlivedMs, () => `entry ${index} has waited since ${since}`);
+      assert(schedule.now - since < leaseExpiryTimeoutMs, () => `entry ${index} has waited since ${since}`);
     } else if (leader !== undefined && leader.running.commit < leader.running.log.lastIndex) {
       waiting = { leader, index: leader.running.log.lastIndex, since: schedule.now };
     }
@@ -118,15 +118,15 @@ export function watchCommits(cluster: LogCluster, clients: Clients): void {
 }
 
 /** After all lease holders were killed or paused, commits must continue once their leases have expired. */
-function outliveHolders(cluster: LogCluster, clients: Clients, leader: SimReplica): void {
+function checkCommitWithoutHolders(cluster: LogCluster, clients: Clients, leader: SimReplica): void {
   const { schedule, holders } = cluster;
   for (const { machine } of holders) {
     if (schedule.chance(0.5)) cluster.kill(machine);
     else machine.pause();
   }
   clients.propose(leader);
-  until(cluster, schedule.now + outlivedMs, "a commit outlives its leases", () =>
-    membersOf(cluster, leader).every((replica) => hasAll(replica, leader.running.log.lastIndex)),
+  runUntil(cluster, schedule.now + leaseExpiryTimeoutMs, "a commit outlives its leases", () =>
+    membersOf(cluster, leader).every((replica) => hasAllEntries(replica, leader.running.log.lastIndex)),
   );
 }
 
@@ -153,17 +153,17 @@ function membersOf({ replicas }: LogCluster, leader: SimReplica): readonly SimRe
 }
 
 /** Whether the replica has repaired all losses. */
-function isWhole({ running, store, disk }: SimReplica): boolean {
+function isFullyRecovered({ running, store, disk }: SimReplica): boolean {
   const { doubtful, recovery, stateMachineReady } = running;
   if (running.log.members === undefined) return false;
   return !doubtful && recovery === undefined && stateMachineReady && !store.copying && !disk.behind;
 }
 
-function hasAll({ running, disk }: SimReplica, through: number): boolean {
+function hasAllEntries({ running, disk }: SimReplica, through: number): boolean {
   return running.delivered === through && disk.lastIndex === through && disk.pending.length === 0;
 }
 
-function until({ schedule }: LogCluster, end: number, what: string, condition: () => boolean): void {
+function runUntil({ schedule }: LogCluster, end: number, what: string, condition: () => boolean): void {
   while (!condition()) {
     assert(schedule.now < end, () => `not reached in time: ${what}`);
     schedule.runNow(schedule.now + 10);

@@ -105,18 +105,18 @@ export class Operator {
 
 /** Returns the membership as each expected replica knows it, in memory or on disk, and the committed membership. */
 export function configurations({ replicas, invariants }: LogCluster): readonly Membership[] {
-  const all = replicas.filter(({ shouldRun }) => shouldRun).map((replica) => membersBy(replica));
+  const all = replicas.filter(({ shouldRun }) => shouldRun).map((replica) => membersKnownTo(replica));
   return [...all, invariants.members].filter((members) => members !== undefined);
 }
 
-function membersBy(replica: SimReplica): Membership | undefined {
+function membersKnownTo(replica: SimReplica): Membership | undefined {
   return replica.machine.isRunning
     ? replica.running.log.members
     : replica.disk.membersAt(logIndex(replica.disk.lastIndex));
 }
 
 /** Whether the replica still has everything that it ever acknowledged, and knows the members. */
-export function isWhole({ disk }: SimReplica): boolean {
+export function hasLostNothing({ disk }: SimReplica): boolean {
   return !disk.recovering && disk.lost.length === 0 && disk.membersAt(disk.lastIndex) !== undefined;
 }
 

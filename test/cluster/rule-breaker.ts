@@ -55,7 +55,7 @@ export const brokenRules = [
    */
   "recovers by a majority",
 ] as const;
-export type Broken = (typeof brokenRules)[number];
+export type BrokenRule = (typeof brokenRules)[number];
 
 /** Called after a step of a replica. */
 export function breakRule(raft: Raft, cluster: LogCluster): void {

@@ -20,10 +20,10 @@ import { skipWithoutS3, startS3 } from "../archive/seaweed.ts";
 import { cleanUp, temporaryDirectory } from "../processes/market.test-support.ts";
 import { Buyer } from "./buyer.ts";
 import {
-  archived,
   type Container,
   image,
-  replicasAgree,
+  waitUntilArchived,
+  waitUntilReplicasAgree,
   withinMs,
   writeCertificate,
   writeSecret,
@@ -195,7 +195,7 @@ describe("the chart's pods", { skip: withoutPodman }, () => {
           pods[0] = await ready(installed, await installed.start(t, 0));
         });
         assert.equal(await pod(0).marketId(), id);
-        await replicasAgree(pod(0), 3);
+        await waitUntilReplicasAgree(pod(0), 3);
       },
     );
 
@@ -206,11 +206,11 @@ describe("the chart's pods", { skip: withoutPodman }, () => {
           pods[ordinal] = await ready(release, await release.start(t, ordinal));
         }
       });
-      await replicasAgree(pod(0), 3);
+      await waitUntilReplicasAgree(pod(0), 3);
     });
 
     await step(t, "without the engine, pods are alive and not ready", async () => {
-      await archived(pod(0), buyer.placed);
+      await waitUntilArchived(pod(0), buyer.placed);
       const member = present(etcd.members[0], "a member");
       await etcd.kill(member);
       for (const each of pods) {
@@ -256,7 +256,7 @@ describe("the chart's pods", { skip: withoutPodman }, () => {
       archive: { claim: "archive" },
     });
     const first = present((await startAll(t, release))[0], "a pod");
-    await replicasAgree(first, 3);
-    await archived(first, 0);
+    await waitUntilReplicasAgree(first, 3);
+    await waitUntilArchived(first, 0);
   });
 });

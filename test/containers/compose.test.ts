@@ -15,11 +15,11 @@ import { cleanUp } from "../processes/market.test-support.ts";
 import { Buyer } from "./buyer.ts";
 import { ComposeProject } from "./compose-project.ts";
 import {
-  archived,
   Container,
   image,
-  replicasAgree,
   runOnce,
+  waitUntilArchived,
+  waitUntilReplicasAgree,
   withinMs,
   writeCertificate,
   writeSecret,
@@ -69,7 +69,7 @@ describe("the compose files", { skip }, () => {
     const startAll = async (): Promise<void> => {
       hosts.splice(0, 3, ...(await Promise.all(services.map(start))));
       for (const each of hosts) await each.healthy();
-      await replicasAgree(host(0), 3);
+      await waitUntilReplicasAgree(host(0), 3);
     };
     const replace = async (i: number): Promise<void> => {
       hosts[i] = await start(`bazaar-${i + 1}`);
@@ -124,7 +124,7 @@ describe("the compose files", { skip }, () => {
         await replace(0);
       });
       assert.equal(await host(0).marketId(), market);
-      await replicasAgree(host(0), 3);
+      await waitUntilReplicasAgree(host(0), 3);
     });
 
     await step(t, "the containers are replaced one by one", async () => {
@@ -137,12 +137,12 @@ describe("the compose files", { skip }, () => {
           await replace(i);
         }
       });
-      await replicasAgree(host(0), 3);
+      await waitUntilReplicasAgree(host(0), 3);
       await host(0).exec("bazaar", "check");
     });
 
     await step(t, "after the loss of everything but the archive, the market is restored", async () => {
-      await archived(host(0), buyer.placed);
+      await waitUntilArchived(host(0), buyer.placed);
       for (const each of hosts) await each.remove();
       await project.removeVolumes(project.ownVolumes);
       engine = `${etcd.url()}/empty`;
@@ -168,7 +168,7 @@ describe("the compose files", { skip }, () => {
       await shop.exec("bazaar", "key", "add", "web", "--scope", "checkout", "--json"),
     );
     assert.equal((await call(`${url}/orders`, { body, token: secret })).status, 200);
-    await archived(shop, 1);
+    await waitUntilArchived(shop, 1);
     assert.equal(await shop.stop(project.graceSeconds("bazaar")), 0);
     await assertJsonLogs(shop);
   });

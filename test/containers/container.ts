@@ -42,7 +42,7 @@ export function writeCertificate(t: TestContext, certPath: string, keyPath: stri
   return readFileSync(cert, "utf8");
 }
 
-function runWords({ flags, environment, words }: ContainerSpec): readonly string[] {
+function runArguments({ flags, environment, words }: ContainerSpec): readonly string[] {
   const variables = Object.entries(environment).map(([name, value]) => `--env=${name}=${value}`);
   // By default Podman would make /run, /tmp and /var/tmp writable.
   const common = ["--network=host", "--pull=never", "--read-only-tmpfs=false", ...limits];
@@ -50,7 +50,7 @@ function runWords({ flags, environment, words }: ContainerSpec): readonly string
 }
 
 /** Runs a container to its end. Resolves to its output; rejects unless its exit code is 0. */
-export const runOnce = (spec: ContainerSpec): Promise<string> => podman("run", "--rm", ...runWords(spec));
+export const runOnce = (spec: ContainerSpec): Promise<string> => podman("run", "--rm", ...runArguments(spec));
 
 export class Container {
   readonly name = uniqueName("host");
@@ -70,7 +70,7 @@ export class Container {
       console.error(`${container.name}:\n${(await container.logs()).split("\n").slice(-25).join("\n")}`);
       await container.remove();
     });
-    await podman("run", "--detach", "--name", container.name, ...runWords({ ...spec, environment }));
+    await podman("run", "--detach", "--name", container.name, ...runArguments({ ...spec, environment }));
     return container;
   }
 
@@ -117,7 +117,7 @@ export class Container {
 }
 
 /** Waits until `host` sees that many order replicas with the same number of orders. */
-export async function replicasAgree(host: Container, count: number): Promise<void> {
+export async function waitUntilReplicasAgree(host: Container, count: number): Promise<void> {
   const agree = async (): Promise<boolean> => {
     const replicas = (await host.status()).processes.filter(({ role, up }) => role === "order" && up);
     const isSettled = replicas.every(({ state }) => state === "leader" || state === "follower");
@@ -127,7 +127,7 @@ export async function replicasAgree(host: Container, count: number): Promise<voi
 }
 
 /** Waits until a restore of the host's archive would have that many orders. */
-export async function archived(host: Container, orders: number): Promise<void> {
+export async function waitUntilArchived(host: Container, orders: number): Promise<void> {
   const check = (): Promise<string> =>
     host.exec("sh", "-c", 'bazaar restore "$BAZAAR_ARCHIVE" --check').catch(() => "");
   await eventually(

@@ -19,9 +19,9 @@ import { serviceFrames } from "../../src/protocol/service.ts";
 import { readMessage as readRaftMessage } from "../../src/replication/embedded/message-codec.ts";
 import { checkRange } from "../../src/storage/state-copy/copied-row-checks.ts";
 import { bytesOf, hellos, history, replyFrames, requestFrames, rowsOf } from "./corpus.ts";
-import { framed, receive } from "./framing.ts";
+import { receive, withLengthPrefix } from "./framing.ts";
 import { cuts, mutated } from "./mutations.ts";
-import { caseTarget, decoded, type Target } from "./target.ts";
+import { caseTarget, type Target, tryDecode } from "./target.ts";
 
 function readRows(bytes: Uint8Array): void {
   const reader = new ByteReader(bytes);
@@ -79,13 +79,13 @@ export function readRaftFrame(kind: number, body: ByteReader): void {
   readRaftMessage(kind, body, { id: replicaId(2), incarnation: 1 }, replicaId(3));
 }
 
-function applied(reader: ByteReader): void {
+function decodeAndApply(reader: ByteReader): void {
   const { commands } = decodeBatch(reader.raw(reader.remaining));
   // The bootstrap command `found` is left out, because a market is created only once.
   openShop().run(commands.filter(({ kind }) => kind !== "found"));
 }
 
-function restored(reader: ByteReader): void {
+function decodeAndRestore(reader: ByteReader): void {
   const state = readState(schema, reader);
   reader.end();
   const shop = new Shop(restoreMarket(state));
@@ -108,7 +108,7 @@ export function decoderTargets(): Target[] {
   );
   const requests = requestFrames(past);
   const replies = replyFrames(past);
-  const sent = requests.map(framed);
+  const sent = requests.map(withLengthPrefix);
   const streams = fc.tuple(mutated([...sent, Buffer.concat(sent)]), cuts);
   const messages = fc.oneof(message, mutated([Uint8Array.of(34, 5, 9, 4, 8, 0, 1, 1)]));
   const decoder = (
@@ -118,7 +118,7 @@ export function decoderTargets(): Target[] {
     read: (reader: ByteReader) => unknown,
   ): Target =>
     caseTarget(name, "frames", count, given instanceof fc.Arbitrary ? given : mutated(given), (bytes) => {
-      return decoded(() => read(new ByteReader(bytes))) !== undefined;
+      return tryDecode(() => read(new ByteReader(bytes))) !== undefined;
     });
   /** Adapts a decoder that takes bytes to one that takes a reader. */
   const all =
@@ -132,10 +132,10 @@ export function decoderTargets(): Target[] {
     caseTarget("wire/framing", "frames", 80_000, streams, ([bytes, at]) => receive(bytes, at, readFrame)),
     decoder("log/messages", 160_000, messages, (reader) => readRaftFrame(reader.u8(), reader)),
     decoder("market/commands", 60_000, past.commands, all(decodeCommand)),
-    decoder("market/entries", 100_000, past.batches, applied),
+    decoder("market/entries", 100_000, past.batches, decodeAndApply),
     decoder("market/replies", 80_000, past.replies, all(decodeReply)),
     decoder("market/rows", 60_000, tagged, readRow),
-    decoder("market/states", 60_000, [state], restored),
+    decoder("market/states", 60_000, [state], decodeAndRestore),
     decoder(
       "order/copied-orders",
       40_000,

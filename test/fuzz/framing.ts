@@ -28,7 +28,7 @@ class FakeSocket extends EventEmitter {
 }
 
 /** A frame as sent: with its length. */
-export function framed(frame: Uint8Array): Uint8Array {
+export function withLengthPrefix(frame: Uint8Array): Uint8Array {
   return bytesOf((writer) => {
     writer.u32(Math.max(0, frame.length - 1));
     writer.raw(frame.length === 0 ? Uint8Array.of(0) : frame);

@@ -13,15 +13,15 @@ import { itemNames } from "./http-heads.ts";
 import type { Reply } from "./replies.ts";
 import type { FuzzRequest } from "./requests.ts";
 
-const plenty = 1_000_000_000;
+const initialStock = 1_000_000_000;
 /** The market's items, without names that differ only in case, and without the last one, which must not exist. */
-const wares = itemNames
+const marketItems = itemNames
   .filter((name) => name !== "lamp" && name !== "Nothing")
   .map((name, i) => ({
     name,
     ...(i % 2 === 0 && { topic: "tools" }),
     priceMinor: 100 + i,
-    quantity: name === "Rare" ? 3 : plenty,
+    quantity: name === "Rare" ? 3 : initialStock,
   }));
 
 export class FuzzedMarket {
@@ -37,7 +37,7 @@ export class FuzzedMarket {
     const directory = mkdtempSync(join(tmpdir(), "bazaar-fuzz-"));
     try {
       const file = join(directory, "market.json");
-      const definition = { name: "wares", resource: "wares", sides: ["buy", "sell"], items: wares };
+      const definition = { name: "wares", resource: "wares", sides: ["buy", "sell"], items: marketItems };
       writeFileSync(file, JSON.stringify(definition));
       return new FuzzedMarket(await Market.start({ ...options, words: ["--market", file] }), directory);
     } catch (error) {
@@ -67,7 +67,7 @@ export async function incarnationsOf({ market }: FuzzedMarket): Promise<readonly
 const mebibyte = 2 ** 20;
 
 /** Returns each process's resident memory in MiB. */
-export async function residentOf({ market }: FuzzedMarket): Promise<ReadonlyMap<string, number>> {
+export async function residentMiBOf({ market }: FuzzedMarket): Promise<ReadonlyMap<string, number>> {
   const { processes } = await market.status();
   const size = ({ rssBytes = 0 }: ProcessRow): number => Math.round(rssBytes / mebibyte);
   return new Map(processes.map((row) => [row.name, size(row)]));
@@ -155,7 +155,7 @@ export class Ledger {
         net.set(id, (net.get(id) ?? 0) + (type === "sell" ? quantity : -quantity));
       }
     }
-    for (const [i, { name, quantity }] of wares.entries()) {
+    for (const [i, { name, quantity }] of marketItems.entries()) {
       const item = dataOf(await call(`${fuzzed.market.url}/wares/${i + 1}`));
       const shown = Number(item.quantity) + Number(item.held);
       const expected = quantity + (net.get(i + 1) ?? 0) + this.adjustment(i + 1);

@@ -16,12 +16,12 @@ export const segments: fc.Arbitrary<string> = mostly(
   3,
   fc.oneof(
     fc.constantFrom(...awkwardSegments),
-    fc.string({ unit: anyCharacter, maxLength: 140 }).map(safely),
+    fc.string({ unit: anyCharacter, maxLength: 140 }).map(percentEncode),
   ),
 );
 
 /** Percent-encodes a text. Half a surrogate pair cannot be escaped, so it is sent as the invalid UTF-8 that it would be. */
-function safely(text: string): string {
+function percentEncode(text: string): string {
   return text.isWellFormed() ? encodeURIComponent(text) : "%ED%A0%80";
 }
 

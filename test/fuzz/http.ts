@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { setImmediate as turn } from "node:timers/promises";
-import { type FuzzedMarket, Ledger, residentOf } from "./fuzzed-market.ts";
+import { type FuzzedMarket, Ledger, residentMiBOf } from "./fuzzed-market.ts";
 import { cutUp } from "./mutations.ts";
 import { readReplies } from "./replies.ts";
 import { type Conversation, closingRequest, conversations, readCalls } from "./requests.ts";
@@ -17,7 +17,7 @@ const lanes = 16;
 /** The average number of requests on one connection. */
 const requestsPerConversation = 6;
 /** Maximum growth of each process after the first tenth of the run: caches and heaps fill up early, leaks continue. */
-const grownMiBMax = 192;
+const memoryGrowthMiBMax = 192;
 
 /** Everything received until the server closes the connection, even if it resets it. */
 export async function sendAndReceive(
@@ -57,18 +57,26 @@ interface Tally {
 }
 
 /** Adds the sent requests to the error message. */
-async function told(given: Conversation, run: (given: Conversation) => Promise<void>): Promise<void> {
+async function withRequestsInError(
+  given: Conversation,
+  run: (given: Conversation) => Promise<void>,
+): Promise<void> {
   try {
     await run(given);
   } catch (error) {
-    const said = given.requests.map(({ bytes }) => shown(bytes)).join("\n      ");
+    const said = given.requests.map(({ bytes }) => formatBytes(bytes)).join("\n      ");
     throw new Error(
       `${String(error)}\n      ${said}\n      cut at ${given.cuts}, half closed: ${given.halfClosed}`,
     );
   }
 }
 
-async function converse(port: number, given: Conversation, ledger: Ledger, tally: Tally): Promise<void> {
+async function runConversation(
+  port: number,
+  given: Conversation,
+  ledger: Ledger,
+  tally: Tally,
+): Promise<void> {
   const clear = given.requests.every(({ framed }) => framed);
   const requests = clear && !given.halfClosed ? [...given.requests, closingRequest] : given.requests;
   const bytes = Buffer.concat(requests.map((request) => request.bytes));
@@ -84,7 +92,7 @@ async function converse(port: number, given: Conversation, ledger: Ledger, tally
     if (reply.status >= 500 && request?.framed === true) {
       assert.ok(
         request.failures.includes(reply.status),
-        `an undocumented ${reply.status} of ${shown(request.bytes)}`,
+        `an undocumented ${reply.status} of ${formatBytes(request.bytes)}`,
       );
     }
   }
@@ -97,21 +105,21 @@ async function converse(port: number, given: Conversation, ledger: Ledger, tally
   }
   assert.ok(
     replies.length >= due,
-    `${replies.length} replies to ${framed.length} requests: ${shown(bytes)}, got ${shown(received)}`,
+    `${replies.length} replies to ${framed.length} requests: ${formatBytes(bytes)}, got ${formatBytes(received)}`,
   );
   assert.ok(replies.length <= requests.length + 1, "no more replies than requests");
 }
 
-const shown = (bytes: Buffer): string => JSON.stringify(bytes.subarray(0, 300).toString("latin1"));
+const formatBytes = (bytes: Buffer): string => JSON.stringify(bytes.subarray(0, 300).toString("latin1"));
 
-function grownOf(before: ReadonlyMap<string, number>, after: ReadonlyMap<string, number>): string[] {
+function memoryGrowthOf(before: ReadonlyMap<string, number>, after: ReadonlyMap<string, number>): string[] {
   return [...after]
     .map(([name, mib]) => ({ name, grown: mib - (before.get(name) ?? 0) }))
-    .filter(({ grown }) => grown > grownMiBMax)
+    .filter(({ grown }) => grown > memoryGrowthMiBMax)
     .map(({ name, grown }) => `${name} grew by ${grown} MiB`);
 }
 
-const listed = (map: ReadonlyMap<unknown, number>): string =>
+const formatCounts = (map: ReadonlyMap<unknown, number>): string =>
   [...map]
     .sort()
     .map(([key, value]) => `${key}: ${value}`)
@@ -122,7 +130,7 @@ export async function runHttpTarget(fuzzed: FuzzedMarket, budget: Budget): Promi
   const ledger = new Ledger();
   const tally: Tally = { requests: 0, statuses: new Map() };
   const converseOrTell = (conversation: Conversation): Promise<void> =>
-    told(conversation, (said) => converse(fuzzed.market.port, said, ledger, tally));
+    withRequestsInError(conversation, (said) => runConversation(fuzzed.market.port, said, ledger, tally));
   const run = async (share: number, seed: number) => {
     const count = (budget.count / requestsPerConversation) * share;
     const part = { ...budget, seed, count, ms: budget.ms * share };
@@ -130,18 +138,18 @@ export async function runHttpTarget(fuzzed: FuzzedMarket, budget: Budget): Promi
     return failures;
   };
   const failures = [...(await run(0.1, budget.seed))];
-  const warm = await residentOf(fuzzed);
+  const warm = await residentMiBOf(fuzzed);
   if (budget.path === undefined && failures.length === 0)
     failures.push(...(await run(0.9, budget.seed + lanes)));
-  const resident = await residentOf(fuzzed);
-  const wrong = [...(await ledger.differences(fuzzed)), ...grownOf(warm, resident)];
+  const resident = await residentMiBOf(fuzzed);
+  const wrong = [...(await ledger.differences(fuzzed)), ...memoryGrowthOf(warm, resident)];
   failures.push(...wrong.map((what) => ({ what, replay: "" })));
   const figures = {
-    replies: listed(tally.statuses),
+    replies: formatCounts(tally.statuses),
     effects: `${ledger.placed.size} orders, ${ledger.added.size} items, ${ledger.unknown} outcomes unknown`,
-    "MiB after a tenth": listed(warm),
-    "MiB at the end": listed(resident),
-    "bound of growth": `${grownMiBMax} MiB each`,
+    "MiB after a tenth": formatCounts(warm),
+    "MiB at the end": formatCounts(resident),
+    "bound of growth": `${memoryGrowthMiBMax} MiB each`,
   };
   return { count: tally.requests, figures, failures };
 }

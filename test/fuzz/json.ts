@@ -36,20 +36,20 @@ const awkwardValues: readonly unknown[] = [
 ];
 
 /** Any value of a wrong type, at any depth. */
-const anything: fc.Arbitrary<unknown> = fc.oneof(
+const anyJsonValue: fc.Arbitrary<unknown> = fc.oneof(
   fc.constantFrom(...awkwardValues),
   fc.constantFrom(...awkwardTexts),
   fc.jsonValue({ maxDepth: 3 }),
 );
 
-const given = (schema: Schema, name: string, otherwise: number): number => {
+const numberOrDefault = (schema: Schema, name: string, otherwise: number): number => {
   const value = schema[name];
   return typeof value === "number" ? value : otherwise;
 };
 
 function integers(schema: Schema): fc.Arbitrary<unknown> {
-  const min = given(schema, "minimum", 0);
-  const max = given(schema, "maximum", 1_000_000);
+  const min = numberOrDefault(schema, "minimum", 0);
+  const max = numberOrDefault(schema, "maximum", 1_000_000);
   return fc.oneof(
     { weight: 12, arbitrary: fc.integer({ min, max: Math.min(max, min + 4) }) },
     { weight: 2, arbitrary: fc.integer({ min, max: Math.min(max, Number.MAX_SAFE_INTEGER) }) },
@@ -85,7 +85,7 @@ function objects(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown
     { requiredKeys: [...required], noNullPrototype: true },
   );
   const names = fc.constantFrom(...properties.map(([name]) => name), "__proto__", "constructor", "discount");
-  const change = fc.tuple(fc.constantFrom("drop", "replace", "add"), names, anything);
+  const change = fc.tuple(fc.constantFrom("drop", "replace", "add"), names, anyJsonValue);
   const wrong = fc.tuple(record, change).map(([value, [how, name, other]]) => {
     const changed = Object.entries(value).filter(([key]) => how === "add" || key !== name);
     return Object.fromEntries(how === "drop" ? changed : [...changed, [name, other]]);
@@ -112,15 +112,15 @@ export function fromSchema(schema: Schema, texts: readonly string[]): fc.Arbitra
       return strings(schema, texts);
     case "array": {
       const items = fromSchema(schema.items as Schema, texts);
-      const few = fc.array(items, { minLength: given(schema, "minItems", 0), maxLength: 4 });
-      const most = given(schema, "maxItems", 4);
+      const few = fc.array(items, { minLength: numberOrDefault(schema, "minItems", 0), maxLength: 4 });
+      const most = numberOrDefault(schema, "maxItems", 4);
       const many = items.map((item) => new Array<unknown>(most <= 100 ? most + 1 : 200).fill(item));
       return mostly(few, 30, many);
     }
     case "object":
       return objects(schema, texts);
     default:
-      return anything;
+      return anyJsonValue;
   }
 }
 

@@ -36,7 +36,7 @@ const numbers: readonly Uint8Array[] = [
   ...["00000080", "ffffffff", "ffffff7f", "00000001", "01000001"],
 ].map((hex) => Buffer.from(hex, "hex"));
 
-function replaced(bytes: Uint8Array, at: number, removed: number, inserted: Uint8Array): Uint8Array {
+function spliceBytes(bytes: Uint8Array, at: number, removed: number, inserted: Uint8Array): Uint8Array {
   const end = Math.min(bytes.length, at + removed);
   const changed = new Uint8Array(at + inserted.length + bytes.length - end);
   changed.set(bytes.subarray(0, at));
@@ -50,25 +50,25 @@ function mutate(bytes: Uint8Array, { kind, at, size, value }: Mutation, other: U
   const piece = bytes.subarray(place, place + size);
   switch (kind) {
     case "flip":
-      return replaced(bytes, place, 1, Uint8Array.of((bytes[place] ?? 0) ^ (1 << (value & 7))));
+      return spliceBytes(bytes, place, 1, Uint8Array.of((bytes[place] ?? 0) ^ (1 << (value & 7))));
     case "set":
-      return replaced(bytes, place, 1, Uint8Array.of(value));
+      return spliceBytes(bytes, place, 1, Uint8Array.of(value));
     case "insert":
-      return replaced(bytes, place, 0, new Uint8Array(size + 1).fill(value));
+      return spliceBytes(bytes, place, 0, new Uint8Array(size + 1).fill(value));
     case "remove":
-      return replaced(bytes, place, size + 1, new Uint8Array(0));
+      return spliceBytes(bytes, place, size + 1, new Uint8Array(0));
     case "repeat":
-      return replaced(bytes, place, 0, piece);
+      return spliceBytes(bytes, place, 0, piece);
     case "truncate":
       return bytes.subarray(0, place);
     case "number": {
       const written = numbers[value % numbers.length] as Uint8Array;
-      return replaced(bytes, place, size % 5, written);
+      return spliceBytes(bytes, place, size % 5, written);
     }
     case "splice":
-      return replaced(bytes, place, size, other.subarray(value % (other.length + 1)));
+      return spliceBytes(bytes, place, size, other.subarray(value % (other.length + 1)));
     case "zero":
-      return replaced(bytes, place, piece.length, new Uint8Array(piece.length));
+      return spliceBytes(bytes, place, piece.length, new Uint8Array(piece.length));
   }
 }
 

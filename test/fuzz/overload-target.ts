@@ -10,30 +10,30 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Histogram, type LatencySummary } from "../../lab/shopper/histogram.ts";
 import { BazaarClient } from "../../src/client/index.ts";
-import { type FuzzedMarket, residentOf } from "./fuzzed-market.ts";
+import { type FuzzedMarket, residentMiBOf } from "./fuzzed-market.ts";
 import { type Overload, overloads } from "./overloads.ts";
 import type { Budget, Failure, Result } from "./target.ts";
 
-const timesMax = 2;
+const slowdownFactorMax = 2;
 const msP99Floor = 20;
-const restMs = 1_000;
+const pauseMs = 1_000;
 
 /** The well-behaved client has a few persistent connections. */
 const perSecond = 100;
 const lanes = 4;
 
-interface Measured extends LatencySummary {
+interface Measurement extends LatencySummary {
   readonly failed: number;
 }
 
-const described = ({ count, failed, p50Ms, p99Ms, maxMs }: Measured): string =>
+const formatMeasurement = ({ count, failed, p50Ms, p99Ms, maxMs }: Measurement): string =>
   `p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms, max ${maxMs.toFixed(1)} ms of ${count}, ${failed} failed`;
 
 /**
  * Sends orders and reads at a fixed rate. Latencies count from when a request was due, so that requests delayed by a
  * slow one count as slow too.
  */
-async function measure(url: string, ms: number): Promise<Measured> {
+async function measure(url: string, ms: number): Promise<Measurement> {
   const client = new BazaarClient({ url, resource: "wares", connections: lanes });
   const latencies = new Histogram();
   let failed = 0;
@@ -67,7 +67,7 @@ async function measureDuring({ port, url }: FuzzedMarket["market"], { name }: Ov
   });
   const closed = once(clients, "close");
   try {
-    await sleep(restMs);
+    await sleep(pauseMs);
     const during = await measure(url, ms);
     clients.stdin.end();
     await closed;
@@ -84,9 +84,9 @@ export async function runOverloadTarget(fuzzed: FuzzedMarket, budget: Budget): P
   const late: string[] = [];
   const failures: Failure[] = [];
   let count = 0;
-  const good = (measured: Measured, when: string): Measured => {
+  const good = (measured: Measurement, when: string): Measurement => {
     count += measured.count;
-    figures[when] = described(measured);
+    figures[when] = formatMeasurement(measured);
     const { failed } = measured;
     if (failed > 0) failures.push({ what: `${failed} good requests failed: ${when}`, replay: "" });
     return measured;
@@ -95,14 +95,14 @@ export async function runOverloadTarget(fuzzed: FuzzedMarket, budget: Budget): P
   for (const overload of overloads) {
     const { during, did } = await measureDuring(market, overload, ms);
     good(during, `${overload.name}, ${did} ${overload.unit}`);
-    await sleep(restMs);
+    await sleep(pauseMs);
     const after = good(await measure(market.url, ms), `quiet, after ${overload.name}`);
-    const bound = Math.max(msP99Floor, timesMax * Math.max(before.p99Ms, after.p99Ms));
+    const bound = Math.max(msP99Floor, slowdownFactorMax * Math.max(before.p99Ms, after.p99Ms));
     if (during.p99Ms > bound)
       late.push(`${overload.name}: p99 ${during.p99Ms.toFixed(1)} ms, the bound is ${bound.toFixed(1)} ms`);
     before = after;
   }
-  const resident = [...(await residentOf(fuzzed))].map(([name, mib]) => `${name}: ${mib}`);
+  const resident = [...(await residentMiBOf(fuzzed))].map(([name, mib]) => `${name}: ${mib}`);
   figures["MiB at the end"] = resident.join(", ");
   const wrong = await market.differences("--deep");
   if (wrong !== "") failures.push({ what: wrong, replay: "" });

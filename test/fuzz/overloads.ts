@@ -35,7 +35,7 @@ function dial(port: number, open: Set<Socket>, greet: (socket: Socket) => void):
 }
 
 /** Runs `lanes` loops of `act`, limited to `perSecond` calls in total. */
-async function again(
+async function repeatAtRate(
   lanes: number,
   perSecond: number,
   signal: AbortSignal,
@@ -53,7 +53,7 @@ async function again(
 }
 
 /** Sockets that send nothing, or one byte a second of a request that never ends. Closed ones are replaced. */
-function slow(name: string, says: string): Overload {
+function slowClientOverload(name: string, says: string): Overload {
   return {
     name,
     unit: "sockets",
@@ -83,7 +83,13 @@ function slow(name: string, says: string): Overload {
 }
 
 /** Connections that each send one message and wait until the server closes them. */
-function bombs(name: string, unit: string, lanes: number, perSecond: number, bytes: () => string): Overload {
+function oneMessageOverload(
+  name: string,
+  unit: string,
+  lanes: number,
+  perSecond: number,
+  bytes: () => string,
+): Overload {
   return {
     name,
     unit,
@@ -93,7 +99,7 @@ function bombs(name: string, unit: string, lanes: number, perSecond: number, byt
         for (const socket of open) socket.destroy();
       };
       signal.addEventListener("abort", over);
-      await again(lanes, perSecond, signal, async () => {
+      await repeatAtRate(lanes, perSecond, signal, async () => {
         count();
         await dial(port, open, (socket) => socket.end(bytes()));
       });
@@ -103,7 +109,7 @@ function bombs(name: string, unit: string, lanes: number, perSecond: number, byt
 
 let keys = 0;
 
-function ordersUnder(key: (number: number) => string): string {
+function keyedOrderRequests(key: (number: number) => string): string {
   const one = (): string =>
     `POST /orders HTTP/1.1\r\n${host}Idempotency-Key: ${key(keys++)}\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
   return Array.from({ length: 20 }, one).join("");
@@ -112,20 +118,28 @@ function ordersUnder(key: (number: number) => string): string {
 const mebibyte = 1024 * 1024;
 const manyHeaders = Array.from({ length: 4_000 }, (_, i) => `X-${i}: bomb\r\n`).join("");
 const spaces = " ".repeat(4 * mebibyte + 1);
-const nested = `${"[".repeat(2 * mebibyte)}${"]".repeat(2 * mebibyte - 1)}`;
+const deeplyNestedJson = `${"[".repeat(2 * mebibyte)}${"]".repeat(2 * mebibyte - 1)}`;
 const post = (length: number): string => `POST /orders HTTP/1.1\r\n${host}Content-Length: ${length}\r\n\r\n`;
 
 export const overloads: readonly Overload[] = [
-  slow("silent sockets", ""),
-  slow("slow sockets", "GET /wares HTTP/1.1\r\nX: "),
-  bombs("header bombs", "connections", 8, 100, () => `GET / HTTP/1.1\r\n${manyHeaders}\r\n`),
-  bombs("body bombs", "connections", 2, 4, () => post(spaces.length) + spaces),
-  bombs("nested bodies", "connections", 1, 1, () => post(nested.length) + nested),
-  bombs("key flood", "connections of 20 orders", 2, 20, () => ordersUnder((n) => `flood-${n}`)),
-  bombs("keys of one prefix", "connections of 20 orders", 2, 20, () =>
-    ordersUnder((n) => `${"p".repeat(240)}${n}`),
+  slowClientOverload("silent sockets", ""),
+  slowClientOverload("slow sockets", "GET /wares HTTP/1.1\r\nX: "),
+  oneMessageOverload("header bombs", "connections", 8, 100, () => `GET / HTTP/1.1\r\n${manyHeaders}\r\n`),
+  oneMessageOverload("body bombs", "connections", 2, 4, () => post(spaces.length) + spaces),
+  oneMessageOverload(
+    "nested bodies",
+    "connections",
+    1,
+    1,
+    () => post(deeplyNestedJson.length) + deeplyNestedJson,
   ),
-  bombs("connection churn", "connections", 8, 400, () => ""),
+  oneMessageOverload("key flood", "connections of 20 orders", 2, 20, () =>
+    keyedOrderRequests((n) => `flood-${n}`),
+  ),
+  oneMessageOverload("keys of one prefix", "connections of 20 orders", 2, 20, () =>
+    keyedOrderRequests((n) => `${"p".repeat(240)}${n}`),
+  ),
+  oneMessageOverload("connection churn", "connections", 8, 400, () => ""),
 ];
 
 /** As a program, it runs one overload on the given port until its input ends, then prints how much it did. */

@@ -103,12 +103,12 @@ export async function runPlan(plan: Plan, tell: (report: Report) => void): Promi
   return reports;
 }
 
-const grouped = (count: number): string => count.toLocaleString("en-US");
+const formatCount = (count: number): string => count.toLocaleString("en-US");
 
 export function formatReport({ target, unit, count, seconds, figures, failures, late = [] }: Report): string {
   const time = seconds.toFixed(1).padStart(7);
   return [
-    `${target.padEnd(26)} ${grouped(count).padStart(11)} ${unit.padEnd(9)} ${time} s`,
+    `${target.padEnd(26)} ${formatCount(count).padStart(11)} ${unit.padEnd(9)} ${time} s`,
     ...Object.entries(figures).map(([name, value]) => `    ${name}: ${value}`),
     ...late.map((what) => `    LATE: ${what}`),
     ...failures.flatMap(({ what, replay }) => [
@@ -123,9 +123,9 @@ export function formatTotals(reports: readonly Report[]): string {
   const sum = (of: (report: Report) => number, some = reports): number =>
     some.reduce((total, report) => total + of(report), 0);
   const counts = [...Map.groupBy(reports, ({ unit }) => unit)].map(
-    ([unit, some]) => `${grouped(sum(({ count }) => count, some))} ${unit}`,
+    ([unit, some]) => `${formatCount(sum(({ count }) => count, some))} ${unit}`,
   );
-  const total = grouped(sum(({ count }) => count));
+  const total = formatCount(sum(({ count }) => count));
   const failed = sum(({ failures }) => failures.length);
   const late = sum((report) => report.late?.length ?? 0);
   return `\n${counts.join(", ")}: ${total} in total\n${failed} failed, ${late} late`;

@@ -75,7 +75,7 @@ function checkReply({ status, headers, body }: Reply): void {
   assert.equal(body.at(-1), 0x0a, "JSON ends its line");
   const parsed: unknown = JSON.parse(body.toString());
   if (status === 200) {
-    checkSlots((parsed as { readonly data?: unknown }).data);
+    checkBatchResults((parsed as { readonly data?: unknown }).data);
     return;
   }
   checkError(status, (parsed as { readonly error?: unknown }).error);
@@ -85,7 +85,7 @@ function checkReply({ status, headers, body }: Reply): void {
 }
 
 /** Refused orders of a batch have the same error format as single ones. */
-function checkSlots(data: unknown): void {
+function checkBatchResults(data: unknown): void {
   if (!Array.isArray(data)) return;
   for (const { error } of data as { readonly error?: { readonly code?: number } }[]) {
     if (error !== undefined) checkError(Number(error.code), error);

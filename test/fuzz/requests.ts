@@ -51,19 +51,19 @@ export interface Conversation {
   readonly halfClosed: boolean;
 }
 
-interface Described {
+interface OpenApiOperation {
   readonly parameters: readonly { readonly name: string; readonly in: string }[];
   readonly requestBody?: { readonly content: Readonly<Record<string, { readonly schema: Schema }>> };
   readonly responses: Readonly<Record<string, unknown>>;
 }
 
-interface Description {
-  readonly paths: Readonly<Record<string, Readonly<Record<string, Described>>>>;
+interface OpenApiDocument {
+  readonly paths: Readonly<Record<string, Readonly<Record<string, OpenApiOperation>>>>;
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 }
 
 /** The schema with all references resolved. */
-function whole(schema: unknown, { components }: Description): unknown {
+function resolveReferences(schema: unknown, { components }: OpenApiDocument): unknown {
   const inside = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(inside);
     if (typeof value !== "object" || value === null) return value;
@@ -78,7 +78,7 @@ function whole(schema: unknown, { components }: Description): unknown {
  * URL, and the endless live stream.
  */
 export function readCalls(openapi: unknown): Call[] {
-  const description = openapi as Description;
+  const description = openapi as OpenApiDocument;
   const { paths } = description;
   return Object.entries(paths).flatMap(([path, methods]) =>
     Object.entries(methods)
@@ -87,7 +87,9 @@ export function readCalls(openapi: unknown): Call[] {
         method: method.toUpperCase(),
         path,
         query: parameters.filter((one) => one.in === "query").map(({ name }) => name),
-        body: whole(requestBody?.content["application/json"]?.schema, description) as Schema | undefined,
+        body: resolveReferences(requestBody?.content["application/json"]?.schema, description) as
+          | Schema
+          | undefined,
         statuses: Object.keys(responses).map(Number),
       })),
   );
@@ -204,7 +206,7 @@ const wrongFramings: readonly ((body: Buffer) => readonly [readonly string[], Bu
   () => [["Content-Length: 4194305"], Buffer.alloc(4_194_305, 0x20)],
 ];
 
-const noHttp = [
+const nonHttpInputs = [
   "",
   "\r\n\r\n\r\n",
   "GET /wares",
@@ -242,18 +244,18 @@ function lastRequest(call: Call): fc.Arbitrary<FuzzRequest> {
     as((given) => ({ ...given, lines: [...given.lines, ...upgrade] })),
     as((given) => ({ ...given, method: "CONNECT", path: "a:443", body: undefined })),
     fc
-      .oneof(fc.constantFrom(...noHttp), fc.string({ unit: anyCharacter, maxLength: 200 }))
-      .map((text) => harmless("?", text, false)),
+      .oneof(fc.constantFrom(...nonHttpInputs), fc.string({ unit: anyCharacter, maxLength: 200 }))
+      .map((text) => harmlessRequest("?", text, false)),
   );
 }
 
 /** A request that cannot change anything. */
-function harmless(method: string, text: string, framed: boolean): FuzzRequest {
+function harmlessRequest(method: string, text: string, framed: boolean): FuzzRequest {
   return { method, bytes: Buffer.from(text, "latin1"), framed, body: undefined, changes: 0, failures: [] };
 }
 
 /** Asks the server to close the connection. */
-export const closingRequest = harmless(
+export const closingRequest = harmlessRequest(
   "GET",
   "GET /livez HTTP/1.1\r\nHost: fuzz\r\nConnection: close\r\n\r\n",
   true,

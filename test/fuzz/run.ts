@@ -23,7 +23,8 @@ const { values } = parseArgs({
   },
 });
 const { only, path, count } = values;
-if (path !== undefined && only === undefined) throw new Error("--path applies to a single target; add --only");
+if (path !== undefined && only === undefined)
+  throw new Error("--path applies to a single target; add --only");
 const share = count === undefined ? 1 : Number(count) / (await fullCount());
 const reports = await runPlan(
   {

@@ -17,7 +17,7 @@ import { openMemoryStore } from "../../src/storage/store/memory-store.ts";
 import type { Store } from "../../src/storage/store/port.ts";
 import { sampleEntries } from "../../src/storage/store/sample-entries.test-support.ts";
 import { mostly, mutated } from "./mutations.ts";
-import { caseTarget, decoded, type Target } from "./target.ts";
+import { caseTarget, type Target, tryDecode } from "./target.ts";
 
 const entries = 12;
 
@@ -42,7 +42,7 @@ async function original(): Promise<Original> {
 }
 
 /** Returns false if the store refused the data correctly. */
-async function taken(act: () => Promise<void>): Promise<boolean> {
+async function isAccepted(act: () => Promise<void>): Promise<boolean> {
   try {
     await act();
     return true;
@@ -56,24 +56,24 @@ async function taken(act: () => Promise<void>): Promise<boolean> {
 async function copyInto(store: Store, { orders, cancellations, answers, state }: Original): Promise<boolean> {
   const copy = await store.beginCopy();
   const whole =
-    (await taken(() => copy.add("orders", orders))) &&
-    (await taken(() => copy.add("cancellations", cancellations))) &&
-    (await taken(() => copy.add("answers", answers)));
-  const market = decoded(() => {
+    (await isAccepted(() => copy.add("orders", orders))) &&
+    (await isAccepted(() => copy.add("cancellations", cancellations))) &&
+    (await isAccepted(() => copy.add("answers", answers)));
+  const market = tryDecode(() => {
     const reader = new ByteReader(state);
     const read = readState(schema, reader);
     reader.end();
     return read;
   })?.value;
   if (market === undefined) return false;
-  if (!(await taken(() => copy.install(logIndex(entries), term(1), market)))) return false;
+  if (!(await isAccepted(() => copy.install(logIndex(entries), term(1), market)))) return false;
   const digest = await store.digest();
   assert.ok(equalHash(digest.stored, digest.computed), "an installed state must match its hash");
   assert.ok(whole || digest.orders === 0, "a refused state must not be installed");
   return true;
 }
 
-type Opened = readonly [Store, () => Promise<void>];
+type OpenedStore = readonly [Store, () => Promise<void>];
 
 export async function copyTargets(): Promise<Target[]> {
   const { orders, cancellations, answers, state } = await original();
@@ -85,7 +85,7 @@ export async function copyTargets(): Promise<Target[]> {
     answers: part(answers),
     state: part(state),
   });
-  const target = (name: string, count: number, open: () => Promise<Opened>): Target =>
+  const target = (name: string, count: number, open: () => Promise<OpenedStore>): Target =>
     caseTarget(name, "rows", count, copies, async (damaged) => {
       const [store, end] = await open();
       try {

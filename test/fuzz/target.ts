@@ -47,7 +47,7 @@ export interface Target {
  */
 const caseCpuMsMax = 1_000;
 /** Maximum growth of the process's peak memory during one target. */
-const grownMiBMax = 512;
+const memoryGrowthMiBMax = 512;
 /** Parallel lanes usually find the same failures. */
 const failuresShown = 3;
 
@@ -110,7 +110,8 @@ export function caseTarget<T>(
       if (ms > caseCpuMsMax) throw new Error(`it took ${ms} ms of the processor`);
     });
     const grown = Math.round(residentMiB() - residentBefore);
-    const growth = grown > grownMiBMax ? [{ what: `the process grew by ${grown} MiB`, replay: "" }] : [];
+    const growth =
+      grown > memoryGrowthMiBMax ? [{ what: `the process grew by ${grown} MiB`, replay: "" }] : [];
     const understood = `${Math.round((100 * accepted) / Math.max(1, cases))} %`;
     return { count: cases, figures: { understood }, failures: [...failures, ...growth] };
   };
@@ -119,7 +120,7 @@ export function caseTarget<T>(
 }
 
 /** Returns the result of `read`, or `undefined` if it throws `DecodeError`. Any other error is a failure. */
-export function decoded<T>(read: () => T): { readonly value: T } | undefined {
+export function tryDecode<T>(read: () => T): { readonly value: T } | undefined {
   try {
     return { value: read() };
   } catch (error) {

@@ -10,11 +10,11 @@ import { helloFrame } from "../../src/protocol/hello.ts";
 import { serviceFrames } from "../../src/protocol/service.ts";
 import { bytesOf, history, requestFrames } from "./corpus.ts";
 import { readRaftFrame } from "./decoders.ts";
-import { framed } from "./framing.ts";
+import { withLengthPrefix } from "./framing.ts";
 import type { FuzzedMarket } from "./fuzzed-market.ts";
 import { sendAndReceive } from "./http.ts";
 import { cuts, cutUp, mutated } from "./mutations.ts";
-import { type Budget, decoded, type Result, runCases } from "./target.ts";
+import { type Budget, type Result, runCases, tryDecode } from "./target.ts";
 
 const lanes = 8;
 /** Average number of frames, including the handshake. */
@@ -38,12 +38,12 @@ interface Visit {
 function isHarmless(role: Role, frame: Uint8Array): boolean {
   const kind = frame[0] ?? 0;
   const body = (): ByteReader => new ByteReader(frame, 1);
-  if (role === "order") return decoded(() => readRaftFrame(kind, body())) === undefined;
+  if (role === "order") return tryDecode(() => readRaftFrame(kind, body())) === undefined;
   if (role !== "frontend") return true;
   // A front-end may only affect its own leases and commands.
   const { acknowledgement, leaseEnd, submissions } = serviceFrames;
   if (kind === acknowledgement.kind || kind === leaseEnd.kind) return true;
-  return kind !== submissions.kind || decoded(() => submissions.read(body())) === undefined;
+  return kind !== submissions.kind || tryDecode(() => submissions.read(body())) === undefined;
 }
 
 function visits(ports: readonly number[]): fc.Arbitrary<Visit> {
@@ -60,9 +60,11 @@ function visits(ports: readonly number[]): fc.Arbitrary<Visit> {
 
 function bytesOfVisit({ role, hello, frames, framing }: Visit, cluster: string): Buffer {
   const said = { cluster: hello === "wrong" ? "another" : cluster, role, name: "mad", id: 9, incarnation: 1 };
-  const greeting = framed(Uint8Array.of(helloFrame.kind, ...bytesOf((body) => helloFrame.write(body, said))));
+  const greeting = withLengthPrefix(
+    Uint8Array.of(helloFrame.kind, ...bytesOf((body) => helloFrame.write(body, said))),
+  );
   const harmless = hello === "right" ? frames.filter((frame) => isHarmless(role, frame)) : frames;
-  const rest = harmless.map((frame) => (framing === "frames" ? framed(frame) : frame));
+  const rest = harmless.map((frame) => (framing === "frames" ? withLengthPrefix(frame) : frame));
   return Buffer.concat(hello === "none" ? rest : [greeting, ...rest]);
 }
 

@@ -10,7 +10,7 @@ import type { Draws } from "./draws.ts";
 import { admissionSeconds, type Hold, ranksPerArrival } from "./model.ts";
 
 /** `draw` returns undefined if there is nothing to act on. The default caller is the operator. */
-type Drawn<Kind extends Command["kind"]> = readonly [
+type CommandGenerator<Kind extends Command["kind"]> = readonly [
   weight: number,
   draw: (draws: Draws) => Omit<CommandOf<Kind>, "kind" | "id"> | undefined,
 ];
@@ -49,7 +49,7 @@ const setup = "It only sets up a market or a session.";
 const restore = "Only a restore sends it.";
 const unrelated = "It changes neither what can be bought nor who may buy it.";
 
-export const commands: { readonly [Kind in Command["kind"]]: Drawn<Kind> | string } = {
+export const commands: { readonly [Kind in Command["kind"]]: CommandGenerator<Kind> | string } = {
   place: [8, (draw) => ({ ...basket(draw), side: "buy", by: draw.caller() })],
   cancel: [4, (draw) => ({ order: someOrder(draw), ...writeOff(draw) })],
   "return-units": [

@@ -28,7 +28,7 @@ const contentsOf = (lines: readonly OrderLine[]): string =>
     ]),
   );
 
-const isSameWish = (a: Entry, b: Pick<EntryRow, "customer"> & { readonly item: number }): boolean =>
+const isSameRequest = (a: Entry, b: Pick<EntryRow, "customer"> & { readonly item: number }): boolean =>
   a.item === b.item && isSameName(b.customer, a.customer);
 
 function* judgeOrder(
@@ -84,7 +84,7 @@ function recordRelease(model: Model, command: Command, { lines, entry, customer 
   if (command.kind !== "release-hold" && command.kind !== "release-holds") return;
   if (command.writeOff) moveStock(model, lines, -1);
   const isWithdrawn = command.writeOff || (command.kind === "release-holds" && model.areOffersPaused);
-  if (isWithdrawn && entry && customer && !model.entries.some((each) => isSameWish(each, entry)))
+  if (isWithdrawn && entry && customer && !model.entries.some((each) => isSameRequest(each, entry)))
     model.entries.push(entry);
 }
 
@@ -166,12 +166,12 @@ export function* judge(model: Model, outcome: Outcome): Iterable<string> {
   }
   for (const change of feed) {
     if (change.kind === "waiting-list-joined")
-      for (const entry of model.entries) if (isSameWish(entry, change.entry)) entry.id = change.entry.hold;
+      for (const entry of model.entries) if (isSameRequest(entry, change.entry)) entry.id = change.entry.hold;
   }
   yield* judgePayment(model, outcome);
   if (
     !model.entries.every((entry) =>
-      entries.some((row) => isSameWish(entry, row) && row.quantity >= entry.quantity),
+      entries.some((row) => isSameRequest(entry, row) && row.quantity >= entry.quantity),
     )
   )
     yield "a waiting customer lost their place without an offer";

@@ -9,7 +9,7 @@ const cluster = fileURLToPath(new URL("../cluster/run.ts", import.meta.url));
 /** Some mutants never terminate, so each run has a time limit. */
 const limitMs = 300_000;
 
-interface Ended {
+interface RunOutput {
   readonly stdout: string;
 }
 
@@ -21,7 +21,7 @@ async function run(mutant: string, from: number, histories: number): Promise<str
   try {
     return (await promisify(execFile)(process.execPath, flags, options)).stdout;
   } catch (error) {
-    return (error as Ended).stdout;
+    return (error as RunOutput).stdout;
   }
 }
 

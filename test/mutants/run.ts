@@ -35,9 +35,9 @@ const options: HuntOptions = {
   workers: Number(values.workers),
 };
 const [part = 1, parts = 1] = values.part.split("/").map(Number);
-const chosen = values.only?.map(mutantNamed) ?? mutants.filter((_, i) => i % parts === part - 1);
-const nameWidth = Math.max(...chosen.map(({ name }) => name.length));
-const ruleWidth = Math.max(...chosen.map(({ rule }) => rule.length));
+const selectedMutants = values.only?.map(mutantNamed) ?? mutants.filter((_, i) => i % parts === part - 1);
+const nameWidth = Math.max(...selectedMutants.map(({ name }) => name.length));
+const ruleWidth = Math.max(...selectedMutants.map(({ rule }) => rule.length));
 
 interface Row extends Hunt {
   readonly mutant: string;
@@ -78,7 +78,7 @@ if (!values.json) {
   console.log(heads.join("  "));
 }
 const rows: Row[] = [];
-for (const { name, rule, file } of chosen) {
+for (const { name, rule, file } of selectedMutants) {
   const inCluster = file.startsWith("replication/raft/")
     ? await huntInCluster(name, options.from, Number(values.histories))
     : undefined;
@@ -87,8 +87,8 @@ for (const { name, rule, file } of chosen) {
   rows.push(row);
   if (!values.json) console.log(formatRow(row));
 }
-const needed = rows.filter(({ caught }) => caught !== undefined).map(({ seeds }) => seeds);
-const medianSeeds = median(needed);
+const seedsNeeded = rows.filter(({ caught }) => caught !== undefined).map(({ seeds }) => seeds);
+const medianSeeds = median(seedsNeeded);
 if (values.json) console.log(JSON.stringify({ options, control, rows, medianSeeds }, undefined, 2));
 else {
   // `npm run prove` shows only the end of this output.
@@ -97,7 +97,9 @@ else {
   );
   if (doubtful.length > 0) console.log(`\nnot caught by a check:\n${doubtful.map(formatRow).join("\n")}`);
   if (!sound) console.log(`\nthe code as it is failed: seed ${control?.caught?.seed}`);
-  const most = Math.max(0, ...needed);
-  console.log(`\ncaught ${needed.length} of ${rows.length}, median ${medianSeeds} seeds, at most ${most}`);
+  const most = Math.max(0, ...seedsNeeded);
+  console.log(
+    `\ncaught ${seedsNeeded.length} of ${rows.length}, median ${medianSeeds} seeds, at most ${most}`,
+  );
 }
-process.exitCode = sound && needed.length === rows.length ? 0 : 3;
+process.exitCode = sound && seedsNeeded.length === rows.length ? 0 : 3;

@@ -24,13 +24,16 @@ test("a single replica with a compacted log and an order that exists nowhere els
   await world.run(market, ["sold", "crash"]);
   const data = market.path;
 
-  await t.test("the backup procedure for a full disk saves both orders, and leaves no scratch files", async () => {
-    const [log, otherDisk] = [present((await replicaLogs(data))[0], "the log"), temporaryDirectory(t)];
-    const output = new CopyOutput(new MemoryObjects());
-    t.after(() => output.discard());
-    const { orders } = await backUpWithLog(log, otherDisk, readOrigin(data), output, t.signal);
-    assert.deepEqual([orders, globSync(join(otherDisk, "*"))], [2, []]);
-  });
+  await t.test(
+    "the backup procedure for a full disk saves both orders, and leaves no scratch files",
+    async () => {
+      const [log, otherDisk] = [present((await replicaLogs(data))[0], "the log"), temporaryDirectory(t)];
+      const output = new CopyOutput(new MemoryObjects());
+      t.after(() => output.discard());
+      const { orders } = await backUpWithLog(log, otherDisk, readOrigin(data), output, t.signal);
+      assert.deepEqual([orders, globSync(join(otherDisk, "*"))], [2, []]);
+    },
+  );
 
   await t.test("`check --deep` advises `repair` only where other replicas can help", async () => {
     const three = clusterOf();

@@ -11,7 +11,7 @@ import {
   holdOutcome,
   invalidTokens,
   outcome,
-  printed,
+  stdoutOf,
 } from "./access.test-support.ts";
 import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
 import { cleanUp } from "./market.test-support.ts";
@@ -41,13 +41,13 @@ test("three hosts refuse anonymous callers and invalid tokens, even when the lea
     assert.equal(await holdOutcome(url, revoked.secret), "200");
   }
   const tokens = await invalidTokens(valid, revoked);
-  await printed(b, "key", "revoke", `${revoked.id}`);
+  await stdoutOf(b, "key", "revoke", `${revoked.id}`);
   await assertOnlyValid(
     hosts.map(({ url }) => url),
     valid,
     tokens,
   );
-  assert.deepEqual((await printed(c, "status")).match(/^access.*/gm), ["access: shop"]);
+  assert.deepEqual((await stdoutOf(c, "status")).match(/^access.*/gm), ["access: shop"]);
 
   const leading = await eventually("a host that leads", async () => {
     const { leader, processes } = await a.status();
@@ -64,8 +64,8 @@ test("three hosts refuse anonymous callers and invalid tokens, even when the lea
   );
 
   const survivor = present(others[0], "another host");
-  await printed(survivor, "access", "open");
+  await stdoutOf(survivor, "access", "open");
   await eventually("each host to warn", () => others.every(({ said }) => said.match(warning) !== null));
-  for (const text of [await printed(survivor, "status"), ...others.map(({ said }) => said)])
+  for (const text of [await stdoutOf(survivor, "status"), ...others.map(({ said }) => said)])
     assert.equal(text.match(warning)?.length, 1, text);
 });

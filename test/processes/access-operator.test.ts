@@ -8,7 +8,7 @@ import { call, dataOf, type Request } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar, entry, outputOf } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { addKey, holdOutcome, outcome, printed } from "./access.test-support.ts";
+import { addKey, holdOutcome, outcome, stdoutOf } from "./access.test-support.ts";
 import { cleanUp, startMarket } from "./market.test-support.ts";
 
 const small = { orders: 1, catalogs: 0 };
@@ -37,45 +37,48 @@ test("a market is set to require keys, restarted and restored", async (t) => {
       return (await market.processes("frontend")).every(({ warnings = [] }) => warnings.length > 0);
     });
     const warning = /The market is open, and requests come through a proxy/g;
-    const status = await printed(market, "status");
+    const status = await stdoutOf(market, "status");
     assert.match(status, /^access: open$/m);
     assert.deepEqual([status.match(warning)?.length, market.said.match(warning)?.length], [1, 1]);
-    await printed(market, "access", "private");
-    const closed = await printed(market, "status");
+    await stdoutOf(market, "access", "private");
+    const closed = await stdoutOf(market, "status");
     assert.match(closed, /^access: private$/m);
     assert.doesNotMatch(closed, warning);
   });
 
-  await t.test("`up` without --access keeps the access mode, and a console survives the restart", async () => {
-    const ask = await openConsole(t, market);
-    assert.equal(outcome(await ask("market/stocks")), "200");
-    await market.stop();
-    // A start on a public address leaves such a file.
-    writeFileSync(join(market.data, "token"), "no longer valid\n");
-    await market.up(small);
-    assert.match(market.said, /^access +private: /m);
-    assert.equal(outcome(await call(`${market.url}/stocks`)), "401 unauthorized");
-    assert.equal(outcome(await ask("market/orders", { body: { name: "FishCo", quantity: 1 } })), "200");
-    assert.equal((await ask("market/keys", { body: { name: "mine", scopes: ["admin"] } })).status, 404);
-    dataOf(await ask("market/orders/0"));
-    assert.equal((await ask("lab/lesson", { body: { number: 1 } })).status, 200);
-    // The lesson has killed every process.
-    await eventually(
-      "the restart",
-      async () => (await call(`${market.url}/readyz`).catch(() => undefined))?.status === 200,
-    );
-  });
+  await t.test(
+    "`up` without --access keeps the access mode, and a console survives the restart",
+    async () => {
+      const ask = await openConsole(t, market);
+      assert.equal(outcome(await ask("market/stocks")), "200");
+      await market.stop();
+      // A start on a public address leaves such a file.
+      writeFileSync(join(market.data, "token"), "no longer valid\n");
+      await market.up(small);
+      assert.match(market.said, /^access +private: /m);
+      assert.equal(outcome(await call(`${market.url}/stocks`)), "401 unauthorized");
+      assert.equal(outcome(await ask("market/orders", { body: { name: "FishCo", quantity: 1 } })), "200");
+      assert.equal((await ask("market/keys", { body: { name: "mine", scopes: ["admin"] } })).status, 404);
+      dataOf(await ask("market/orders/0"));
+      assert.equal((await ask("lab/lesson", { body: { number: 1 } })).status, 200);
+      // The lesson has killed every process.
+      await eventually(
+        "the restart",
+        async () => (await call(`${market.url}/readyz`).catch(() => undefined))?.status === 200,
+      );
+    },
+  );
 
   await t.test("the subcommands for keys and access work", async () => {
     writeFileSync(market.file("items.csv"), "name,price,quantity\nNewCo,2,7\n");
-    await printed(market, "import", market.file("items.csv"));
+    await stdoutOf(market, "import", market.file("items.csv"));
     const [items, shopped, lesson] = await Promise.all([
-      printed(market, "export", "items"),
-      printed(market, "shop", "--iterations", "4"),
-      printed(market, "lesson", "1"),
-      printed(market, "webhook", "list"),
-      printed(market, "forget-customer", "ann"),
-      printed(market, "check"),
+      stdoutOf(market, "export", "items"),
+      stdoutOf(market, "shop", "--iterations", "4"),
+      stdoutOf(market, "lesson", "1"),
+      stdoutOf(market, "webhook", "list"),
+      stdoutOf(market, "forget-customer", "ann"),
+      stdoutOf(market, "check"),
     ]);
     assert.match(items, /NewCo/);
     assert.match(shopped, /verified: every order placed is there/);
@@ -84,7 +87,7 @@ test("a market is set to require keys, restarted and restored", async (t) => {
 
   await t.test("restored keys stay suspended until `key resume`", async () => {
     const key = await addKey(market, "web");
-    await printed(market, "backup", market.file("backup"));
+    await stdoutOf(market, "backup", market.file("backup"));
     const { stdout } = await bazaar("restore", market.file("backup"), "--data", market.file("restored"));
     assert.match(stdout, /^access +private; after a restore, 1 key waits for `key resume ID`$/m);
     const restored = await startMarket(t, {
@@ -95,7 +98,7 @@ test("a market is set to require keys, restarted and restored", async (t) => {
     assert.equal(await holdOutcome(restored.url, key.secret), "401 invalid-token");
     const warnings = async () => (await restored.process("frontend-1")).warnings?.join() ?? "";
     assert.match(await warnings(), /^Keys are suspended/);
-    await printed(restored, "key", "resume", `${key.id}`);
+    await stdoutOf(restored, "key", "resume", `${key.id}`);
     assert.equal(await holdOutcome(restored.url, key.secret), "200");
     assert.equal(await warnings(), "");
   });
@@ -112,9 +115,9 @@ test("a dialect enforces the access mode, even on routes that buy with GET", asy
     );
   assert.deepEqual(await statuses(), [200, 401]);
   assert.deepEqual(await statuses({ token: (await addKey(market, "web")).secret }), [200, 200]);
-  await printed(market, "access", "private");
+  await stdoutOf(market, "access", "private");
   assert.deepEqual(await statuses(), [401, 401]);
-  assert.match(await printed(market, "shop", "--dialect", "pygmy", "--iterations", "4"), /none refused/);
+  assert.match(await stdoutOf(market, "shop", "--dialect", "pygmy", "--iterations", "4"), /none refused/);
 });
 
 test("a market whose items are called keys keeps that path, and manages its keys under /api/-", async (t) => {
@@ -128,6 +131,6 @@ test("a market whose items are called keys keeps that path, and manages its keys
     assert.match((await call(`${market.url}/${path}`)).body, /^{"data":\[{[^}]*"Skeleton"/, path);
   assert.equal(outcome(await call(`${market.url}/api/-/keys`)), "401 unauthorized");
   assert.equal((await call(`${market.url}/keys/${id}`, { method: "DELETE" })).status, 405);
-  assert.match(await printed(market, "export", "items"), /Skeleton/);
-  assert.match(await printed(market, "key", "revoke", `${id}`), /\(web\) is revoked/);
+  assert.match(await stdoutOf(market, "export", "items"), /Skeleton/);
+  assert.match(await stdoutOf(market, "key", "revoke", `${id}`), /\(web\) is revoked/);
 });

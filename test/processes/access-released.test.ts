@@ -12,7 +12,7 @@ import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import type { FrontendConfig, ToProcess } from "../../src/protocol/process.ts";
-import { printed } from "./access.test-support.ts";
+import { stdoutOf } from "./access.test-support.ts";
 import { secretOf } from "./hosts.test-support.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
@@ -74,7 +74,7 @@ test("in shop mode, replicas and catalogs refuse a front-end of the second relea
   assert.deepEqual(await statuses(early), [200, 200, 200, 200, 200, 200]);
   dataOf(await call(`${early}/stocks/FishCo`));
 
-  await printed(market, "access", "shop");
+  await stdoutOf(market, "access", "shop");
   const late = await startFrontend(t, script, market, 8);
   const refused = [503, 503, 503, 503, 503, 503];
   assert.deepEqual(await Promise.all([early, late].map(statuses)), [refused, refused]);

@@ -13,7 +13,7 @@ import {
   holdOutcome,
   invalidTokens,
   outcome,
-  printed,
+  stdoutOf,
 } from "./access.test-support.ts";
 import { shareMarket } from "./market.test-support.ts";
 
@@ -112,7 +112,7 @@ test("invalid tokens are refused, even by a front-end paused during the revocati
 });
 
 test("a restarted front-end keeps the access mode, and still requires keys while all replicas are down", async () => {
-  await printed(market(), "access", "private");
+  await stdoutOf(market(), "access", "private");
   const [url = ""] = await market().frontendUrls();
   const restart = async (): Promise<void> => {
     await market().hold("frontend-1");

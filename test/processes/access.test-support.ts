@@ -10,7 +10,7 @@ export interface Key {
 }
 
 /** Runs a subcommand that must succeed. Returns its standard output. */
-export async function printed(
+export async function stdoutOf(
   market: Market,
   subcommand: string,
   ...words: readonly string[]
@@ -21,7 +21,7 @@ export async function printed(
 }
 
 export async function addKey(market: Market, name: string): Promise<Key> {
-  return JSON.parse(await printed(market, "key", "add", name, "--scope", "checkout", "--json"));
+  return JSON.parse(await stdoutOf(market, "key", "add", name, "--scope", "checkout", "--json"));
 }
 
 /** `expiresIn`: seconds from now. */

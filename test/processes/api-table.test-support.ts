@@ -5,7 +5,7 @@
 import { fromMinor } from "../../src/market/definition/currency.ts";
 import type { ItemDefinition, MarketDefinition } from "../../src/market/definition/definition.ts";
 
-interface Given {
+interface RequestOptions {
   /** A string is sent unchanged, and anything else as JSON. */
   readonly body?: unknown;
   readonly type?: string;
@@ -15,7 +15,7 @@ interface Given {
   readonly token?: string;
 }
 
-interface Expected {
+interface ExpectedReply {
   readonly status: number;
   /** The fields that the reply's body must contain. */
   readonly reply: object;
@@ -28,7 +28,7 @@ interface Reply {
 
 type Path = string | ((last: Reply) => string);
 
-export interface Row extends Given, Expected {
+export interface Row extends RequestOptions, ExpectedReply {
   readonly what: string;
   /** The call's name in the API's description. */
   readonly call: string;
@@ -39,7 +39,7 @@ export interface Row extends Given, Expected {
 /** Returns a builder for the table rows of one API operation. */
 const rowsOf =
   (call: string) =>
-  (what: string, path: Path, expected: Expected, given: Given = {}): Row => ({
+  (what: string, path: Path, expected: ExpectedReply, given: RequestOptions = {}): Row => ({
     what,
     call,
     path,
@@ -47,8 +47,11 @@ const rowsOf =
     ...given,
   });
 
-const shows = (data: unknown, more: object = {}): Expected => ({ status: 200, reply: { data, ...more } });
-const refuses = (status: number, reason: string, facts: object = {}): Expected => ({
+const shows = (data: unknown, more: object = {}): ExpectedReply => ({
+  status: 200,
+  reply: { data, ...more },
+});
+const refuses = (status: number, reason: string, facts: object = {}): ExpectedReply => ({
   status,
   reply: { error: { code: status, reason, ...facts } },
 });

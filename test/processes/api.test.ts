@@ -206,13 +206,18 @@ describe("the API", { concurrency: true }, () => {
         );
         assert.deepEqual([...asker.calls].sort(), described.sort());
       });
-      await t.test("a read with a minimum position waits until that position is applied", () => waitForPosition(market, definition));
+      await t.test("a read with a minimum position waits until that position is applied", () =>
+        waitForPosition(market, definition),
+      );
       assert.equal(await market.differences("--deep"), "");
       // The replica of a standalone market cannot be paused.
       if (isStandalone || (name !== "stocks" && !isFullDepth)) return;
-      await t.test("an unavailable or overloaded market says whether a request may have taken effect", async () => {
-        for (const reason of await refuseForWantOfService(market, definition)) asker.refusals.add(reason);
-      });
+      await t.test(
+        "an unavailable or overloaded market says whether a request may have taken effect",
+        async () => {
+          for (const reason of await refuseForWantOfService(market, definition)) asker.refusals.add(reason);
+        },
+      );
       const possible = refusals.filter(
         (reason) => reason !== "side-not-allowed" || !definition.sides.includes("sell"),
       );

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { call, dataOf, metric } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { archiveOf, caughtUp } from "./archive.test-support.ts";
+import { caughtUp, waitForArchiveReport } from "./archive.test-support.ts";
 import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
 test("`archive copy` repairs a truncated segment, and a vanished folder awaits `archive acknowledge`", async (t) => {
@@ -31,7 +31,7 @@ test("`archive copy` repairs a truncated segment, and a vanished folder awaits `
   assert.match(after.stdout, /^after a gap from/m);
   assert.match((await market.run("doctor")).stdout, /^warning +archive: The archive has a damaged file/m);
   await succeed(market, "archive", "acknowledge");
-  await archiveOf(market, ({ acknowledged }) => acknowledged !== undefined);
+  await waitForArchiveReport(market, ({ acknowledged }) => acknowledged !== undefined);
   assert.match(
     (await market.run("doctor")).stdout,
     /notice +archive: The archive has a gap.*notice +archive: The archive has a damaged file/s,
@@ -40,9 +40,9 @@ test("`archive copy` repairs a truncated segment, and a vanished folder awaits `
   await market.stop();
   rmSync(join(archive, market.cluster), { recursive: true });
   await market.up();
-  await archiveOf(market, ({ isRestorable, warnings }) => isRestorable && warnings?.length === 1);
+  await waitForArchiveReport(market, ({ isRestorable, warnings }) => isRestorable && warnings?.length === 1);
   assert.match((await market.run("doctor")).stdout, /lost this market's folder.*archive\s+acknowledge/s);
   await eventually("the metric", async () => (await metric(market.url, "bazaar_archive_warnings")) === 1);
   await succeed(market, "archive", "acknowledge");
-  await archiveOf(market, ({ warnings }) => warnings?.length === 0);
+  await waitForArchiveReport(market, ({ warnings }) => warnings?.length === 0);
 });

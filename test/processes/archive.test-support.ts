@@ -13,7 +13,7 @@ import type { ArchiveStatus } from "../../src/protocol/archive.ts";
 import { isFullDepth, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 /** Waits until the report of the leader, or of the replica of `host`, satisfies `holds`. */
-export function archiveOf(
+export function waitForArchiveReport(
   market: Market,
   holds: (status: ArchiveStatus) => unknown,
   host?: string,
@@ -29,7 +29,7 @@ export function archiveOf(
 }
 
 export const caughtUp = (market: Market): Promise<ArchiveStatus> =>
-  archiveOf(market, ({ isRestorable, lagMs, problem }) => isRestorable && lagMs === 0 && !problem);
+  waitForArchiveReport(market, ({ isRestorable, lagMs, problem }) => isRestorable && lagMs === 0 && !problem);
 
 /**
  * Backdates the archive's files, which shortens the 75 s that `--auto-restore` waits to be sure that the market has
@@ -86,7 +86,7 @@ function buy(hosts: readonly Market[]) {
  * overloaded, so they are checked at full depth, where this runs alone. `host` selects the archive if each host has its
  * own.
  */
-export async function loseEverything(
+export async function checkRestoreAfterTotalLoss(
   t: TestContext,
   hosts: readonly [Market, ...Market[]],
   location: string,
@@ -107,9 +107,13 @@ export async function loseEverything(
     }
     await more();
     const sinceMs = Date.now();
-    await archiveOf(first, ({ isRestorable, lagMs }) => isRestorable && lagMs < Date.now() - sinceMs, host);
+    await waitForArchiveReport(
+      first,
+      ({ isRestorable, lagMs }) => isRestorable && lagMs < Date.now() - sinceMs,
+      host,
+    );
     archivedMs = Date.now();
-    archivedMs -= (await archiveOf(first, () => true, host)).lagMs;
+    archivedMs -= (await waitForArchiveReport(first, () => true, host)).lagMs;
     // This is the worst moment to kill the leader: the other replicas must archive the entries that it had not.
     await first.strikeLeader("kill");
     await more();

@@ -5,7 +5,12 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf, metric } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
-import { archiveOf, caughtUp, loseEverything, startRestored } from "./archive.test-support.ts";
+import {
+  caughtUp,
+  checkRestoreAfterTotalLoss,
+  startRestored,
+  waitForArchiveReport,
+} from "./archive.test-support.ts";
 import { Ledger } from "./ledger.test-support.ts";
 import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
@@ -13,7 +18,7 @@ test("a market whose data is deleted under load comes back from its archive", as
   const archive = temporaryDirectory(t);
   const market = await startMarket(t, { catalogs: 0, words: ["--archive", archive] });
   const original = market.cluster;
-  const restored = await loseEverything(t, [market], archive);
+  const restored = await checkRestoreAfterTotalLoss(t, [market], archive);
 
   await restored.stop();
   await restored.up({ standalone: true, words: ["--archive", archive] });
@@ -116,7 +121,7 @@ test("orders continue while the archive is unavailable, and the archive catches 
   await caughtUp(market);
   renameSync(archive, `${archive}.away`);
   await sell();
-  await archiveOf(market, ({ problem }) => problem);
+  await waitForArchiveReport(market, ({ problem }) => problem);
   assert.match(
     (await market.run("status")).stdout,
     /^The archive is not written: .* does not exist: mount its volume/m,
@@ -142,7 +147,7 @@ test("orders continue while the archive is unavailable, and the archive catches 
   await market.up();
   assert.equal(existsSync(archive), false);
   renameSync(`${archive}.away`, archive);
-  await archiveOf(market, ({ gaps, isRestorable }) => isRestorable && gaps?.length === 1);
+  await waitForArchiveReport(market, ({ gaps, isRestorable }) => isRestorable && gaps?.length === 1);
   assert.equal(await restorable(), `${orders}`);
   assert.match((await market.run("status")).stdout, /^The archive has a gap/m);
 });

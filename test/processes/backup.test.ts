@@ -57,36 +57,31 @@ test("exports are equal, and a backup under load has every order acknowledged be
   assert.equal(cancelled.status, 200);
   await placed(market, ordersMin);
 
-  await t.test(
-    "every replica exports the same bytes, even a killed or stopped replica",
-    async () => {
-      const { processes } = await market.untilHealthy();
-      const through = Math.max(
-        ...processes.map(({ role, position = 0 }) => (role === "order" ? position : 0)),
-      );
-      const replicas = ["order-1", "order-2", "order-3", "leader"];
-      const [first = "", ...others] = await Promise.all(
-        replicas.map((name) => exported(market, name, through)),
-      );
-      for (const [i, other] of others.entries()) assert.ok(other === first, `${replicas[i + 1]} differs`);
-      const [header = "", ...rows] = first.trimEnd().split("\r\n");
-      assert.match(header, /^order_number,line,position,at,/);
-      assert.ok(rows.length >= ordersMin, `${rows.length} rows`);
-      const numbers = rows.map((row) => Number(row.split(",")[0]));
-      assert.deepEqual(numbers, [...rows.keys()], "these orders have one line each, and none is missing");
+  await t.test("every replica exports the same bytes, even a killed or stopped replica", async () => {
+    const { processes } = await market.untilHealthy();
+    const through = Math.max(...processes.map(({ role, position = 0 }) => (role === "order" ? position : 0)));
+    const replicas = ["order-1", "order-2", "order-3", "leader"];
+    const [first = "", ...others] = await Promise.all(
+      replicas.map((name) => exported(market, name, through)),
+    );
+    for (const [i, other] of others.entries()) assert.ok(other === first, `${replicas[i + 1]} differs`);
+    const [header = "", ...rows] = first.trimEnd().split("\r\n");
+    assert.match(header, /^order_number,line,position,at,/);
+    assert.ok(rows.length >= ordersMin, `${rows.length} rows`);
+    const numbers = rows.map((row) => Number(row.split(",")[0]));
+    assert.deepEqual(numbers, [...rows.keys()], "these orders have one line each, and none is missing");
 
-      const at = positionOf(cancelled);
-      const statusAt = async (position: number) =>
-        (await exported(market, "order-3", position)).split("\r\n")[1]?.split(",")[5];
-      assert.deepEqual([await statusAt(at - 1), await statusAt(at)], ["filled", "cancelled"]);
-      await market.hold("order-2");
-      assert.ok((await exported(market, "order-2", through)) === first);
-      await market.start("order-2");
-      const later = await market.run("export", "order-2", "--through", "99999999");
-      assert.equal(later.code, 1);
-      assert.match(later.stderr, /ends at position \d+, before 99999999/);
-    },
-  );
+    const at = positionOf(cancelled);
+    const statusAt = async (position: number) =>
+      (await exported(market, "order-3", position)).split("\r\n")[1]?.split(",")[5];
+    assert.deepEqual([await statusAt(at - 1), await statusAt(at)], ["filled", "cancelled"]);
+    await market.hold("order-2");
+    assert.ok((await exported(market, "order-2", through)) === first);
+    await market.start("order-2");
+    const later = await market.run("export", "order-2", "--through", "99999999");
+    assert.equal(later.code, 1);
+    assert.match(later.stderr, /ends at position \d+, before 99999999/);
+  });
 
   const acknowledged = await order(market);
   const file = market.file("market.bak");

@@ -109,7 +109,9 @@ test("an order's page links to its trace through the cluster", { skip }, async (
     .waitFor();
 });
 
-test("after the leader is killed, the console shows the outage, the next leader and the recovery", { skip }, async () => {
+test("after the leader is killed, the console shows the outage, the next leader and the recovery", {
+  skip,
+}, async () => {
   await show("Break it");
   page().once("dialog", (dialog) => void dialog.accept());
   await page().getByRole("button", { name: "Let them shop" }).click();
@@ -250,7 +252,9 @@ test("replay shows the cluster and its orders at an earlier time", { skip }, asy
   assert.ok(first === 0 && last > 2, `${first} orders, then ${last}`);
 });
 
-test("axe finds no accessibility violation on any screen, and no external resource is loaded", { skip }, async () => {
+test("axe finds no accessibility violation on any screen, and no external resource is loaded", {
+  skip,
+}, async () => {
   for (const screen of [
     "Processes",
     "Promises",

@@ -11,15 +11,15 @@ import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { databaseDamages, surviveDatabaseDamage } from "./database-damage.test-support.ts";
 import { isFullDepth } from "./market.test-support.ts";
 import {
-  agree,
-  outgrowLogs,
-  type Scene,
-  shareScene,
+  assertReplicasAgree,
+  compactLogsPast,
+  type RecoveryFixture,
+  shareFixture,
   shortLog,
   whileOrdersFlow,
 } from "./recovery.test-support.ts";
 
-const scene = shareScene({ catalogs: 0, ...shortLog });
+const scene = shareFixture({ catalogs: 0, ...shortLog });
 
 /** The copied state consists of several ranges. */
 const wideOrders = isFullDepth ? 3_000 : 1_500;
@@ -27,10 +27,10 @@ const wideOrders = isFullDepth ? 3_000 : 1_500;
 const attempts = 5;
 
 /** Keeps a follower down until it can catch up only by copying another replica's state. */
-async function beLongAway({ market, ledger }: Scene, victim: string): Promise<void> {
+async function beLongAway({ market, ledger }: RecoveryFixture, victim: string): Promise<void> {
   await market.hold(victim);
   await ledger.place(wideOrders, { wide: true });
-  await outgrowLogs(market, ledger, victim);
+  await compactLogsPast(market, ledger, victim);
 }
 
 test("a replica that was down for longer than the log is kept copies another's state", async () => {
@@ -44,7 +44,7 @@ test("a replica that was down for longer than the log is kept copies another's s
     await installed;
     await market.untilHealthy();
   });
-  await agree(market, ledger);
+  await assertReplicasAgree(market, ledger);
   const said = new RegExp(`^${victim}: installed the snapshot at position \\d+ from order-`, "m");
   assert.match(market.said, said);
 });
@@ -81,7 +81,7 @@ for (const side of ["the source", "the replica itself"] as const) {
       });
     }
     assert.ok(isInterrupted, `${attempts} copies were complete before anybody could be killed`);
-    await agree(market, ledger);
+    await assertReplicasAgree(market, ledger);
   });
 }
 

@@ -6,7 +6,7 @@ import Database from "better-sqlite3";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { present } from "../../src/lib/assert.ts";
-import { agree, type Scene } from "./recovery.test-support.ts";
+import { assertReplicasAgree, type RecoveryFixture } from "./recovery.test-support.ts";
 
 export const databaseOf = (market: Market, name: string): string =>
   join(market.replicaDirectory(name), "orders.sqlite");
@@ -54,7 +54,7 @@ export const databaseDamages: readonly Damage[] = [
  */
 export async function surviveDatabaseDamage(
   { inflict, isNoticed }: Damage,
-  { market, ledger }: Scene,
+  { market, ledger }: RecoveryFixture,
   copies: number,
 ): Promise<void> {
   const timeline = await market.watch();
@@ -71,7 +71,7 @@ export async function surviveDatabaseDamage(
   await ledger.place(5);
   const finished = isNoticed ? timeline.next(victim, "recovery-finished") : undefined;
   await market.start(victim);
-  await agree(market, ledger);
+  await assertReplicasAgree(market, ledger);
   const reports = timeline.of(victim, "recovery-started").slice(started);
   assert.deepEqual(
     reports.map(({ what }) => what),

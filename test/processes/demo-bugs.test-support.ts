@@ -13,7 +13,7 @@ const bugs: Readonly<Record<string, readonly [place: RegExp, replacement: string
 };
 const bug = bugs[new URL(import.meta.url).search];
 
-function planted<Source>(url: unknown, source: Source): Source | string {
+function injectBug<Source>(url: unknown, source: Source): Source | string {
   if (bug === undefined || !/\/(leased-reads|write-group|bundles\/.*)\.[jt]s$/.test(String(url)))
     return source;
   return Buffer.from(source as string)
@@ -24,7 +24,7 @@ function planted<Source>(url: unknown, source: Source): Source | string {
 registerHooks({
   load(url, context, nextLoad) {
     const loaded = nextLoad(url, context);
-    return { ...loaded, source: planted(url, loaded.source) };
+    return { ...loaded, source: injectBug(url, loaded.source) };
   },
 });
 
@@ -33,7 +33,7 @@ const { readFileSync } = fs;
 Object.assign(fs, {
   readFileSync(...given: Parameters<typeof readFileSync>) {
     const content = readFileSync(...given);
-    return typeof content === "string" ? planted(given[0], content) : content;
+    return typeof content === "string" ? injectBug(given[0], content) : content;
   },
 });
 syncBuiltinESMExports();

@@ -16,7 +16,13 @@ import { cannotMount, ResizableDisk } from "../../lab/torture/resizable-disk.ts"
 import { present } from "../../src/lib/assert.ts";
 import type { Ledger } from "./ledger.test-support.ts";
 import { cleanUp, isFullDepth } from "./market.test-support.ts";
-import { agree, heard, openScene, preferredReplicaLeads, shortLog } from "./recovery.test-support.ts";
+import {
+  assertReplicasAgree,
+  openFixture,
+  preferredReplicaLeads,
+  shortLog,
+  waitForReplicaMessage,
+} from "./recovery.test-support.ts";
 
 const smallMebibytes = 8;
 const ordersAtOnce = 10;
@@ -33,12 +39,12 @@ function smallDisk(t: TestContext): ResizableDisk {
 async function reportsFull(market: Market, name: string): Promise<void> {
   await eventually(`${name} to report a full disk`, async () => (await market.process(name)).diskFull);
   assert.match((await market.run("status")).stdout, new RegExp(`^${name}: the disk is full`, "m"));
-  await heard(market, name, /its disk is full/);
+  await waitForReplicaMessage(market, name, /its disk is full/);
 }
 
 async function reportsSpace(market: Market, name: string): Promise<void> {
   await eventually(`${name} to have space`, async () => (await market.process(name)).diskFull === undefined);
-  await heard(market, name, /its disk has free space again/);
+  await waitForReplicaMessage(market, name, /its disk has free space again/);
 }
 
 /** A front-end that has just lost its leader may refuse once. */
@@ -54,7 +60,7 @@ if (isFullDepth) {
     skip: cannotMount,
   }, async (t) => {
     const disk = smallDisk(t);
-    const { market, ledger } = await openScene(t, shortLog);
+    const { market, ledger } = await openFixture(t, shortLog);
     await ledger.place(100);
     const victim = present((await market.followers())[0], "a follower");
     await market.hold(victim);
@@ -83,7 +89,7 @@ if (isFullDepth) {
 
     disk.free();
     await reportsSpace(market, victim);
-    await agree(market, ledger);
+    await assertReplicasAgree(market, ledger);
     assert.equal(reports(), 2, "one for each incarnation");
     assert.equal((await market.process(victim)).restarts, restarts + 1);
   });
@@ -93,7 +99,7 @@ test("while the only disk is full, orders are refused and reads continue; orders
   skip: cannotMount,
 }, async (t) => {
   const disk = smallDisk(t);
-  const { market, ledger } = await openScene(t, { ...shortLog, parent: disk.path });
+  const { market, ledger } = await openFixture(t, { ...shortLog, parent: disk.path });
   disk.fill((smallMebibytes * 1024 * 1024) / 2);
   const together = (): Promise<readonly Answer[]> =>
     Promise.all(Array.from({ length: ordersAtOnce }, () => ledger.attempt({ wide: true })));
@@ -130,7 +136,7 @@ test("while the only disk is full, orders are refused and reads continue; orders
   await eventually("orders to be accepted again", async () => (await ledger.attempt()).status === 200);
   await eventually("the market to be ready", async () => (await readiness()).status === 200);
   await ledger.place(100);
-  await agree(market, ledger);
+  await assertReplicasAgree(market, ledger);
 });
 
 const succeeds = (command: string, ...words: string[]): boolean =>
@@ -164,7 +170,7 @@ function mountFreezable(t: TestContext, mebibytes: number): string {
 test("orders continue while the leader's disk hangs, and its replica comes back with the disk", {
   skip: cannotFreeze,
 }, async (t) => {
-  const { market, ledger } = await openScene(t, shortLog);
+  const { market, ledger } = await openFixture(t, shortLog);
   // Processes on a frozen disk cannot be killed, so it is thawed before the market ends.
   const disk = mountFreezable(t, 64);
   const freeze = (how: "-f" | "-u"): unknown => execFileSync("fsfreeze", [how, disk]);
@@ -184,11 +190,11 @@ test("orders continue while the leader's disk hangs, and its replica comes back 
   });
   const { stdout } = await market.run("status");
   assert.match(stdout, new RegExp(`^${victim}: the disk has completed no write for \\d+ s`, "m"));
-  await heard(market, victim, /its disk does not respond/);
+  await waitForReplicaMessage(market, victim, /its disk does not respond/);
 
   freeze("-u");
-  await heard(market, victim, /its disk responds again/);
-  await agree(market, ledger);
+  await waitForReplicaMessage(market, victim, /its disk responds again/);
+  await assertReplicasAgree(market, ledger);
 
   freeze("-f");
   await ledger.place(20);
@@ -197,5 +203,5 @@ test("orders continue while the leader's disk hangs, and its replica comes back 
   assert.match(market.said, /^stopped$/m);
   freeze("-u");
   await market.up();
-  await agree(market, ledger);
+  await assertReplicasAgree(market, ledger);
 });

@@ -162,7 +162,7 @@ export const conversations: Readonly<Record<DialectName, Conversation>> = {
   },
 };
 
-interface Heard {
+interface ReceivedReply {
   readonly status: number;
   /** The body, which is parsed if its content type is JSON. */
   readonly body: unknown;
@@ -172,7 +172,7 @@ async function ask(
   url: string,
   { ask, body }: Pick<DocumentedCall, "ask" | "body">,
   contentType: string | undefined,
-): Promise<Heard> {
+): Promise<ReceivedReply> {
   const [method = "", path = ""] = ask.split(" ");
   const reply = await fetch(url + path, {
     method,
@@ -191,17 +191,17 @@ async function ask(
 /** `heard` without the fields that `expected` does not have, except at the top level. */
 function comparable(expected: unknown, heard: unknown): unknown {
   if (typeof expected !== "object" || typeof heard !== "object") return heard;
-  return { ...heard, ...(asFarAs(expected, heard) as object) };
+  return { ...heard, ...(pickExpectedFields(expected, heard) as object) };
 }
 
-function asFarAs(expected: unknown, heard: unknown): unknown {
+function pickExpectedFields(expected: unknown, heard: unknown): unknown {
   if (Array.isArray(expected) && Array.isArray(heard))
-    return heard.map((each, i) => (i < expected.length ? asFarAs(expected[i], each) : each));
+    return heard.map((each, i) => (i < expected.length ? pickExpectedFields(expected[i], each) : each));
   if (typeof expected !== "object" || expected === null || typeof heard !== "object" || heard === null)
     return heard;
   const fields = heard as Readonly<Record<string, unknown>>;
   return Object.fromEntries(
-    Object.entries(expected).map(([name, value]) => [name, asFarAs(value, fields[name])]),
+    Object.entries(expected).map(([name, value]) => [name, pickExpectedFields(value, fields[name])]),
   );
 }
 

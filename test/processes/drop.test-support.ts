@@ -13,7 +13,7 @@ export interface Program {
   stop(signal: NodeJS.Signals): Promise<void>;
 }
 
-const saysWithinMs = 120_000;
+const outputTimeoutMs = 120_000;
 
 /** Makes `import "bazaar"` load the sources, because `dist/` is as old as the last `npm ci`. */
 const useSources = `
@@ -41,7 +41,7 @@ export function startProgram(file: string, words: readonly string[], variables: 
           if (hasExited(child)) throw new Error(`${file} has exited:\n${output.stdout}${output.stderr}`);
           return pattern.exec(output.stdout) ?? undefined;
         },
-        saysWithinMs,
+        outputTimeoutMs,
       ),
     async stop(signal) {
       child.kill(signal);

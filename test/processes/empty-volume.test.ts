@@ -50,12 +50,15 @@ test("a market whose data is lost is not created again", async (t) => {
   assert.doesNotMatch(market.said, /was not checked/);
   await caughtUp(market);
 
-  await t.test("an archived market blocks a fresh start if it has a hold, but not if it has sold nothing", async () => {
-    await guard(emptyStart());
-    dataOf(await call(`${market.url}/holds`, { body: { name: "FishCo", quantity: 1 } }));
-    await caughtUp(market);
-    await assert.rejects(guard(emptyStart()), /0 orders and open holds/);
-  });
+  await t.test(
+    "an archived market blocks a fresh start if it has a hold, but not if it has sold nothing",
+    async () => {
+      await guard(emptyStart());
+      dataOf(await call(`${market.url}/holds`, { body: { name: "FishCo", quantity: 1 } }));
+      await caughtUp(market);
+      await assert.rejects(guard(emptyStart()), /0 orders and open holds/);
+    },
+  );
 
   let orders = 0;
   await t.test("a market that still runs is not restored", async () => {
@@ -75,17 +78,20 @@ test("a market whose data is lost is not created again", async (t) => {
   rmSync(market.data, { recursive: true });
   backdateArchive(archive);
 
-  await t.test("a start with unchanged flags is refused, and the error lists the ways to recover", async () => {
-    await assert.rejects(market.up(), /exited with 2/);
-    await market.stop();
-    assert.match(market.said, new RegExp(`${id}  "stocks", ${orders} orders? .*until 2.*Z, created new`));
-    assert.match(market.said, new RegExp(`restore ${archive}/${id} .*\\n.*--ignore-archived ${id}`));
-    assert.equal(existsSync(join(market.data, "cluster.json")), false);
-    await guard({ ...emptyStart(), name: "toys" });
-    await guard({ ...emptyStart(), ignored: [id] });
-    await assert.rejects(guard({ ...emptyStart(), ignored: ["0".repeat(32)] }), /none was created/);
-    await assert.rejects(guard(emptyStart(join(archive, id))), /none was created/);
-  });
+  await t.test(
+    "a start with unchanged flags is refused, and the error lists the ways to recover",
+    async () => {
+      await assert.rejects(market.up(), /exited with 2/);
+      await market.stop();
+      assert.match(market.said, new RegExp(`${id}  "stocks", ${orders} orders? .*until 2.*Z, created new`));
+      assert.match(market.said, new RegExp(`restore ${archive}/${id} .*\\n.*--ignore-archived ${id}`));
+      assert.equal(existsSync(join(market.data, "cluster.json")), false);
+      await guard({ ...emptyStart(), name: "toys" });
+      await guard({ ...emptyStart(), ignored: [id] });
+      await assert.rejects(guard({ ...emptyStart(), ignored: ["0".repeat(32)] }), /none was created/);
+      await assert.rejects(guard(emptyStart(join(archive, id))), /none was created/);
+    },
+  );
 
   await t.test("a damaged archive is neither treated as empty nor partly restored", async () => {
     for (const [pattern, refusal] of [
@@ -108,19 +114,22 @@ test("a market whose data is lost is not created again", async (t) => {
     await assert.rejects(restore(start), /interrupted/);
   });
 
-  await t.test("an archived market that was hidden by a missing mount is reported once when it appears", async () => {
-    const start = emptyStart(temporaryDirectory(t));
-    const notes = notesIn(start.data);
-    const acknowledged = async (): Promise<number> => {
-      const origin = { market: "stocks", cluster: "0".repeat(32), secret: "", restorations: [] };
-      await compareWhileRunning(openArchive(start.location, {}), start.location, notes, origin);
-      return (await acknowledgeWarnings(notes)).length;
-    };
-    await guard(start);
-    assert.equal(await acknowledged(), 0);
-    cpSync(archive, start.location, { recursive: true });
-    assert.deepEqual([await acknowledged(), await acknowledged()], [1, 0]);
-  });
+  await t.test(
+    "an archived market that was hidden by a missing mount is reported once when it appears",
+    async () => {
+      const start = emptyStart(temporaryDirectory(t));
+      const notes = notesIn(start.data);
+      const acknowledged = async (): Promise<number> => {
+        const origin = { market: "stocks", cluster: "0".repeat(32), secret: "", restorations: [] };
+        await compareWhileRunning(openArchive(start.location, {}), start.location, notes, origin);
+        return (await acknowledgeWarnings(notes)).length;
+      };
+      await guard(start);
+      assert.equal(await acknowledged(), 0);
+      cpSync(archive, start.location, { recursive: true });
+      assert.deepEqual([await acknowledged(), await acknowledged()], [1, 0]);
+    },
+  );
 
   // The step above raises the same alarm, and outdated-data.test.ts shows that a running market checks again.
   if (isFullDepth) {

@@ -5,9 +5,9 @@ import { call } from "../../lab/harness/http.ts";
 import { exportLimits } from "../../src/api/http/request/limits.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { until, type World, worldFor } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
-import { startProxy, without } from "./proxy.test-support.ts";
+import { skipWithoutProxy, startProxy } from "./proxy.test-support.ts";
 
-const skip = without("nginx");
+const skip = skipWithoutProxy("nginx");
 
 const orders = 2 * exportLimits.rowsPerPage + 1;
 

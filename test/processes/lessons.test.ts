@@ -14,7 +14,7 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually, poll } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
 import { isFullDepth } from "./market.test-support.ts";
-import { root, Terminal, type Typed } from "./terminal.test-support.ts";
+import { type RunningCommand, root, Terminal } from "./terminal.test-support.ts";
 
 const course = join(root, "docs/course");
 const shownWithinMs = 30_000;
@@ -51,7 +51,7 @@ function shapeOf(line: string): string {
 
 const terminal = new Terminal();
 let address = "";
-let watching: Typed | undefined;
+let watching: RunningCommand | undefined;
 
 const typed = (line: string): string => line.replaceAll(documentedPort, address);
 
@@ -78,7 +78,7 @@ for (const page of pages) {
     );
     const watch = present(watching, "the watching").said;
     const from = watch.stdout.length;
-    const all: Typed[] = [];
+    const all: RunningCommand[] = [];
     const heard = (): string =>
       watch.stdout.slice(from) + all.map(({ said }) => `\n${said.stdout}\n${said.stderr}`).join("");
     const type = async (line: string): Promise<number | null> => {

@@ -8,7 +8,7 @@ import { present } from "../../src/lib/assert.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { Ledger } from "./ledger.test-support.ts";
 import { isFullDepth, leaseWithinMs, shareMarket, succeed } from "./market.test-support.ts";
-import { agree, preferredReplicaLeads } from "./recovery.test-support.ts";
+import { assertReplicasAgree, preferredReplicaLeads } from "./recovery.test-support.ts";
 
 /** Guarantee P6 promises failover in about a second. The rest allows for a busy machine. */
 const failoverMsMax = 5_000;
@@ -36,7 +36,7 @@ async function undisturbed(): Promise<Market> {
 async function healed(market: Market): Promise<void> {
   await succeed(market, "heal");
   assert.equal((await market.untilHealthy()).links, undefined);
-  await agree(market, theLedger());
+  await assertReplicasAgree(market, theLedger());
 }
 
 async function stepsDown(market: Market, name: string): Promise<void> {
@@ -63,7 +63,7 @@ test("a slow follower does not delay orders, but a slow leader delays every orde
   const followerMs = await orderMs();
   assert.match(await succeed(market, "slow", followers[0], "0"), /no longer slowed/);
   // With a lagging follower, or with losses, a slow leader could miss its majority and step down.
-  await agree(market, theLedger());
+  await assertReplicasAgree(market, theLedger());
   await undisturbed();
   await market.ask({ verb: "slow", name: leader, delayMs: 50, loss: 0 });
   const leaderMs = await orderMs();

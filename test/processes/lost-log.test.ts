@@ -23,7 +23,7 @@ import {
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
 import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-support.ts";
-import { empty } from "./recovery.test-support.ts";
+import { emptyDirectory } from "./recovery.test-support.ts";
 import { Terminal } from "./terminal.test-support.ts";
 
 const allFish = { body: { name: "FishCo", quantity: 1_000 } };
@@ -86,7 +86,7 @@ test("after etcd has lost its data, no new or emptied replica bootstraps the mar
 
   assert.match((await b.run("member", "add")).stderr, /The log is lost, and a new replica would fail too/);
   await assert.rejects(firstHost(t, etcd.url()), /the engine has lost that market/);
-  empty(b.replicaDirectory("order-11"));
+  emptyDirectory(b.replicaDirectory("order-11"));
   await b.start("order-11");
   await eventually("the emptied replica to fail", async () =>
     /has no data/.test(await failureOf(b, "order-11")),

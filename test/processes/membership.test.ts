@@ -6,9 +6,9 @@ import { test } from "node:test";
 import { eventually } from "../../lab/harness/wait.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { isFullDepth, succeed } from "./market.test-support.ts";
-import { agree, shareScene, whileOrdersFlow } from "./recovery.test-support.ts";
+import { assertReplicasAgree, shareFixture, whileOrdersFlow } from "./recovery.test-support.ts";
 
-const scene = shareScene({ catalogs: 1, frontends: 2 });
+const scene = shareFixture({ catalogs: 1, frontends: 2 });
 
 const member = (...words: string[]): Promise<string> => succeed(scene().market, "member", ...words);
 
@@ -40,12 +40,12 @@ test("while a replica is down, no other can be removed, and it can be replaced w
   const { stdout } = await market.run("log", "show", "order-4", "--limit", "100000");
   const changes = stdout.match(/the members are .*/g);
   assert.equal(changes?.at(-1), "the members are order-2, order-3, order-4");
-  await agree(market, ledger);
+  await assertReplicasAgree(market, ledger);
   // The new replica counts towards the majority: orders continue while another replica is down.
   await market.hold("order-2");
   await ledger.place(50);
   await market.start("order-2");
-  await agree(market, ledger);
+  await assertReplicasAgree(market, ledger);
 });
 
 if (isFullDepth) {
@@ -56,7 +56,7 @@ if (isFullDepth) {
       await member("add");
     });
     assert.equal(await members(), "2 3 4 5 6");
-    await agree(market, ledger);
+    await assertReplicasAgree(market, ledger);
     await market.stop();
     await market.up();
     await market.untilHealthy();
@@ -68,7 +68,7 @@ if (isFullDepth) {
     });
     assert.equal((await members()).split(" ").length, 3);
     assert.ok(!(await market.status()).processes.some(({ name }) => name === leader));
-    await agree(market, ledger);
+    await assertReplicasAgree(market, ledger);
   });
 }
 
@@ -85,6 +85,6 @@ fullTest(
     await adding;
     await market.up();
     await eventually("the new member", async () => /^\d \d \d \d$/.test(await members()), 60_000);
-    await agree(market, ledger);
+    await assertReplicasAgree(market, ledger);
   },
 );

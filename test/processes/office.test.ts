@@ -19,7 +19,9 @@ runner,,,42,R-42,shopify,4,139.00,
 evil,${evil},Title,Default Title,E-1,shopify,9,0.35,active
 `;
 
-test("a shopkeeper's daily tasks in the back office", { skip: withoutChromium || skipWithoutOpenssl }, async (t) => {
+test("a shopkeeper's daily tasks in the back office", {
+  skip: withoutChromium || skipWithoutOpenssl,
+}, async (t) => {
   const { cert, key } = makeCertificate(t);
   const market = await startMarket(t, {
     ...{
@@ -85,52 +87,61 @@ test("a shopkeeper's daily tasks in the back office", { skip: withoutChromium ||
     await page.getByRole("heading", { name: "Import" }).waitFor();
   });
 
-  await t.test("the shopkeeper can import a Shopify file, and a file whose columns must be assigned", async () => {
-    await importFile(shopify);
-    await row(/Runner.*41.*€129\.00 30/).waitFor();
-    await looksRight("import");
-    assert.deepEqual(await api("GET", "shoes"), []);
-    await click("Import");
-    await told("3 items added");
-    await show("Import");
-    await importFile("Dings;Teuer;Viele\nWax;6,90;12\n");
-    await page.getByRole("alert").getByText("Choose above which column has what").waitFor();
-    for (const [column, heading] of Object.entries({ Name: "Dings", Price: "Teuer", Units: "Viele" }))
-      await page.getByRole("combobox", { name: column, exact: true }).selectOption(heading);
-    await row(/Wax.*€6\.90 12/).waitFor();
-    await click("Import");
-    await row(/^Wax €6\.90 12/).waitFor();
-    await looksRight("items");
-  });
+  await t.test(
+    "the shopkeeper can import a Shopify file, and a file whose columns must be assigned",
+    async () => {
+      await importFile(shopify);
+      await row(/Runner.*41.*€129\.00 30/).waitFor();
+      await looksRight("import");
+      assert.deepEqual(await api("GET", "shoes"), []);
+      await click("Import");
+      await told("3 items added");
+      await show("Import");
+      await importFile("Dings;Teuer;Viele\nWax;6,90;12\n");
+      await page.getByRole("alert").getByText("Choose above which column has what").waitFor();
+      for (const [column, heading] of Object.entries({ Name: "Dings", Price: "Teuer", Units: "Viele" }))
+        await page.getByRole("combobox", { name: column, exact: true }).selectOption(heading);
+      await row(/Wax.*€6\.90 12/).waitFor();
+      await click("Import");
+      await row(/^Wax €6\.90 12/).waitFor();
+      await looksRight("items");
+    },
+  );
 
-  await t.test("the shopkeeper can edit an item without undoing a concurrent edit, count it and transfer units", async () => {
-    await show("Locations");
-    await click("Add a location");
-    await dialog.getByLabel("Name").fill("north");
-    await click("Add it", dialog);
-    await row(/^north for sale/).waitFor();
-    await show("Items");
-    await follow("Wax");
-    await click("Edit");
-    await api("PATCH", "shoes/Wax", { title: "From elsewhere" });
-    await dialog.getByLabel("Price").fill("7,50");
-    await dialog.getByLabel("Most units in one order").fill("5");
-    await looksRight("editing an item");
-    await click("Save", dialog);
-    await click("Count");
-    await dialog.getByLabel("Units counted").fill("10");
-    await dialog.getByText("Expected: 12. Saving removes 2 available units.").waitFor();
-    await click("Save", dialog);
-    await row(/^default 10 0/).waitFor();
-    await row(/^Counted/).waitFor();
-    await click("Transfer");
-    await dialog.getByLabel("Units").fill("3");
-    await click("Transfer", dialog);
-    await row(/^Moved from default to north.*Marta/).waitFor();
-    const { title, priceMinor, maxPerOrder, locations } = await api("GET", "shoes/Wax");
-    assert.deepEqual([title, priceMinor, maxPerOrder, locations[1].quantity], ["From elsewhere", 750, 5, 3]);
-    await looksRight("an item");
-  });
+  await t.test(
+    "the shopkeeper can edit an item without undoing a concurrent edit, count it and transfer units",
+    async () => {
+      await show("Locations");
+      await click("Add a location");
+      await dialog.getByLabel("Name").fill("north");
+      await click("Add it", dialog);
+      await row(/^north for sale/).waitFor();
+      await show("Items");
+      await follow("Wax");
+      await click("Edit");
+      await api("PATCH", "shoes/Wax", { title: "From elsewhere" });
+      await dialog.getByLabel("Price").fill("7,50");
+      await dialog.getByLabel("Most units in one order").fill("5");
+      await looksRight("editing an item");
+      await click("Save", dialog);
+      await click("Count");
+      await dialog.getByLabel("Units counted").fill("10");
+      await dialog.getByText("Expected: 12. Saving removes 2 available units.").waitFor();
+      await click("Save", dialog);
+      await row(/^default 10 0/).waitFor();
+      await row(/^Counted/).waitFor();
+      await click("Transfer");
+      await dialog.getByLabel("Units").fill("3");
+      await click("Transfer", dialog);
+      await row(/^Moved from default to north.*Marta/).waitFor();
+      const { title, priceMinor, maxPerOrder, locations } = await api("GET", "shoes/Wax");
+      assert.deepEqual(
+        [title, priceMinor, maxPerOrder, locations[1].quantity],
+        ["From elsewhere", 750, 5, 3],
+      );
+      await looksRight("an item");
+    },
+  );
 
   await t.test("the shopkeeper can open a sale, see a buyer admitted and pause the sale", async () => {
     await show("Items");
@@ -232,19 +243,22 @@ test("a shopkeeper's daily tasks in the back office", { skip: withoutChromium ||
     await looksRight("overview");
   });
 
-  await t.test("a variant with many stock movements shows the newest, and its options can be edited", async () => {
-    await api("PATCH", "shoes/1", { delta: 1_100 });
-    const placed = await api("POST", "orders/batch", {
-      orders: Array(1_100).fill({ sku: "R-41", quantity: 1 }),
-    });
-    await page.goto(`${market.url}/office#/items/1`);
-    await row(new RegExp(`^Ordered #${placed.at(-1).data.number}`)).waitFor();
-    await click("Edit");
-    await dialog.getByLabel("Options").fill("Size: 40");
-    await click("Save", dialog);
-    await told("is saved");
-    assert.deepEqual((await api("GET", "shoes/1")).options, { Size: "40" });
-  });
+  await t.test(
+    "a variant with many stock movements shows the newest, and its options can be edited",
+    async () => {
+      await api("PATCH", "shoes/1", { delta: 1_100 });
+      const placed = await api("POST", "orders/batch", {
+        orders: Array(1_100).fill({ sku: "R-41", quantity: 1 }),
+      });
+      await page.goto(`${market.url}/office#/items/1`);
+      await row(new RegExp(`^Ordered #${placed.at(-1).data.number}`)).waitFor();
+      await click("Edit");
+      await dialog.getByLabel("Options").fill("Size: 40");
+      await click("Save", dialog);
+      await told("is saved");
+      assert.deepEqual((await api("GET", "shoes/1")).options, { Size: "40" });
+    },
+  );
 
   await t.test("the shopkeeper can rotate an API key", async () => {
     const old = (await api("POST", "keys", { name: "web", scopes: ["checkout"] })).secret;
@@ -285,68 +299,71 @@ test("a shopkeeper's daily tasks in the back office", { skip: withoutChromium ||
     await main.getByText("Nobody waits.").waitFor();
   });
 
-  await t.test("the shopkeeper can postpone a presale, rename and hide its product, and hide sales figures", async () => {
-    await api("POST", "shoes", {
-      name: "Boot 40",
-      product: "Bot",
-      priceMinor: 1,
-      quantity: 1,
-      requiresShipping: true,
-      maxPerOrder: 3,
-    });
-    await api("POST", "shoes", { name: "Gift set", priceMinor: 1, uses: [{ name: "Boot 40" }] });
-    const year = new Date().getUTCFullYear() + 1;
-    await show("Items");
-    await follow("Bot");
-    await click("Open a sale");
-    await dialog.getByLabel("Name of the sale").fill("boots");
-    await dialog.getByLabel("Opens at").fill(`${year}-01-05T12:00`);
-    await dialog.getByLabel("Presale").check();
-    await eventually(
-      "the proposed limit",
-      async () => (await dialog.getByLabel("Units per buyer").inputValue()) === "3",
-    );
-    await click("Create the sale", dialog);
-    await main.getByText('Bundles bypass the limits or sale dates of "Boot 40"').waitFor();
-    assert.equal((await api("GET", "sales/boots")).unitsPerBuyer, 3);
-    await click("Change the pacing");
-    await dialog.getByRole("combobox").selectOption("scarcest");
-    await click("Save", dialog);
-    await main.locator(".facts").getByText("By the scarcest item").waitFor();
-    await click("Move the opening");
-    assert.match(await dialog.getByLabel("Opens at").inputValue(), /-01-05T12:00/);
-    await dialog.getByLabel("Opens at").fill(`${year - 2}-01-06T12:00`);
-    await click("Save", dialog);
-    await dialog.getByText("This time has passed").waitFor();
-    await api("POST", "sales/boots/admissions", { customer: "ann" });
-    await dialog.getByLabel("Opens at").fill(`${year}-01-06T12:00`);
-    await click("Save", dialog);
-    await told("is moved");
-    await main.locator(".figures div", { hasText: "Presale admissions" }).getByText("1").waitFor();
-    await show("Items");
-    await follow("Bot");
-    await click("Add a variant");
-    assert.ok(await dialog.getByLabel("Requires shipping").isChecked(), "a variant ships like the others");
-    await page.keyboard.press("Escape");
-    await click("Rename the product");
-    await dialog.getByLabel("Name").fill("Boot");
-    await click("Rename", dialog);
-    await page.getByRole("heading", { name: "Boot" }).waitFor();
-    const { products, opensAt } = await api("GET", "sales/boots");
-    assert.deepEqual([products, Date.parse(opensAt)], [["Boot"], Date.UTC(year, 0, 6, 12 + offset)]);
-    await click("Edit the terms");
-    await dialog.getByLabel("Hidden").check();
-    await click("Save", dialog);
-    await row(/^Boot 40 hidden/).waitFor();
-    await show("Sales");
-    await main.getByText('The sale "boots" has hidden items').waitFor();
-    await show("Keys");
-    await click("Change");
-    await dialog.getByLabel("Hide sales figures").check();
-    await click("Change", dialog);
-    await told("Sales figures are hidden");
-    assert.equal((await api("GET", "access")).hideSalesFigures, true);
-  });
+  await t.test(
+    "the shopkeeper can postpone a presale, rename and hide its product, and hide sales figures",
+    async () => {
+      await api("POST", "shoes", {
+        name: "Boot 40",
+        product: "Bot",
+        priceMinor: 1,
+        quantity: 1,
+        requiresShipping: true,
+        maxPerOrder: 3,
+      });
+      await api("POST", "shoes", { name: "Gift set", priceMinor: 1, uses: [{ name: "Boot 40" }] });
+      const year = new Date().getUTCFullYear() + 1;
+      await show("Items");
+      await follow("Bot");
+      await click("Open a sale");
+      await dialog.getByLabel("Name of the sale").fill("boots");
+      await dialog.getByLabel("Opens at").fill(`${year}-01-05T12:00`);
+      await dialog.getByLabel("Presale").check();
+      await eventually(
+        "the proposed limit",
+        async () => (await dialog.getByLabel("Units per buyer").inputValue()) === "3",
+      );
+      await click("Create the sale", dialog);
+      await main.getByText('Bundles bypass the limits or sale dates of "Boot 40"').waitFor();
+      assert.equal((await api("GET", "sales/boots")).unitsPerBuyer, 3);
+      await click("Change the pacing");
+      await dialog.getByRole("combobox").selectOption("scarcest");
+      await click("Save", dialog);
+      await main.locator(".facts").getByText("By the scarcest item").waitFor();
+      await click("Move the opening");
+      assert.match(await dialog.getByLabel("Opens at").inputValue(), /-01-05T12:00/);
+      await dialog.getByLabel("Opens at").fill(`${year - 2}-01-06T12:00`);
+      await click("Save", dialog);
+      await dialog.getByText("This time has passed").waitFor();
+      await api("POST", "sales/boots/admissions", { customer: "ann" });
+      await dialog.getByLabel("Opens at").fill(`${year}-01-06T12:00`);
+      await click("Save", dialog);
+      await told("is moved");
+      await main.locator(".figures div", { hasText: "Presale admissions" }).getByText("1").waitFor();
+      await show("Items");
+      await follow("Bot");
+      await click("Add a variant");
+      assert.ok(await dialog.getByLabel("Requires shipping").isChecked(), "a variant ships like the others");
+      await page.keyboard.press("Escape");
+      await click("Rename the product");
+      await dialog.getByLabel("Name").fill("Boot");
+      await click("Rename", dialog);
+      await page.getByRole("heading", { name: "Boot" }).waitFor();
+      const { products, opensAt } = await api("GET", "sales/boots");
+      assert.deepEqual([products, Date.parse(opensAt)], [["Boot"], Date.UTC(year, 0, 6, 12 + offset)]);
+      await click("Edit the terms");
+      await dialog.getByLabel("Hidden").check();
+      await click("Save", dialog);
+      await row(/^Boot 40 hidden/).waitFor();
+      await show("Sales");
+      await main.getByText('The sale "boots" has hidden items').waitFor();
+      await show("Keys");
+      await click("Change");
+      await dialog.getByLabel("Hide sales figures").check();
+      await click("Change", dialog);
+      await told("Sales figures are hidden");
+      assert.equal((await api("GET", "access")).hideSalesFigures, true);
+    },
+  );
 
   await t.test("the preview of a second import shows that it renames a product", async () => {
     await show("Import");
@@ -354,161 +371,168 @@ test("a shopkeeper's daily tasks in the back office", { skip: withoutChromium ||
     await row(/^Runner.*42 product: Racer/).waitFor();
   });
 
-  await t.test("the shopkeeper can write off a held and a sold unit, pause offers, and clear a waiting list", async () => {
-    const vase = { name: "Vase", quantity: 1 };
-    await api("POST", "shoes", { ...vase, priceMinor: 1, quantity: 2 });
-    const { number } = await api("POST", "orders", vase);
-    await api("POST", "holds", vase);
-    for (const customer of ["ann", "bob"]) await api("POST", "waiting-list", { ...vase, customer });
-    for (const [place, action, result] of [
-      ["/holds?item=Vase", "Release", "1 hold released and written off"],
-      [`/orders/${number}`, "Cancel the order", "is cancelled"],
-    ] as const) {
-      await page.goto(`${market.url}/office#${place}`);
-      await click(action);
-      await dialog.getByLabel("Write the units off").check();
-      await click(action, dialog);
-      await told(result);
-    }
-    await row(/^Its units were written off.*Marta/).waitFor();
-    const { quantity, held } = await api("GET", "shoes/Vase");
-    assert.deepEqual([quantity, held], [0, 0]);
-    await page.goto(`${market.url}/office#/waiting?item=Vase`);
-    for (const paused of [true, false]) {
-      const action = paused ? "Pause offers" : "Resume offers";
-      await click(action);
-      await click(action, dialog);
-      await told(paused ? "Offers are paused" : "Offers are resumed");
-      assert.equal((await api("GET", "waiting-list/offers")).paused, paused);
-    }
-    await click("Remove all");
-    await click("Remove all", dialog);
-    await told("2 places removed");
-    assert.deepEqual(await api("GET", "waiting-list"), []);
-  });
-
-  await t.test("the shopkeeper can create an order, ship it, find it, refund a part, and exchange a size", async () => {
-    for (const name of ["Hoodie M", "Hoodie L"])
-      await api("POST", "shoes", {
-        name,
-        sku: name.replace(" ", "-"),
-        priceMinor: 2500,
-        quantity: 5,
-        requiresShipping: true,
-      });
-    const submit = async (action: string, fields: Record<string, string>, button = action): Promise<void> => {
-      await click(action);
-      for (const [label, text] of Object.entries(fields))
-        await dialog.getByLabel(label, { exact: true }).fill(text);
-      await looksRight(action);
-      await click(button, dialog);
-    };
-    const search = async (text: string): Promise<void> => {
-      await page.getByRole("searchbox").fill(text);
-      await page.keyboard.press("Enter");
-    };
-    await show("Orders");
-    const review = async (fields: Record<string, string>, amounts: RegExp): Promise<void> => {
-      for (const [label, text] of Object.entries(fields))
-        await dialog.getByLabel(label, { exact: true }).fill(text);
-      await click("Review", dialog);
-      assert.match((await dialog.getByRole("table").textContent()) ?? "", amounts);
-    };
-    await click("Create order");
-    await dialog.getByLabel("Tax is included in the prices").check();
-    await review(
-      {
-        Items: "2 x Hoodie M",
-        "Shipping amount": "4,90",
-        "Discount amount": "10.01",
-        Customer: "erin@example.com",
-        Address: evil,
-        "Tax amount": "19%",
-        "Tax name": "VAT",
-      },
-      /Tax \(VAT\) included€7\.17The customer pays€44\.89/,
-    );
-    await looksRight("a new order");
-    await click("Create order", dialog);
-    await told("Collect €44.89");
-    await show("To ship");
-    await row(/^Hoodie M default 2/).waitFor();
-    await click("Select all");
-    await looksRight("to ship");
-    await submit("Mark as fulfilled", {});
-    await main.getByText("There is nothing to ship").waitFor();
-    await search("Hoodie-M");
-    await row(/^Hoodie M/).waitFor();
-    await search("RIN@ex");
-    await row(/erin.*fulfilled €44\.89/)
-      .getByRole("link")
-      .first()
-      .click();
-    await submit("Edit notes", { note: "too small" }, "Save");
-    await row(/^Notes changed/).waitFor();
-    await submit("Refund", { "Refund amount": "40.90" });
-    await submit("Reverse", {});
-    await row(/Shipping €4\.46.*€40\.90 reversed/).waitFor();
-    await submit("Refund", { "Refund amount": "4.90" });
-    await told("Refund €4.90");
-    await click("Exchange");
-    await review({ "Hoodie M": "1", "New items": "2 x Hoodie L" }, /The customer pays€25\.00/);
-    await api("PATCH", "api/-/items/Hoodie L", { priceMinor: 2_400 });
-    await click("Exchange", dialog);
-    await dialog.getByText("The amounts have changed").waitFor();
-    await api("PATCH", "api/-/items/Hoodie L", {
-      priceMinor: 2_500,
-      delta: -(await api("GET", "api/-/items/Hoodie L")).quantity,
-    });
-    const offer = await api("POST", "waiting-list", { name: "Hoodie L", customer: "erin@example.com" });
-    await api("PATCH", "api/-/items/Hoodie L", { delta: 1 });
-    await review({ "New items": "Hoodie L" }, /The customer pays€0\.00/);
-    await looksRight("the review of an exchange");
-    await click("Exchange", dialog);
-    await told("Nothing is owed");
-    await click("Erase the customer");
-    await dialog.getByText(/Paid and not yet shipped: #\d+\./).waitFor();
-    await page.keyboard.press("Escape");
-    const { order: exchanged } = await api("GET", `holds/${offer.id}`);
-    assert.partialDeepStrictEqual((await api("GET", `orders/${exchanged}`)).adjustments, [
-      { kind: "discount", amountMinor: -501 },
-      { kind: "tax", label: "VAT", included: true, amountMinor: 319 },
-    ]);
-    await submit("Mark as fulfilled", { Tracking: "DHL 2" });
-    await submit("Cancel fulfillment", {});
-    await row(/DHL 2.*cancelled/).waitFor();
-    await looksRight("an exchange");
-    const tab = await context.newPage();
-    await tab.goto(page.url());
-    await tab.getByText("too small").waitFor();
-    await tab.close();
-  });
-
   await t.test(
-    "the overview shows the included tax, minus the tax on refunded shipping",
+    "the shopkeeper can write off a held and a sold unit, pause offers, and clear a waiting list",
     async () => {
-      const vat = { kind: "tax", label: "VAT 19%", included: true };
-      const adjustments = [
-        { kind: "shipping", amountMinor: 595 },
-        { ...vat, amountMinor: 399 },
-        { ...vat, amountMinor: 95, of: "shipping" },
-      ];
-      await api("POST", "orders", { name: "Hoodie M", quantity: 1, adjustments, customer: "taxed" });
-      await show("Orders");
-      await row(/taxed/).getByRole("link").first().click();
-      await click("Refund");
-      await dialog.getByLabel("Refund amount").fill("5.95");
-      await dialog.getByLabel("Applies to").selectOption("the shipping");
-      await click("Refund", dialog);
-      await row(/Shipping €5\.95; VAT 19%, included €0\.95/).waitFor();
-      await show("Overview");
-      await main.getByRole("link", { name: "Last month" }).click();
-      await main.getByText("No tax was collected").waitFor();
-      await main.getByRole("link", { name: "7 days" }).click();
-      await row(/^VAT 19%, included €4\.94 €0\.95 €3\.99/).waitFor();
-      await looksRight("taxes");
+      const vase = { name: "Vase", quantity: 1 };
+      await api("POST", "shoes", { ...vase, priceMinor: 1, quantity: 2 });
+      const { number } = await api("POST", "orders", vase);
+      await api("POST", "holds", vase);
+      for (const customer of ["ann", "bob"]) await api("POST", "waiting-list", { ...vase, customer });
+      for (const [place, action, result] of [
+        ["/holds?item=Vase", "Release", "1 hold released and written off"],
+        [`/orders/${number}`, "Cancel the order", "is cancelled"],
+      ] as const) {
+        await page.goto(`${market.url}/office#${place}`);
+        await click(action);
+        await dialog.getByLabel("Write the units off").check();
+        await click(action, dialog);
+        await told(result);
+      }
+      await row(/^Its units were written off.*Marta/).waitFor();
+      const { quantity, held } = await api("GET", "shoes/Vase");
+      assert.deepEqual([quantity, held], [0, 0]);
+      await page.goto(`${market.url}/office#/waiting?item=Vase`);
+      for (const paused of [true, false]) {
+        const action = paused ? "Pause offers" : "Resume offers";
+        await click(action);
+        await click(action, dialog);
+        await told(paused ? "Offers are paused" : "Offers are resumed");
+        assert.equal((await api("GET", "waiting-list/offers")).paused, paused);
+      }
+      await click("Remove all");
+      await click("Remove all", dialog);
+      await told("2 places removed");
+      assert.deepEqual(await api("GET", "waiting-list"), []);
     },
   );
+
+  await t.test(
+    "the shopkeeper can create an order, ship it, find it, refund a part, and exchange a size",
+    async () => {
+      for (const name of ["Hoodie M", "Hoodie L"])
+        await api("POST", "shoes", {
+          name,
+          sku: name.replace(" ", "-"),
+          priceMinor: 2500,
+          quantity: 5,
+          requiresShipping: true,
+        });
+      const submit = async (
+        action: string,
+        fields: Record<string, string>,
+        button = action,
+      ): Promise<void> => {
+        await click(action);
+        for (const [label, text] of Object.entries(fields))
+          await dialog.getByLabel(label, { exact: true }).fill(text);
+        await looksRight(action);
+        await click(button, dialog);
+      };
+      const search = async (text: string): Promise<void> => {
+        await page.getByRole("searchbox").fill(text);
+        await page.keyboard.press("Enter");
+      };
+      await show("Orders");
+      const review = async (fields: Record<string, string>, amounts: RegExp): Promise<void> => {
+        for (const [label, text] of Object.entries(fields))
+          await dialog.getByLabel(label, { exact: true }).fill(text);
+        await click("Review", dialog);
+        assert.match((await dialog.getByRole("table").textContent()) ?? "", amounts);
+      };
+      await click("Create order");
+      await dialog.getByLabel("Tax is included in the prices").check();
+      await review(
+        {
+          Items: "2 x Hoodie M",
+          "Shipping amount": "4,90",
+          "Discount amount": "10.01",
+          Customer: "erin@example.com",
+          Address: evil,
+          "Tax amount": "19%",
+          "Tax name": "VAT",
+        },
+        /Tax \(VAT\) included€7\.17The customer pays€44\.89/,
+      );
+      await looksRight("a new order");
+      await click("Create order", dialog);
+      await told("Collect €44.89");
+      await show("To ship");
+      await row(/^Hoodie M default 2/).waitFor();
+      await click("Select all");
+      await looksRight("to ship");
+      await submit("Mark as fulfilled", {});
+      await main.getByText("There is nothing to ship").waitFor();
+      await search("Hoodie-M");
+      await row(/^Hoodie M/).waitFor();
+      await search("RIN@ex");
+      await row(/erin.*fulfilled €44\.89/)
+        .getByRole("link")
+        .first()
+        .click();
+      await submit("Edit notes", { note: "too small" }, "Save");
+      await row(/^Notes changed/).waitFor();
+      await submit("Refund", { "Refund amount": "40.90" });
+      await submit("Reverse", {});
+      await row(/Shipping €4\.46.*€40\.90 reversed/).waitFor();
+      await submit("Refund", { "Refund amount": "4.90" });
+      await told("Refund €4.90");
+      await click("Exchange");
+      await review({ "Hoodie M": "1", "New items": "2 x Hoodie L" }, /The customer pays€25\.00/);
+      await api("PATCH", "api/-/items/Hoodie L", { priceMinor: 2_400 });
+      await click("Exchange", dialog);
+      await dialog.getByText("The amounts have changed").waitFor();
+      await api("PATCH", "api/-/items/Hoodie L", {
+        priceMinor: 2_500,
+        delta: -(await api("GET", "api/-/items/Hoodie L")).quantity,
+      });
+      const offer = await api("POST", "waiting-list", { name: "Hoodie L", customer: "erin@example.com" });
+      await api("PATCH", "api/-/items/Hoodie L", { delta: 1 });
+      await review({ "New items": "Hoodie L" }, /The customer pays€0\.00/);
+      await looksRight("the review of an exchange");
+      await click("Exchange", dialog);
+      await told("Nothing is owed");
+      await click("Erase the customer");
+      await dialog.getByText(/Paid and not yet shipped: #\d+\./).waitFor();
+      await page.keyboard.press("Escape");
+      const { order: exchanged } = await api("GET", `holds/${offer.id}`);
+      assert.partialDeepStrictEqual((await api("GET", `orders/${exchanged}`)).adjustments, [
+        { kind: "discount", amountMinor: -501 },
+        { kind: "tax", label: "VAT", included: true, amountMinor: 319 },
+      ]);
+      await submit("Mark as fulfilled", { Tracking: "DHL 2" });
+      await submit("Cancel fulfillment", {});
+      await row(/DHL 2.*cancelled/).waitFor();
+      await looksRight("an exchange");
+      const tab = await context.newPage();
+      await tab.goto(page.url());
+      await tab.getByText("too small").waitFor();
+      await tab.close();
+    },
+  );
+
+  await t.test("the overview shows the included tax, minus the tax on refunded shipping", async () => {
+    const vat = { kind: "tax", label: "VAT 19%", included: true };
+    const adjustments = [
+      { kind: "shipping", amountMinor: 595 },
+      { ...vat, amountMinor: 399 },
+      { ...vat, amountMinor: 95, of: "shipping" },
+    ];
+    await api("POST", "orders", { name: "Hoodie M", quantity: 1, adjustments, customer: "taxed" });
+    await show("Orders");
+    await row(/taxed/).getByRole("link").first().click();
+    await click("Refund");
+    await dialog.getByLabel("Refund amount").fill("5.95");
+    await dialog.getByLabel("Applies to").selectOption("the shipping");
+    await click("Refund", dialog);
+    await row(/Shipping €5\.95; VAT 19%, included €0\.95/).waitFor();
+    await show("Overview");
+    await main.getByRole("link", { name: "Last month" }).click();
+    await main.getByText("No tax was collected").waitFor();
+    await main.getByRole("link", { name: "7 days" }).click();
+    await row(/^VAT 19%, included €4\.94 €0\.95 €3\.99/).waitFor();
+    await looksRight("taxes");
+  });
 
   await t.test(
     "enabling shipping lists the orders placed without it, and a packer ships later orders from a spreadsheet",

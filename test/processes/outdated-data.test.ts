@@ -15,7 +15,7 @@ import {
   skipWithoutPostgres,
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { overridesIn, refusalOf } from "../operators/commands.ts";
-import { archiveOf, caughtUp } from "./archive.test-support.ts";
+import { caughtUp, waitForArchiveReport } from "./archive.test-support.ts";
 import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
@@ -52,19 +52,22 @@ test("a market does not start from outdated data", async (t) => {
   const market = await startMarket(t, options);
   await sellAfterSnapshot(market);
 
-  await t.test("an outdated snapshot is refused, and the suggested restore command recovers every order", async () => {
-    renameSync(market.data, market.file("old"));
-    renameSync(market.file("snapshot"), market.data);
-    const said = await refused(market);
-    assert.match(said, new RegExp(`${market.cluster}  1 order until 2`));
-    const words = /`bazaar (restore .*)`/.exec(said)?.[1]?.split(" ") ?? [];
-    assert.equal((await bazaar(...words)).code, 0);
-    replace(market.data, `${words.at(-1)}`);
-    await market.up();
-    assert.equal(await buy(market), 2);
-    assert.deepEqual((await caughtUp(market)).warnings, []);
-    await market.stop();
-  });
+  await t.test(
+    "an outdated snapshot is refused, and the suggested restore command recovers every order",
+    async () => {
+      renameSync(market.data, market.file("old"));
+      renameSync(market.file("snapshot"), market.data);
+      const said = await refused(market);
+      assert.match(said, new RegExp(`${market.cluster}  1 order until 2`));
+      const words = /`bazaar (restore .*)`/.exec(said)?.[1]?.split(" ") ?? [];
+      assert.equal((await bazaar(...words)).code, 0);
+      replace(market.data, `${words.at(-1)}`);
+      await market.up();
+      assert.equal(await buy(market), 2);
+      assert.deepEqual((await caughtUp(market)).warnings, []);
+      await market.stop();
+    },
+  );
 
   await t.test(
     "the old data directory is refused once the restored market has sold, unless the operator overrides the check",
@@ -86,12 +89,12 @@ test("an unreadable archive folder causes a warning in status, doctor and the me
   mkdirSync(join(unreadable, ".."));
   symlinkSync(unreadable, unreadable);
   const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
-  await archiveOf(market, ({ isRestorable, warnings }) => isRestorable && warnings?.length === 1);
+  await waitForArchiveReport(market, ({ isRestorable, warnings }) => isRestorable && warnings?.length === 1);
   for (const subcommand of ["status", "doctor"])
     assert.match((await market.run(subcommand)).stdout, /was not checked for sales/);
   assert.match((await call(`${market.url}/metrics`)).body, /^bazaar_archive_warnings\S* 1$/m);
   rmSync(unreadable);
-  await archiveOf(market, ({ warnings }) => warnings?.length === 0);
+  await waitForArchiveReport(market, ({ warnings }) => warnings?.length === 0);
 });
 
 test("replicas that will catch up from a peer are not outdated", async (t) => {

@@ -40,14 +40,17 @@ test("the playground", { skip: withoutChromium }, async (t) => {
 
   await t.test("is less than 1 MB gzipped", () => assert(gzipSync(readFileSync(file)).length < 1_000_000));
 
-  await t.test("shows a story's check results and highlights the affected order on a phone-sized screen", async () => {
-    await playStory(`${address}#story=leader-dies`);
-    assert.deepEqual(await texts(".verdict"), ["✗ Violation.", "✓ Survived."]);
-    assert.match((await texts(".requests .blamed")).join(), /Buy/);
-    for (const summary of await page.locator("summary").all()) await summary.press("Enter");
-    assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 360);
-    await assertAccessible(page, "a story");
-  });
+  await t.test(
+    "shows a story's check results and highlights the affected order on a phone-sized screen",
+    async () => {
+      await playStory(`${address}#story=leader-dies`);
+      assert.deepEqual(await texts(".verdict"), ["✗ Violation.", "✓ Survived."]);
+      assert.match((await texts(".requests .blamed")).join(), /Buy/);
+      for (const summary of await page.locator("summary").all()) await summary.press("Enter");
+      assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 360);
+      await assertAccessible(page, "a story");
+    },
+  );
 
   await t.test("refuses a damaged link, keeps its text out of the page, and starts a new run", async () => {
     await page.goto(`${address}#story=<img/src/onerror=alert(1)>`);

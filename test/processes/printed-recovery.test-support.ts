@@ -15,7 +15,7 @@ import { caughtUp } from "./archive.test-support.ts";
 import { Ledger } from "./ledger.test-support.ts";
 import { cleanUp, succeed } from "./market.test-support.ts";
 import { shortLog } from "./recovery.test-support.ts";
-import { Terminal, type Typed } from "./terminal.test-support.ts";
+import { type RunningCommand, Terminal } from "./terminal.test-support.ts";
 
 export interface Shape {
   readonly copies: 1 | 3;
@@ -34,8 +34,8 @@ export const archive = join(place, "archive");
 export const backups = { early: join(place, "early.backup"), recent: join(place, "recent.backup") };
 
 /** The orders of each market that is saved in `root`. */
-const prepared = new Map<string, Orders>();
-const ready = /^ready in /m;
+const preparedMarkets = new Map<string, Orders>();
+const readyPattern = /^ready in /m;
 const fish = { body: { name: "FishCo", quantity: 1 } };
 
 /** All orders, newest first. */
@@ -91,7 +91,7 @@ export class Operator {
   /** The subcommands that were typed because a message printed them. */
   readonly followed: string[] = [];
   readonly #terminal = new Terminal("empty");
-  #up: Typed | undefined;
+  #up: RunningCommand | undefined;
   #ended: Promise<unknown> | undefined;
   #hasEnded = true;
 
@@ -102,12 +102,12 @@ export class Operator {
   static async of(t: TestContext, shape: Shape): Promise<Operator> {
     const saved = join(root, `${shape.copies}-${shape.isCompacted}`);
     rmSync(place, { recursive: true, force: true });
-    if (prepared.has(saved)) cpSync(saved, place, { recursive: true });
+    if (preparedMarkets.has(saved)) cpSync(saved, place, { recursive: true });
     else {
-      prepared.set(saved, await prepare(shape));
+      preparedMarkets.set(saved, await prepare(shape));
       cpSync(place, saved, { recursive: true });
     }
-    const operator = new Operator(present(prepared.get(saved), "orders"));
+    const operator = new Operator(present(preparedMarkets.get(saved), "orders"));
     cleanUp(t, () => operator.stop().finally(() => operator.#terminal.close()));
     return operator;
   }
@@ -126,7 +126,7 @@ export class Operator {
   }
 
   /** Resolves when the market has exited, or has printed `until`. */
-  up(flags: string, until = ready): Promise<void> {
+  up(flags: string, until = readyPattern): Promise<void> {
     return this.#start(`bazaar up --data ${this.data} ${flags}`, until);
   }
 
@@ -196,7 +196,7 @@ export class Operator {
     assert.equal(code, 0, stdout + stderr);
   }
 
-  async #start(line: string, until = ready): Promise<void> {
+  async #start(line: string, until = readyPattern): Promise<void> {
     this.data = present(/--data (\S+)/.exec(line)?.[1], "a data directory");
     this.#up = this.#terminal.type(
       inShell(`${line} --port 0 --catalogs 0 --console off --log-segment ${shortLog.logSegment}`),

@@ -17,7 +17,7 @@ import { portOf } from "../../src/lib/net/server-socket.ts";
 import { launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
 import { callSecurely, type SecureAnswer, type SecureRequest, shopName } from "./https.test-support.ts";
 import { cleanUp, isFullDepth, shareMarket } from "./market.test-support.ts";
-import { type ProxyName, startProxy, without } from "./proxy.test-support.ts";
+import { type ProxyName, skipWithoutProxy, startProxy } from "./proxy.test-support.ts";
 
 const token = "sesame";
 const market = shareMarket({
@@ -82,7 +82,7 @@ async function limitAddresses(requestsPerAddress: number): Promise<void> {
 }
 
 for (const name of ["nginx", "caddy"] as const) {
-  test(`a market behind ${name}`, { skip: without(name) || skipWithoutOpenssl }, async (t) => {
+  test(`a market behind ${name}`, { skip: skipWithoutProxy(name) || skipWithoutOpenssl }, async (t) => {
     const files = makeCertificate(t, shopName);
     const [port, relay] = [await choosePort(), await countingRelay(t)];
     await startProxy(t, name, port, siteOf(name, port, relay.port, files));

@@ -32,7 +32,7 @@ const proxies = {
 };
 
 /** Why tests with this proxy are skipped, if they are. */
-export const without = (name: ProxyName): string | false =>
+export const skipWithoutProxy = (name: ProxyName): string | false =>
   findProgram(name) === undefined && `${name} is not installed`;
 
 /** Resolves when the proxy listens on `port` of 127.0.0.1, which `site` must name. */

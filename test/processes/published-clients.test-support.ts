@@ -8,7 +8,7 @@ import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import type { DialectName } from "../../src/protocol/dialects.ts";
 
-interface Heard {
+interface ReceivedReply {
   readonly status: number;
   readonly body: string;
 }
@@ -17,7 +17,7 @@ interface Heard {
  * Imitates a Python client that closes its `http.client` connection after the headers. It gets no body if the reply is
  * keep-alive.
  */
-async function askAndHangUp(url: string, ask: string, sent?: object): Promise<Heard> {
+async function requestAndCloseEarly(url: string, ask: string, sent?: object): Promise<ReceivedReply> {
   const { hostname, port } = new URL(url);
   const body = sent === undefined ? "" : JSON.stringify(sent);
   const lines = [`${ask} HTTP/1.1`, `Host: ${hostname}:${port}`, "Connection: keep-alive"];
@@ -41,7 +41,7 @@ async function askAndHangUp(url: string, ask: string, sent?: object): Promise<He
 
 /** Returns the JSON body of a reply, which must have status 200. */
 async function read(url: string, ask: string, sent?: object): Promise<Record<string, unknown>> {
-  const { status, body } = await askAndHangUp(url, ask, sent);
+  const { status, body } = await requestAndCloseEarly(url, ask, sent);
   assert.equal(status, 200, `${ask}: ${body}`);
   return JSON.parse(body);
 }
@@ -81,7 +81,7 @@ async function pygmy(url: string): Promise<void> {
     await read(url, `POST /update?item=${id}`, { delta: 2 });
     const { books } = await read(url, `GET /lookup?item=${id}`);
     const [book] = books as readonly { readonly title: string }[];
-    const { status, body } = await askAndHangUp(url, `GET /buy?item=${id}`);
+    const { status, body } = await requestAndCloseEarly(url, `GET /buy?item=${id}`);
     assert.deepEqual([status, body], [200, `Bought ${book?.title}`]);
   }
 }
@@ -90,7 +90,7 @@ async function pygmy(url: string): Promise<void> {
 async function asterix(url: string): Promise<void> {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   let asked = 0;
-  const ask = async (method: string, path: string, sent?: object): Promise<Heard> => {
+  const ask = async (method: string, path: string, sent?: object): Promise<ReceivedReply> => {
     const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
     const headers = { "content-type": "application/json" };
     const asking = request(url + path, { agent, method, headers }, resolve).on("error", reject);
@@ -99,7 +99,7 @@ async function asterix(url: string): Promise<void> {
     assert.equal(asking.reusedSocket, asked++ > 0);
     return { status: reply.statusCode ?? 0, body: await text(reply) };
   };
-  const dataOf = ({ body }: Heard): Record<string, unknown> => JSON.parse(body).data;
+  const dataOf = ({ body }: ReceivedReply): Record<string, unknown> => JSON.parse(body).data;
   const placed: { readonly number: unknown; readonly order: object }[] = [];
   try {
     for (const name of ["FishCo", "BoarCo", "MenhirCo"]) {

@@ -85,25 +85,28 @@ test("the README's quick start does what it says", async (t) => {
   assert.ok(existsSync(join(terminal.data, "cluster.json")), "the data stays");
 });
 
-longTest("the error for a port in use suggests a flag that npm passes on, and a flag that npm swallowed is reported", async (t) => {
-  const terminal = new Terminal();
-  t.after(() => terminal.close());
-  const server = createServer().listen(0, "127.0.0.1");
-  t.after(() => server.close());
-  await once(server, "listening");
-  const address = server.address();
-  const port = typeof address === "object" ? address?.port : undefined;
-  const isKept = /npm did not pass on --port\.\s+.*`npm start -- --port …`/;
-  const refusals = [
-    [`npm start -- --port ${port}`, /taken[\s\S]*`npm start -- --port N`/],
-    [`npm start --port ${port}`, isKept],
-    [`npm start --port=${port}`, isKept],
-  ] as const;
-  for (const [line, expected] of refusals) {
-    const { child, said } = terminal.type(line);
-    const [code] = (await once(child, "close")) as [number | null];
-    assert.equal(code, 2, said.stderr);
-    assert.match(said.stderr, expected);
-    assert.equal(existsSync(terminal.data), false, "nothing is left behind");
-  }
-});
+longTest(
+  "the error for a port in use suggests a flag that npm passes on, and a flag that npm swallowed is reported",
+  async (t) => {
+    const terminal = new Terminal();
+    t.after(() => terminal.close());
+    const server = createServer().listen(0, "127.0.0.1");
+    t.after(() => server.close());
+    await once(server, "listening");
+    const address = server.address();
+    const port = typeof address === "object" ? address?.port : undefined;
+    const isKept = /npm did not pass on --port\.\s+.*`npm start -- --port …`/;
+    const refusals = [
+      [`npm start -- --port ${port}`, /taken[\s\S]*`npm start -- --port N`/],
+      [`npm start --port ${port}`, isKept],
+      [`npm start --port=${port}`, isKept],
+    ] as const;
+    for (const [line, expected] of refusals) {
+      const { child, said } = terminal.type(line);
+      const [code] = (await once(child, "close")) as [number | null];
+      assert.equal(code, 2, said.stderr);
+      assert.match(said.stderr, expected);
+      assert.equal(existsSync(terminal.data), false, "nothing is left behind");
+    }
+  },
+);

@@ -191,16 +191,19 @@ test("a record label's limited release", { skip: withoutChromium || cannotSetClo
     },
   );
 
-  await t.test("exchanging for another size is free, even with a discount or in a bundle at the customer's limit", async () => {
-    for (const [order, goods] of Object.entries({ "#2": "Shirt", "#0": "Bundle" })) {
-      await show("Orders", order);
-      await enter("Exchange", { [`${goods} M`]: "1", "New items": `${goods} L` });
-      await click("Review");
-      await row("The customer pays €0.00");
-      await save("Exchange");
-    }
-    await sees("1 × LP; 1 × Book; 1 × Shirt L");
-  });
+  await t.test(
+    "exchanging for another size is free, even with a discount or in a bundle at the customer's limit",
+    async () => {
+      for (const [order, goods] of Object.entries({ "#2": "Shirt", "#0": "Bundle" })) {
+        await show("Orders", order);
+        await enter("Exchange", { [`${goods} M`]: "1", "New items": `${goods} L` });
+        await click("Review");
+        await row("The customer pays €0.00");
+        await save("Exchange");
+      }
+      await sees("1 × LP; 1 × Book; 1 × Shirt L");
+    },
+  );
 
   await t.test("a mistyped refund is reversed, and a book is returned", async () => {
     const refund = async (amount: string): Promise<void> => {

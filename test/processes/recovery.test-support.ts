@@ -12,19 +12,19 @@ import { isFullDepth, shareMarket, startMarket } from "./market.test-support.ts"
 /** Small log files, which are dropped as early as possible. */
 export const shortLog = { logKeep: 0, logSegment: 0.0625 } as const;
 
-export interface Scene {
+export interface RecoveryFixture {
   readonly market: Market;
   readonly ledger: Ledger;
 }
 
 /** A market of three replicas, and a client. */
-export async function openScene(t: TestContext, options: MarketOptions = {}): Promise<Scene> {
+export async function openFixture(t: TestContext, options: MarketOptions = {}): Promise<RecoveryFixture> {
   const market = await startMarket(t, { catalogs: 0, ...options });
   return { market, ledger: new Ledger(market) };
 }
 
 /** Shares one market and client among all tests of the file. */
-export function shareScene(options: MarketOptions): () => Scene {
+export function shareFixture(options: MarketOptions): () => RecoveryFixture {
   const theMarket = shareMarket(options);
   let ledger: Ledger | undefined;
   return () => {
@@ -34,12 +34,12 @@ export function shareScene(options: MarketOptions): () => Scene {
   };
 }
 
-export function empty(directory: string): void {
+export function emptyDirectory(directory: string): void {
   for (const entry of readdirSync(directory)) rmSync(join(directory, entry), { recursive: true });
 }
 
 /** Wait until `up` has printed this message about a replica. */
-export async function heard(market: Market, name: string, words: RegExp): Promise<void> {
+export async function waitForReplicaMessage(market: Market, name: string, words: RegExp): Promise<void> {
   const line = new RegExp(`^${name}: .*(?:${words.source})`, "m");
   await eventually(`${name}: ${words.source}`, () => line.test(market.said), 60_000);
 }
@@ -58,7 +58,7 @@ export async function preferredReplicaLeads(market: Market): Promise<void> {
 }
 
 /** Places orders until all other replicas have compacted away the entries that `name` lacks. */
-export async function outgrowLogs(market: Market, ledger: Ledger, name: string): Promise<void> {
+export async function compactLogsPast(market: Market, ledger: Ledger, name: string): Promise<void> {
   const timeline = await market.watch();
   const replicas = await market.processes("order");
   const others = replicas.filter((row) => row.name !== name).map((row) => row.name);
@@ -69,7 +69,7 @@ export async function outgrowLogs(market: Market, ledger: Ledger, name: string):
 }
 
 /** The pause between batches, because a client without pauses would take the processors from the replicas. */
-const restMs = isFullDepth ? 25 : 150;
+const batchPauseMs = isFullDepth ? 25 : 150;
 
 /** Place orders, one batch after another, until `during` is over. */
 export async function whileOrdersFlow(ledger: Ledger, during: () => Promise<void>): Promise<void> {
@@ -77,7 +77,7 @@ export async function whileOrdersFlow(ledger: Ledger, during: () => Promise<void
   const flow = async (): Promise<void> => {
     while (!isOver) {
       await ledger.place(20);
-      await sleep(restMs);
+      await sleep(batchPauseMs);
     }
   };
   const ended = during().finally(() => {
@@ -90,7 +90,7 @@ export async function whileOrdersFlow(ledger: Ledger, during: () => Promise<void
  * Asserts that every replica is back, all have the same state, recomputed from their rows, every acknowledged order
  * exists, and no process has exited unexpectedly.
  */
-export async function agree(market: Market, ledger: Ledger): Promise<void> {
+export async function assertReplicasAgree(market: Market, ledger: Ledger): Promise<void> {
   await market.untilHealthy();
   assert.equal(await market.differences("--deep"), "");
   await ledger.verify();

@@ -24,20 +24,29 @@ import {
   surviveDatabaseDamage,
 } from "./database-damage.test-support.ts";
 import { isFullDepth, succeed } from "./market.test-support.ts";
-import { agree, empty, heard, shareScene, shortLog } from "./recovery.test-support.ts";
+import {
+  assertReplicasAgree,
+  emptyDirectory,
+  shareFixture,
+  shortLog,
+  waitForReplicaMessage,
+} from "./recovery.test-support.ts";
 
-const scene = shareScene({ catalogs: 0, logSegment: shortLog.logSegment });
+const scene = shareFixture({ catalogs: 0, logSegment: shortLog.logSegment });
 
 const follower = async (market: Market): Promise<string> =>
   present((await market.followers())[0], "a follower");
 
 // In the tests below, replicas catch up with fewer orders.
-fullTest("a replica that was down while thousands of orders were placed catches up from the log", async (t) => {
-  const { market, ledger } = scene();
-  const findings = new Findings(t.name);
-  await proveCatchUp(market, { orders: isFullDepth ? 5_000 : 2_000, by: "log" }, findings, ledger);
-  assert.deepEqual(findings.faults, []);
-});
+fullTest(
+  "a replica that was down while thousands of orders were placed catches up from the log",
+  async (t) => {
+    const { market, ledger } = scene();
+    const findings = new Findings(t.name);
+    await proveCatchUp(market, { orders: isFullDepth ? 5_000 : 2_000, by: "log" }, findings, ledger);
+    assert.deepEqual(findings.faults, []);
+  },
+);
 
 interface TornEnd {
   readonly name: string;
@@ -85,7 +94,7 @@ for (const { name, inflict } of isFullDepth ? tornEnds : tornEnds.slice(0, 1)) {
     const cut = timeline.next(victim, "tail-cut");
     await market.start(victim);
     assert.ok((await cut).bytes > 0);
-    await agree(market, ledger);
+    await assertReplicasAgree(market, ledger);
     assert.equal(timeline.of(victim, "recovery-started").length, recoveries);
   });
 }
@@ -117,7 +126,7 @@ for (const { name, who, files } of isFullDepth ? syncs : syncs.slice(0, 1)) {
     assert.deepEqual([code, wanted], [1, false]);
     await ready;
     await ledger.place(20);
-    await agree(market, ledger);
+    await assertReplicasAgree(market, ledger);
     assert.equal((await market.process(victim)).restarts, restarts + 1);
   });
 }
@@ -150,7 +159,7 @@ test("check --deep identifies a replica with an altered order, and repair rebuil
   const repaired = await succeed(market, "repair", victim);
   const [aside = ""] = /\S+orders\.sqlite\.set-aside-\d+/.exec(repaired) ?? [];
   assert.ok(existsSync(aside), repaired);
-  await agree(market, ledger);
+  await assertReplicasAgree(market, ledger);
 });
 
 for (const damage of isFullDepth ? databaseDamages : databaseDamages.slice(0, 1)) {
@@ -194,10 +203,10 @@ fullTest(
     } finally {
       await market.resume(...others);
     }
-    await agree(market, ledger);
+    await assertReplicasAgree(market, ledger);
     assert.equal(timeline.of(victim, "recovery-finished").length, finished + 1);
     await market.kill(victim);
-    await agree(market, ledger);
+    await assertReplicasAgree(market, ledger);
     assert.equal(
       timeline.of(victim, "recovery-started").length,
       started + 2,
@@ -225,7 +234,7 @@ test("a replica whose state differs from the majority's rebuilds its database au
   };
   const { reason } = await eventually("the difference to be noticed", isNoticed, 60_000);
   assert.match(reason, /differs from that of the majority/);
-  await agree(market, ledger);
+  await assertReplicasAgree(market, ledger);
 });
 
 /** Invert a bit of the first byte after the middle that is not zero: between records there are zeros. */
@@ -270,7 +279,7 @@ for (const [name, index] of [
     assert.equal((await recovered).what, "log");
     const [, kept = ""] = /set aside as (\S+)\.$/.exec(reason) ?? [];
     assert.ok(readFileSync(join(kept, basename(segment.path))).equals(damaged), "it is kept as it was");
-    await agree(market, ledger);
+    await assertReplicasAgree(market, ledger);
   });
 }
 
@@ -287,7 +296,7 @@ for (const [name, directoryOf] of [
     const leader = await market.leader();
     const [emptied = "", paused = ""] = await market.followers();
     await market.hold(emptied);
-    empty(directoryOf(market, emptied));
+    emptyDirectory(directoryOf(market, emptied));
     await market.pause(paused);
     const early: Answer[] = [];
     let waiting: Promise<unknown>;
@@ -297,7 +306,11 @@ for (const [name, directoryOf] of [
         const { state, recovering = "" } = await market.process(emptied);
         return state === "recovering" && /log was lost.*every other member's answer/.test(recovering);
       });
-      await heard(market, emptied, /recovers its log from the other replicas: .*directory was emptied/);
+      await waitForReplicaMessage(
+        market,
+        emptied,
+        /recovers its log from the other replicas: .*directory was emptied/,
+      );
       const { stdout } = await market.run("status");
       assert.match(stdout, new RegExp(`^${emptied} is recovering: its log was lost`, "m"));
 
@@ -314,12 +327,12 @@ for (const [name, directoryOf] of [
       await market.resume(paused);
     }
     await waiting;
-    await heard(market, emptied, /has recovered its log/);
-    await agree(market, ledger);
+    await waitForReplicaMessage(market, emptied, /has recovered its log/);
+    await assertReplicasAgree(market, ledger);
 
     await market.hold(leader);
     await ledger.place(50);
     await market.start(leader);
-    await agree(market, ledger);
+    await assertReplicasAgree(market, ledger);
   });
 }

@@ -11,7 +11,7 @@ import { call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { lockDirectory } from "../../src/storage/sqlite/file/directory-lock.ts";
 import { startMarket } from "./market.test-support.ts";
-import { empty, shortLog } from "./recovery.test-support.ts";
+import { emptyDirectory, shortLog } from "./recovery.test-support.ts";
 import {
   adoptsNewestRules,
   agree,
@@ -111,15 +111,18 @@ test("data of the first release opens completely and gives its recorded replies"
     await exportsAsReleased(market, "order-2");
   });
 
-  await t.test("the replies match on a replica that lost all data and copied another replica's state", async () => {
-    await market.hold("order-2");
-    await outgrow(market);
-    empty(market.replicaDirectory("order-2"));
-    await market.start("order-2");
-    await agree(market);
-    assert.notDeepEqual(timeline.of("order-2", "snapshot-installed"), []);
-    await exportsAsReleased(market, "order-2");
-  });
+  await t.test(
+    "the replies match on a replica that lost all data and copied another replica's state",
+    async () => {
+      await market.hold("order-2");
+      await outgrow(market);
+      emptyDirectory(market.replicaDirectory("order-2"));
+      await market.start("order-2");
+      await agree(market);
+      assert.notDeepEqual(timeline.of("order-2", "snapshot-installed"), []);
+      await exportsAsReleased(market, "order-2");
+    },
+  );
 
   await t.test("the replies match after a restart", async () => {
     await market.stop();

@@ -42,13 +42,17 @@ function readCalls(format: Format): readonly RecordedCall[] {
 }
 
 /** Reduces `given` to the shape of `expected`, because later versions may add fields and reword messages. */
-function alike(expected: unknown, given: unknown): unknown {
-  if (Array.isArray(expected) && Array.isArray(given)) return given.map((one, i) => alike(expected[i], one));
+function pickExpectedFields(expected: unknown, given: unknown): unknown {
+  if (Array.isArray(expected) && Array.isArray(given))
+    return given.map((one, i) => pickExpectedFields(expected[i], one));
   if (typeof expected !== "object" || typeof given !== "object" || !expected || !given) return given;
   return Object.fromEntries(
     Object.entries(expected).map(([name, value]) => {
       const found = (given as Readonly<Record<string, unknown>>)[name];
-      return [name, name === "message" && typeof found === "string" ? value : alike(value, found)];
+      return [
+        name,
+        name === "message" && typeof found === "string" ? value : pickExpectedFields(value, found),
+      ];
     }),
   );
 }
@@ -62,7 +66,7 @@ async function assertChanges(url: string, expected: ReleasedPage): Promise<void>
     changes.push(...data.filter(({ position }: { position: number }) => position <= Number(expected.next)));
     after = Number(next);
   }
-  assert.deepEqual(alike(expected.data, changes), expected.data, url);
+  assert.deepEqual(pickExpectedFields(expected.data, changes), expected.data, url);
 }
 
 /** A search by status ends when its time is up, so this compares all orders down to where the released page ended. */
@@ -75,7 +79,7 @@ async function assertSearch(url: string, expected: ReleasedPage): Promise<void> 
     if (Number(next) <= lowest) break;
     before = `&before=${next}`;
   }
-  assert.deepEqual(alike(expected.data, orders), expected.data, url);
+  assert.deepEqual(pickExpectedFields(expected.data, orders), expected.data, url);
 }
 
 export async function answersAsReleased({ url }: Market, format: Format): Promise<void> {
@@ -93,7 +97,7 @@ export async function answersAsReleased({ url }: Market, format: Format): Promis
     const given = { method, ...(body !== undefined && { body }), ...(key !== undefined && { key }) };
     const answer = await call(`${url}${path}`, given);
     const what = `${method} ${path} ${key ?? ""}`;
-    assert.deepEqual(alike(reply, JSON.parse(answer.body)), reply, what);
+    assert.deepEqual(pickExpectedFields(reply, JSON.parse(answer.body)), reply, what);
     assert.equal(answer.status, status, what);
     if (key !== undefined) assert.equal(answer.headers.get("idempotent-replayed"), "true", what);
   }

@@ -53,15 +53,18 @@ async function opensWhole(t: TestContext, format: Format, rules: number): Promis
     assert.deepEqual(await rulesOf(market), [rules, rules]);
   });
 
-  await t.test("the recorded replies match under the newest rules, even on a replica that lost its database", async () => {
-    rmSync(join(market.replicaDirectory("order-1"), "orders.sqlite"));
-    held.release();
-    await market.start("order-1");
-    await adoptsNewestRules(market);
-    await answersAsReleased(market, format);
-    await agree(market);
-    assert.equal((await market.run("log", "show", "order-1", "--last", "1")).code, 0);
-  });
+  await t.test(
+    "the recorded replies match under the newest rules, even on a replica that lost its database",
+    async () => {
+      rmSync(join(market.replicaDirectory("order-1"), "orders.sqlite"));
+      held.release();
+      await market.start("order-1");
+      await adoptsNewestRules(market);
+      await answersAsReleased(market, format);
+      await agree(market);
+      assert.equal((await market.run("log", "show", "order-1", "--last", "1")).code, 0);
+    },
+  );
 
   if (format === 7)
     await t.test("the release's returns, refunds and cancellations show their refunded tax", async () => {
@@ -70,27 +73,30 @@ async function opensWhole(t: TestContext, format: Format, rules: number): Promis
       assert.deepEqual(JSON.parse(body).data?.total.taxes, taxes, body);
     });
 
-  await t.test("all of the release's routes, subcommands, flags, metrics and client methods still exist", async () => {
-    const surface = JSON.parse(readFileSync(releasedFile(format, "surface.json"), "utf8"));
-    const { paths } = JSON.parse((await call(`${market.url}/openapi.json`)).body);
-    const example = new client.BazaarClient({ url: market.url });
-    const missing = [
-      ...surface.routes.filter((route: string) => {
-        const [method = "", path = ""] = route.split(" ");
-        return paths[path]?.[method.toLowerCase()] === undefined;
-      }),
-      ...Object.entries<string[]>(surface.verbs).flatMap(([subcommand, flags]) =>
-        flags
-          .filter((flag) => flagsOf(subcommand)[flag.slice(2)] === undefined)
-          .map((flag) => `${subcommand} ${flag}`),
-      ),
-      ...surface.metrics.filter((name: string) => !(name in metricFamilies || name in featureMetrics)),
-      ...surface.client.exports.filter((name: string) => !(name in client)),
-      ...surface.client.methods.filter((name: string) => !(name in example)),
-    ];
-    example.close();
-    assert.deepEqual(missing, []);
-  });
+  await t.test(
+    "all of the release's routes, subcommands, flags, metrics and client methods still exist",
+    async () => {
+      const surface = JSON.parse(readFileSync(releasedFile(format, "surface.json"), "utf8"));
+      const { paths } = JSON.parse((await call(`${market.url}/openapi.json`)).body);
+      const example = new client.BazaarClient({ url: market.url });
+      const missing = [
+        ...surface.routes.filter((route: string) => {
+          const [method = "", path = ""] = route.split(" ");
+          return paths[path]?.[method.toLowerCase()] === undefined;
+        }),
+        ...Object.entries<string[]>(surface.verbs).flatMap(([subcommand, flags]) =>
+          flags
+            .filter((flag) => flagsOf(subcommand)[flag.slice(2)] === undefined)
+            .map((flag) => `${subcommand} ${flag}`),
+        ),
+        ...surface.metrics.filter((name: string) => !(name in metricFamilies || name in featureMetrics)),
+        ...surface.client.exports.filter((name: string) => !(name in client)),
+        ...surface.client.methods.filter((name: string) => !(name in example)),
+      ];
+      example.close();
+      assert.deepEqual(missing, []);
+    },
+  );
 }
 
 for (const { format, rules } of [

@@ -14,7 +14,7 @@ import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
 import { isFullDepth, startMarket } from "./market.test-support.ts";
-import { Terminal, type Typed } from "./terminal.test-support.ts";
+import { type RunningCommand, Terminal } from "./terminal.test-support.ts";
 
 /** `docker stop` kills a container after this time. */
 const stopWithinMs = 10_000;
@@ -22,7 +22,7 @@ const shells = ["/bin/dash", "/bin/bash"].filter((shell) => existsSync(shell));
 
 interface Started {
   readonly terminal: Terminal;
-  readonly up: Typed;
+  readonly up: RunningCommand;
 }
 
 async function started(t: TestContext, start: string): Promise<Started> {

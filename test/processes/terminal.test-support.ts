@@ -20,7 +20,7 @@ export const root = fileURLToPath(new URL("../../", import.meta.url));
 const commandWithinMs = 60_000;
 const readyWithinMs = 60_000;
 
-export interface Typed {
+export interface RunningCommand {
   readonly child: ChildProcess;
   /** The command's output so far. */
   readonly said: Output;
@@ -56,7 +56,7 @@ export class Terminal {
   }
 
   /** Start a command as a process group of its own. */
-  type(line: string): Typed {
+  type(line: string): RunningCommand {
     // The variables that npm sets for this test must not leak into the commands started here.
     const env = Object.entries(process.env).filter(([name]) => !/^(npm_|BAZAAR_|INIT_CWD$)/i.test(name));
     const child = spawn("/bin/sh", ["-c", line], {
@@ -71,7 +71,7 @@ export class Terminal {
   }
 
   /** Type a command that starts a market. Resolves when that is ready, with its address. */
-  async start(line: string): Promise<Typed & { readonly url: string }> {
+  async start(line: string): Promise<RunningCommand & { readonly url: string }> {
     const typed = this.type(line);
     const url = await eventually(
       "`ready`",

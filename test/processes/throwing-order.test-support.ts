@@ -5,7 +5,7 @@
 import { registerHooks } from "node:module";
 
 /** This pattern matches in both the sources and the bundles. */
-const place = /if \(side === "buy"\)\s+countLines\(/;
+const injectionPoint = /if \(side === "buy"\)\s+countLines\(/;
 const bug = 'if (arguments[1].reference === "poison") throw new TypeError("a planted bug"); $&';
 
 registerHooks({
@@ -16,7 +16,7 @@ registerHooks({
       ...loaded,
       source: Buffer.from(loaded.source as Uint8Array)
         .toString()
-        .replace(place, bug),
+        .replace(injectionPoint, bug),
     };
   },
 });

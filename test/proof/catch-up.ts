@@ -5,7 +5,7 @@
 import type { Market } from "../../lab/harness/market.ts";
 import { present } from "../../src/lib/assert.ts";
 import { Ledger } from "../processes/ledger.test-support.ts";
-import { agree, outgrowLogs, whileOrdersFlow } from "../processes/recovery.test-support.ts";
+import { assertReplicasAgree, compactLogsPast, whileOrdersFlow } from "../processes/recovery.test-support.ts";
 import type { Findings } from "./findings.ts";
 
 export interface CatchUpOptions {
@@ -29,7 +29,7 @@ export async function proveCatchUp(
   const victim = present((await market.followers())[0], "a follower");
   await market.hold(victim);
   await ledger.place(orders);
-  if (by === "copy") await outgrowLogs(market, ledger, victim);
+  if (by === "copy") await compactLogsPast(market, ledger, victim);
   const missed = ledger.acknowledged;
   const started = performance.now();
   let tookMs = 0;
@@ -50,6 +50,6 @@ export async function proveCatchUp(
     tookMs <= startMs + (orders / ordersPerSecondMin) * 1_000,
     `it took ${tookMs} ms to come back`,
   );
-  await agree(market, ledger);
+  await assertReplicasAgree(market, ledger);
   findings.figure("acknowledged orders, all there with their facts", ledger.acknowledged);
 }

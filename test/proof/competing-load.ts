@@ -14,31 +14,31 @@ export type LoadKind = (typeof loadKinds)[number];
 const partlyFailed = 207;
 
 /** Called with the status of each reply; 0 if the connection ended without one. */
-type Count = (status: number) => void;
+type StatusCounter = (status: number) => void;
 
 export interface CompetingLoad {
   readonly name: string;
   readonly kind: LoadKind;
   /** Whether this load is part of the combined load. */
   readonly isLargest: boolean;
-  run(port: number, signal: AbortSignal, count: Count): Promise<void>;
+  run(port: number, signal: AbortSignal, count: StatusCounter): Promise<void>;
 }
 
 const host = "127.0.0.1";
 /** Pause after a refusal. */
-const restAfterRefusalMs = 250;
+const pauseAfterRefusalMs = 250;
 const errorField = '{"error":';
 const batchWithinMs = 60_000;
 const silentMs = 5_000;
 const wideOrdersPerBatch = 1_800;
 
-interface Asked {
+interface LoadRequest {
   readonly path: string;
   readonly body?: string;
 }
 
 /** Resolves to the status after the whole reply has arrived. */
-function ask(port: number, agent: Agent, { path, body }: Asked, signal: AbortSignal): Promise<number> {
+function ask(port: number, agent: Agent, { path, body }: LoadRequest, signal: AbortSignal): Promise<number> {
   const headers: OutgoingHttpHeaders =
     body === undefined
       ? {}
@@ -63,16 +63,16 @@ function ask(port: number, agent: Agent, { path, body }: Asked, signal: AbortSig
   });
 }
 
-interface Asking {
+interface RequestLoadOptions {
   readonly name: string;
   readonly kind: LoadKind;
   readonly isLargest?: boolean;
   /** Each client sends its next request as soon as it has an answer. */
   readonly clients: number;
-  readonly next: (number: number) => Asked;
+  readonly next: (number: number) => LoadRequest;
 }
 
-function asking({ name, kind, isLargest = true, clients, next }: Asking): CompetingLoad {
+function requestLoad({ name, kind, isLargest = true, clients, next }: RequestLoadOptions): CompetingLoad {
   const run: CompetingLoad["run"] = async (port, signal, count) => {
     const agent = new Agent({ keepAlive: true, maxSockets: clients });
     let number = 0;
@@ -88,7 +88,7 @@ function asking({ name, kind, isLargest = true, clients, next }: Asking): Compet
         );
         if (signal.aborted && !isAwaited) return;
         count(status);
-        if (status !== 200) await sleep(restAfterRefusalMs, undefined, { signal }).catch(() => undefined);
+        if (status !== 200) await sleep(pauseAfterRefusalMs, undefined, { signal }).catch(() => undefined);
       }
     };
     await Promise.all(Array.from({ length: clients }, client));
@@ -98,7 +98,7 @@ function asking({ name, kind, isLargest = true, clients, next }: Asking): Compet
 }
 
 /** Clients that request a long list and never read the reply. Each reconnects from time to time. */
-function silent(name: string, clients: number, path: string): CompetingLoad {
+function nonReadingLoad(name: string, clients: number, path: string): CompetingLoad {
   const client = async (port: number, signal: AbortSignal): Promise<void> => {
     const socket = connect({ host, port });
     socket.on("error", () => undefined);
@@ -120,7 +120,7 @@ function silent(name: string, clients: number, path: string): CompetingLoad {
 }
 
 /** Searches for a new text each time, so that no cache can answer. */
-const search = (number: number): Asked => ({ path: `/${resource}?q=nowhere-${number}` });
+const search = (number: number): LoadRequest => ({ path: `/${resource}?q=nowhere-${number}` });
 const listPath = "/orders?limit=1000";
 const wideListPath = `${listPath}&customer=${wideCustomer}`;
 let batch: string | undefined;
@@ -133,23 +133,23 @@ function largeBatch(): string {
 }
 
 export const competingLoads: readonly CompetingLoad[] = [
-  asking({ name: "20 searches", kind: "searches", isLargest: false, clients: 20, next: search }),
-  asking({ name: "200 searches", kind: "searches", clients: 200, next: search }),
-  asking({ name: "200 order lists", kind: "lists", clients: 200, next: () => ({ path: listPath }) }),
-  asking({
+  requestLoad({ name: "20 searches", kind: "searches", isLargest: false, clients: 20, next: search }),
+  requestLoad({ name: "200 searches", kind: "searches", clients: 200, next: search }),
+  requestLoad({ name: "200 order lists", kind: "lists", clients: 200, next: () => ({ path: listPath }) }),
+  requestLoad({
     name: "200 lists of orders with 100 lines",
     kind: "lists",
     clients: 200,
     next: () => ({ path: wideListPath }),
   }),
-  silent("200 clients that never read", 200, wideListPath),
-  asking({
+  nonReadingLoad("200 clients that never read", 200, wideListPath),
+  requestLoad({
     name: "6 filters by customer and item",
     kind: "filter",
     clients: 6,
     next: () => ({ path: `/orders?customer=${busyCustomer}&name=${rareItem}` }),
   }),
-  asking({
+  requestLoad({
     name: "3 batches of 1,800 orders of 100 lines",
     kind: "batches",
     clients: 3,

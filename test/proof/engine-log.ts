@@ -20,7 +20,7 @@ import {
 import { type Findings, rounded } from "./findings.ts";
 
 /** These faults concern only the embedded log, or its choice of a leader. */
-const ofEmbeddedLog: ReadonlySet<FaultKind> = new Set([
+const embeddedLogFaults: ReadonlySet<FaultKind> = new Set([
   "failed-sync",
   "hung-disk",
   "full-disk",
@@ -29,14 +29,14 @@ const ofEmbeddedLog: ReadonlySet<FaultKind> = new Set([
   "clock-jump",
   "hand-over",
 ]);
-const kinds = allFaultKinds.filter((kind) => !ofEmbeddedLog.has(kind));
+const kinds = allFaultKinds.filter((kind) => !embeddedLogFaults.has(kind));
 
 const [shortestMs, longestMs] = [200, 6_000] as const;
-const restMsMax = 10_000;
+const pauseMsMax = 10_000;
 /** A write outage is attributed to a fault if it ends within this time after the fault. */
 const gapWithinNs = 5e9;
 
-interface Struck {
+interface InjectedFault {
   readonly from: number;
   readonly to: number;
 }
@@ -126,7 +126,7 @@ export async function proveEngineLog(
   const print = (line: string): void => console.error(line);
   const nemesis = new Nemesis({ ...shape, kinds, seconds, seed }, print);
   const ending = new AbortController();
-  const struck: Struck[] = [];
+  const struck: InjectedFault[] = [];
   const strikeServers = async (): Promise<void> => {
     const random = seededRandom(seed + 1);
     const began = monotonicNs();
@@ -136,7 +136,7 @@ export async function proveEngineLog(
       if (what === undefined) return;
       struck.push({ from, to: monotonicNs() });
       print(`           ${what}`);
-      await sleep(random() * restMsMax, undefined, { signal: ending.signal }).catch(() => undefined);
+      await sleep(random() * pauseMsMax, undefined, { signal: ending.signal }).catch(() => undefined);
     }
   };
   const run = await runRecorded(

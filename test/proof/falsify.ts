@@ -31,7 +31,7 @@ const positionOf = ({ position }: Operation): number => position ?? 0;
 const before = (a: Operation, b: Operation): boolean => endOf(a) < b.start;
 
 /** The later half of the operations, so that there are earlier ones to contradict. */
-function later(operations: Operations): Operations {
+function laterHalf(operations: Operations): Operations {
   const ordered = operations.toSorted((a, b) => a.start - b.start);
   return ordered.slice(ordered.length >> 1);
 }
@@ -45,7 +45,7 @@ function replace(
 }
 
 /** Makes a read or a list return the result of an older read or list, if there is one. */
-function showOlder(
+function injectStaleRead(
   operations: Operations,
   late: Operation,
   old: Operation | undefined,
@@ -57,11 +57,11 @@ function showOlder(
 }
 
 /** The first result of `falsify` for an operation of the later half. */
-function first(
+function firstFalsification(
   candidates: Operations,
   falsify: (operation: Operation) => Operations | undefined,
 ): Operations | undefined {
-  for (const operation of later(candidates)) {
+  for (const operation of laterHalf(candidates)) {
     const falsified = falsify(operation);
     if (falsified !== undefined) return falsified;
   }
@@ -74,7 +74,9 @@ function alter(
   change: (operation: Operation) => Operation,
 ): Falsification["falsify"] {
   return (operations) =>
-    first(operations.filter(matches), (operation) => replace(operations, [operation, change(operation)]));
+    firstFalsification(operations.filter(matches), (operation) =>
+      replace(operations, [operation, change(operation)]),
+    );
 }
 
 const notFound = ({ client, op, start, end, number = 0 }: Operation): Operation => {
@@ -100,7 +102,7 @@ function itemsOf({ item, lines }: Operation): readonly string[] {
  */
 function missWitnessedOrder(isWitness: (one: Operation, item: string) => boolean): Falsification["falsify"] {
   return (operations) =>
-    first(operations.filter(isOrder), (order) => {
+    firstFalsification(operations.filter(isOrder), (order) => {
       const [item = ""] = itemsOf(order);
       const includesOrder = (one: Operation): boolean => positionOf(one) >= positionOf(order);
       const reads = operations.filter((one) => isRead(one) && one.item === item);
@@ -111,7 +113,7 @@ function missWitnessedOrder(isWitness: (one: Operation, item: string) => boolean
       const delayed = operations.map((one) =>
         one !== witness && before(one, late) && !before(one, old) ? { ...one, end: late.end } : one,
       );
-      return showOlder(delayed, late, old);
+      return injectStaleRead(delayed, late, old);
     });
 }
 
@@ -121,11 +123,11 @@ const falsifications: readonly Falsification[] = [
     rules: ["backward-read", "real-time-read"],
     falsify: (operations) => {
       const reads = operations.filter(isRead);
-      return first(reads, (late) => {
+      return firstFalsification(reads, (late) => {
         const same = reads.filter(({ item }) => item === late.item);
         const isSeen = same.some((read) => before(read, late) && positionOf(read) === positionOf(late));
         const old = same.find((read) => positionOf(read) < positionOf(late));
-        return isSeen ? showOlder(operations, late, old) : undefined;
+        return isSeen ? injectStaleRead(operations, late, old) : undefined;
       });
     },
   },
@@ -133,11 +135,11 @@ const falsifications: readonly Falsification[] = [
     name: "a read without an acknowledged order",
     rules: ["real-time-read", "backward-read"],
     falsify: (operations) =>
-      first(operations.filter(isOrder), (order) => {
+      firstFalsification(operations.filter(isOrder), (order) => {
         const reads = operations.filter((one) => isRead(one) && one.item === order.item);
         const late = reads.find((read) => before(order, read));
         const old = reads.find((read) => positionOf(read) < positionOf(order));
-        return late && showOlder(operations, late, old);
+        return late && injectStaleRead(operations, late, old);
       }),
   },
   {
@@ -145,7 +147,7 @@ const falsifications: readonly Falsification[] = [
     rules: ["real-time-order", "number-order"],
     falsify: (operations) => {
       const orders = operations.filter(isOrder);
-      return first(orders, (early) => {
+      return firstFalsification(orders, (early) => {
         const late = orders.find((order) => before(early, order));
         if (late === undefined) return undefined;
         const [{ position = null }, { position: other = null }] = [early, late];
@@ -157,7 +159,7 @@ const falsifications: readonly Falsification[] = [
     name: "two orders with one number",
     rules: ["duplicate-number"],
     falsify: (operations) => {
-      const [one, other] = later(operations.filter(isOrder));
+      const [one, other] = laterHalf(operations.filter(isOrder));
       if (one?.number === undefined || other === undefined) return undefined;
       return replace(operations, [other, { ...other, number: one.number }]);
     },
@@ -166,7 +168,7 @@ const falsifications: readonly Falsification[] = [
     name: "one key, two orders",
     rules: ["key-two-numbers"],
     falsify: (operations) => {
-      const [order] = later(operations.filter(isOrder));
+      const [order] = laterHalf(operations.filter(isOrder));
       if (order === undefined) return undefined;
       const largest = (of: (operation: Operation) => number): number =>
         operations.reduce((most, operation) => Math.max(most, of(operation)), 0);
@@ -180,7 +182,7 @@ const falsifications: readonly Falsification[] = [
     name: "an order that left no trace",
     rules: ["number-gap", "value"],
     falsify: (operations) => {
-      const [order] = later(operations.filter(isOrder));
+      const [order] = laterHalf(operations.filter(isOrder));
       return order && operations.filter(({ number }) => number !== order.number);
     },
   },
@@ -201,7 +203,7 @@ const falsifications: readonly Falsification[] = [
     falsify: (operations) => {
       const lists = operations.filter(isList);
       const topicOf = ({ rows = [] }: Operation): string => rows.map(({ item }) => item).join();
-      return first(lists, (late) => {
+      return firstFalsification(lists, (late) => {
         const items = new Set(late.rows?.map(({ item }) => item));
         const seen = operations.findLast(
           (read) => isRead(read) && items.has(read.item ?? "") && before(read, late),
@@ -209,7 +211,7 @@ const falsifications: readonly Falsification[] = [
         const topic = topicOf(late);
         const old =
           seen && lists.find((list) => positionOf(list) < positionOf(seen) && topicOf(list) === topic);
-        return showOlder(operations, late, old);
+        return injectStaleRead(operations, late, old);
       });
     },
   },

@@ -22,7 +22,7 @@ const wideOrdersMax = 2_000;
 const wideOrdersPerBatch = 1_000;
 const batchesAtOnce = 2;
 const retriesMax = 100;
-const plenty = 1_000_000_000;
+const initialStock = 1_000_000_000;
 
 const itemName = (id: number): string => (id === 2 ? rareItem : `ware ${id}`);
 
@@ -36,7 +36,7 @@ export function largeMarket(directory: string, items: number): MarketOptions {
       name: itemName(i + 1),
       title: `Ware number ${i + 1}`,
       priceMinor: 100 + (i % 900),
-      quantity: plenty,
+      quantity: initialStock,
     };
   });
   writeFileSync(file, JSON.stringify({ name: resource, resource, items: goods }));

@@ -1,7 +1,7 @@
 /**
  * Simulates the browser pages of the live-stock proof, in a separate thread so that they do not delay its orders. The
  * thread reports when all pages have their first event. For each duration that it is sent, it then measures and returns
- * a `Watched`.
+ * a `PageMeasurement`.
  */
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -17,7 +17,7 @@ export interface PagesOptions {
   readonly item: { readonly name: string; readonly quantity: number };
 }
 
-export interface Watched {
+export interface PageMeasurement {
   /** The time from sending an order until a page has an event that includes it, over all pages. */
   readonly delays: Times;
   /** Pages that were closed, whose count went up, or that never heard of an order. */
@@ -60,7 +60,7 @@ function open(): Promise<Page> {
 
 const pages: Page[] = [];
 
-async function watch(seconds: number): Promise<Watched> {
+async function watch(seconds: number): Promise<PageMeasurement> {
   const probes: { readonly left: number; readonly sentMs: number }[] = [];
   for (const untilMs = performance.now() + seconds * 1_000; performance.now() < untilMs; ) {
     const sentMs = performance.now();

@@ -10,7 +10,7 @@ import { metric } from "../../lab/harness/http.ts";
 import type { Market, MarketOptions } from "../../lab/harness/market.ts";
 import { present } from "../../src/lib/assert.ts";
 import { type Findings, rounded } from "./findings.ts";
-import type { PagesOptions, Watched } from "./live-stock-pages.ts";
+import type { PageMeasurement, PagesOptions } from "./live-stock-pages.ts";
 import { measure, timesText } from "./steady-client.ts";
 
 const item = { name: "Rare", price: 1, quantity: 1_000_000 };
@@ -68,7 +68,7 @@ export async function proveLiveStock(
     await phase("pages at rest", () => sleep(seconds * 1_000));
     thread.postMessage(seconds);
     const [[watched], besideMs] = await Promise.all([once(thread, "message"), order("orders with pages")]);
-    const { delays, wrong } = watched as Watched;
+    const { delays, wrong } = watched as PageMeasurement;
     findings.figure("from an order to a page", timesText(delays));
     findings.need(wrong === 0, `${wrong} pages were closed, went back in time, or missed an order`);
     findings.timely(

@@ -16,9 +16,9 @@ const body = { lines: [{ id: 1, quantity: 1 }] };
 const refusedFromMs = 3_000;
 const readWithinMs = 3_500;
 const probeEveryMs = 200;
-const losesAgain = 2;
+const repetitionsMax = 2;
 
-interface Sent {
+interface SentOrder {
   readonly afterMs: number;
   readonly answer: Answer;
 }
@@ -35,11 +35,11 @@ export async function proveMajorityLost(
   const answers = await loseMajority(market, { orders, known: Number(known) }, findings);
   // On a busy machine the leader may notice that it is alone before the first order reaches it: then no outcome is
   // unknown, so try again.
-  for (let again = 0; again < losesAgain && !answers.some(isUnkeyed); again++) {
+  for (let again = 0; again < repetitionsMax && !answers.some(isUnkeyed); again++) {
     answers.push(...(await loseMajority(market, { orders, known: Number(known) }, findings)));
   }
   const unknown = answers.filter(({ status }) => status === 504);
-  const numbers = await retried(url, unknown, findings);
+  const numbers = await retryUnknownOrders(url, unknown, findings);
   const certain = answers.filter(({ status }) => status === 200).length;
   const others = answers.filter(({ status }) => ![200, 503, 504].includes(status));
   findings.need(others.length === 0, `an order was answered ${others[0]?.status} ${others[0]?.body}`);
@@ -95,8 +95,8 @@ async function loseMajority(
 }
 
 /** Send orders at intervals, without waiting for answers, until they are refused at once. */
-async function probeUntilRefused(url: string, lostAt: number): Promise<readonly Sent[]> {
-  const probes: Promise<Sent>[] = [];
+async function probeUntilRefused(url: string, lostAt: number): Promise<readonly SentOrder[]> {
+  const probes: Promise<SentOrder>[] = [];
   let refusals = 0;
   await eventually("orders to be refused at once", async () => {
     const afterMs = performance.now() - lostAt;
@@ -109,7 +109,7 @@ async function probeUntilRefused(url: string, lostAt: number): Promise<readonly 
   return await Promise.all(probes);
 }
 
-function judgeRefusals(probes: readonly Sent[], findings: Findings): void {
+function judgeRefusals(probes: readonly SentOrder[], findings: Findings): void {
   const last = probes.at(-1);
   findings.need(last?.answer.headers.get("retry-after") !== undefined, "a refusal has no Retry-After");
   const atOnce = probes.find(({ answer }) => answer.status === 503 && answer.tookMs < probeEveryMs);
@@ -137,7 +137,11 @@ async function readsWithoutMajority(market: Market, known: number, findings: Fin
  * Retry each order under the key from its reply, and once more after the front-end has acknowledged the answers,
  * because the reply to a retry may be lost too. Returns the order numbers.
  */
-async function retried(url: string, unknown: readonly Answer[], findings: Findings): Promise<Set<unknown>> {
+async function retryUnknownOrders(
+  url: string,
+  unknown: readonly Answer[],
+  findings: Findings,
+): Promise<Set<unknown>> {
   const numbers = new Set<unknown>();
   const firsts = new Map<string, Answer>();
   for (const { headers } of unknown) {

@@ -9,7 +9,7 @@ const ordersPerBatch = 1_000;
 const batchesAtOnce = 4;
 const firstOrders = 200_000;
 /** Pause before each measurement, so that only retained memory counts. */
-const restMs = 10_000;
+const pauseMs = 10_000;
 const growthMiBMax = 100;
 /** Intermediate measurements, to tell a plateau from steady growth. */
 const steps = 4;
@@ -37,9 +37,9 @@ async function place(market: Market, count: number): Promise<void> {
 }
 
 /** Returns each order replica's resident memory in MiB. */
-async function resident(market: Market): Promise<Map<string, number>> {
+async function residentMiB(market: Market): Promise<Map<string, number>> {
   await market.untilHealthy();
-  await sleep(restMs);
+  await sleep(pauseMs);
   const replicas = (await market.status()).processes.filter(({ role }) => role === "order");
   return new Map(replicas.map(({ name, rssBytes = 0 }) => [name, Math.round(rssBytes / 2 ** 20)]));
 }
@@ -51,13 +51,13 @@ export async function proveMemory(
 ): Promise<void> {
   const first = Math.min(firstOrders, total / 2);
   await place(market, first);
-  const measured = [await resident(market)];
+  const measured = [await residentMiB(market)];
   let seconds = 0;
   for (let step = 0; step < steps; step++) {
     const began = performance.now();
     await place(market, (total - first) / steps);
     seconds += (performance.now() - began) / 1_000;
-    measured.push(await resident(market));
+    measured.push(await residentMiB(market));
   }
   findings.figure("orders", total);
   findings.figure("orders a second, in batches", Math.round((total - first) / seconds));

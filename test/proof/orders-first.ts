@@ -12,12 +12,12 @@ import { raftTimes } from "../../src/replication/raft/raft-times.ts";
 import { type CompetingLoad, competingLoads, type LoadKind } from "./competing-load.ts";
 import type { Findings } from "./findings.ts";
 import { fill, itemsOf, ordersOf } from "./large-market.ts";
-import { type Measured, measure, type Pace, type Times, timesText } from "./steady-client.ts";
+import { type Measurement, measure, type Pace, type Times, timesText } from "./steady-client.ts";
 
 export interface OrdersFirstOptions {
   /** Orders in the market before the measurements. */
   readonly orders: number;
-  /** Duration of each measurement. That of the combined load lasts `togetherTimes` as long. */
+  /** Duration of each measurement. That of the combined load lasts `combinedDurationFactor` as long. */
   readonly seconds: number;
   readonly kinds: readonly LoadKind[];
   /** Runs only the combined load, not each kind separately. */
@@ -26,17 +26,17 @@ export interface OrdersFirstOptions {
 
 const pace = { rate: 100, cancelEvery: 10 } as const;
 /** Maximum p99 of orders, relative to the idle market. */
-const timesMax = 3;
+const slowdownFactorMax = 3;
 /** With the default of ten seconds, this is long enough to process three batches. */
-const togetherTimes = 3;
+const combinedDurationFactor = 3;
 /** "A few heartbeats": maximum delay in addition to the slowest order of the idle market. */
 const heartbeatsMax = 4;
 const preferredLeaderWithinMs = 30_000;
-const wholeWithinMs = 120_000;
+const healthyWithinMs = 120_000;
 
 const child = fileURLToPath(new URL("competing-load-child.ts", import.meta.url));
 
-interface Compete {
+interface RunningLoad {
   /** Resolves when the first requests are sent. */
   readonly started: Promise<unknown>;
   /** Stop the load. Resolves to the number of replies by status. */
@@ -44,7 +44,7 @@ interface Compete {
   abandon(): void;
 }
 
-function compete({ name }: CompetingLoad, port: number): Compete {
+function startCompetingLoad({ name }: CompetingLoad, port: number): RunningLoad {
   // The load runs in a separate OS session, whose priority it lowers.
   const clients = spawn(process.execPath, [child, name, `${port}`], {
     stdio: ["pipe", "pipe", "inherit"],
@@ -75,8 +75,8 @@ async function termOf(market: Market): Promise<number> {
 }
 
 /** Wait until the replica with the highest id leads: that planned transfer must not count as an election under load. */
-async function settled(market: Market): Promise<void> {
-  await market.untilHealthy(wholeWithinMs);
+async function waitForPreferredLeader(market: Market): Promise<void> {
+  await market.untilHealthy(healthyWithinMs);
   await eventually(
     "the preferred replica to lead",
     () => market.hasPreferredLeader(),
@@ -92,11 +92,11 @@ async function phase(
   steady: Pace,
   seconds: number,
   findings: Findings,
-): Promise<Measured> {
-  await settled(market);
+): Promise<Measurement> {
+  await waitForPreferredLeader(market);
   const term = await termOf(market);
-  const competing = loads.map((load) => ({ load, clients: compete(load, market.port) }));
-  let measured: Measured;
+  const competing = loads.map((load) => ({ load, clients: startCompetingLoad(load, market.port) }));
+  let measured: Measurement;
   try {
     await Promise.all(competing.map(({ clients }) => clients.started));
     measured = await measure(market.port, steady, seconds);
@@ -157,19 +157,19 @@ export async function proveOrdersFirst(
   };
   const chosen = competingLoads.filter(({ kind }) => kinds.includes(kind));
   const together = chosen.filter(({ isLargest }) => isLargest);
-  const run = (name: string, loads: readonly CompetingLoad[], times = 1): Promise<Measured> =>
+  const run = (name: string, loads: readonly CompetingLoad[], times = 1): Promise<Measurement> =>
     phase(market, name, loads, steady, times * seconds, findings);
 
   const first = await run("quiet at first", []);
-  const alone: [string, Measured][] = [];
+  const alone: [string, Measurement][] = [];
   if (!onlyTogether) for (const load of chosen) alone.push([load.name, await run(load.name, [load])]);
   const between = onlyTogether ? first : await run("quiet in between", []);
-  const all = kinds.length > 1 ? await run("all at once", together, togetherTimes) : undefined;
+  const all = kinds.length > 1 ? await run("all at once", together, combinedDurationFactor) : undefined;
   const last = await run("quiet at last", []);
 
   const slowestMax = Math.max(first.orders.maxMs, last.orders.maxMs) + heartbeatsMax * raftTimes.heartbeatMs;
   const judge = (name: string, { p99Ms, maxMs }: Times, quietP99Ms: number): void => {
-    const p99Max = timesMax * quietP99Ms;
+    const p99Max = slowdownFactorMax * quietP99Ms;
     findings.timely(
       p99Ms <= p99Max,
       `${name}: p99 of orders ${p99Ms} ms, ${p99Max.toFixed(1)} ms are allowed`,
@@ -183,7 +183,7 @@ export async function proveOrdersFirst(
   const [, medianMs = 0] = [first, between, last].map((quiet) => quiet.orders.p99Ms).sort((a, b) => a - b);
   findings.figure("quiet: median p99 of orders", `${medianMs} ms`);
   if (all !== undefined) judge("all at once", all.orders, medianMs);
-  await market.untilHealthy(wholeWithinMs);
+  await market.untilHealthy(healthyWithinMs);
   for (const end of await market.unexpectedEnds()) findings.faults.push(end);
   findings.none(await market.differences());
 }

@@ -24,7 +24,7 @@ export interface Times {
   readonly maxMs: number;
 }
 
-export interface Measured {
+export interface Measurement {
   readonly orders: Times;
   readonly cancellations: Times;
   /** Failed requests by kind, status and reason. */
@@ -87,7 +87,7 @@ export function timesOf(ms: readonly number[]): Times {
 }
 
 /** Measures for this long, after a warm-up. Resolves when every request was answered or given up. */
-export async function measure(port: number, pace: Pace, seconds: number): Promise<Measured> {
+export async function measure(port: number, pace: Pace, seconds: number): Promise<Measurement> {
   const agent = new Agent({ keepAlive: true });
   const started = performance.now();
   const countsFrom = started + warmUpMs;

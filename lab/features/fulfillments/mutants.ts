@@ -53,7 +53,7 @@ const shelfMutants: MutantTable = {
   "cancelled-units-stay-committed": {
     rule: "a cancelled order commits no units",
     file: "features/orders/cancel-order.ts",
-    from: "commitUnits(transaction, stillCommitted(state), -1);",
+    from: "commitUnits(transaction, remainingCommittedParts(state), -1);",
     to: "",
   },
   "returned-units-stay-committed": {
@@ -167,7 +167,7 @@ const recordMutants: MutantTable = {
   "exchanged-offer-stays": {
     rule: "an exchange sells the units of its offer",
     file: "features/waiting-lists/exchange-offer.ts",
-    from: "sellHeld(transaction, paid, place)",
+    from: "sellHeldUnits(transaction, paid, place)",
     to: "place()",
   },
 };

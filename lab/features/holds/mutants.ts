@@ -23,10 +23,10 @@ export const mutants: MutantTable = {
   "confirmed-at-the-current-price": {
     rule: "a confirmed hold becomes an order at the price of the hold",
     file: "features/holds/rules.ts",
-    from: "return sellHeld(transaction, hold, () => addHeldOrder(transaction, hold, request, hold.lines));",
+    from: "return sellHeldUnits(transaction, hold, () => addOrderFromHold(transaction, hold, request, hold.lines));",
     to: `const lines = hold.lines.map((line) => ({ ...line, priceMinor: transaction.market.items[line.id - 1].priceMinor }));
   const totalMinor = lines.reduce((sum, line) => sum + line.quantity * line.priceMinor, 0);
-  return sellHeld(transaction, hold, () => addHeldOrder(transaction, { ...hold, totalMinor }, request, lines));`,
+  return sellHeldUnits(transaction, hold, () => addOrderFromHold(transaction, { ...hold, totalMinor }, request, lines));`,
   },
   "held-units-for-sale": {
     rule: "held units cannot be bought",

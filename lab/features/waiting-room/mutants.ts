@@ -53,8 +53,8 @@ export const mutants: MutantTable = requiringScarceGoods({
   "late-buyers-in-the-draw": {
     rule: "buyers who come after the opening follow in the order of their arrival",
     file: "api/routes/waiting-room/room.ts",
-    from: "Math.max(arrivalAt(time, sale.opensAt), arrivalFrom(threshold))",
-    to: "arrivalFrom(threshold)",
+    from: "Math.max(arrivalAt(time, sale.opensAt), firstArrivalFromRank(threshold))",
+    to: "firstArrivalFromRank(threshold)",
   },
   "whole-queue-admitted": {
     rule: "admission follows the free stock",
@@ -77,7 +77,7 @@ export const mutants: MutantTable = requiringScarceGoods({
   "dead-front-end-awaited": {
     rule: "a sale goes on without the reports of a front-end that has died",
     file: "features/waiting-room/pace.ts",
-    from: "ticks - watch.reportedSince <= reportTicks(sale) && ",
+    from: "ticks - watch.reportedSince <= reportLifetimeTicks(sale) && ",
     to: "",
   },
   "pause-by-a-barrier-behind": {

@@ -15,22 +15,22 @@ import { accessOf } from "./tables.ts";
 const buyersMax = 200_000;
 /** Holds of further items are refused. If counts were evicted instead, a buyer could reset one by holding other items. */
 export const itemsPerBuyerMax = 200;
-const forgottenPerTick = 2_000;
+const evictionsPerTick = 2_000;
 
-const keptItem = record("a kept item", {
+const itemHoldTime = record("a kept item", {
   id: existingItemId,
   /** The ticks charged to the buyer for this item, up to `until`. */
   used: varint(),
   /** When the last hold of the item ends or has ended. */
   until: varint(),
 });
-export type KeptItem = Described<typeof keptItem>;
+export type ItemHoldTime = Described<typeof itemHoldTime>;
 
 const buyerRow = record("a buyer's holds", {
   /** The position of the command that last changed the row. */
   position: commandPosition,
   customer: orderFields.customer,
-  items: list(keptItem, 0, itemsPerBuyerMax, "a number of items"),
+  items: list(itemHoldTime, 0, itemsPerBuyerMax, "a number of items"),
 });
 type BuyerRow = Described<typeof buyerRow>;
 
@@ -62,20 +62,20 @@ export const buyersTable = table({
   weight: ({ items }) => 1 + items.length / 4,
 });
 
-function stillCounts(market: Market, { until }: KeptItem): boolean {
+function isUnexpired(market: Market, { until }: ItemHoldTime): boolean {
   return market.ticks < until + accessOf(market).secondsPerItem;
 }
 
 /** Returns the buyer's unexpired hold-time counters, keyed by item. */
-export function keptItems(market: Market, customer: string): Map<ItemId, KeptItem> {
+export function holdTimesOf(market: Market, customer: string): Map<ItemId, ItemHoldTime> {
   const { items = [] } = indexOf(market, buyersTable).byCustomer.get(customer) ?? {};
-  return new Map(items.filter((item) => stillCounts(market, item)).map((item) => [item.id, item]));
+  return new Map(items.filter((item) => isUnexpired(market, item)).map((item) => [item.id, item]));
 }
 
-export function storeKeptItems(
+export function storeHoldTimes(
   transaction: Transaction,
   customer: string,
-  kept: ReadonlyMap<ItemId, KeptItem>,
+  kept: ReadonlyMap<ItemId, ItemHoldTime>,
 ): void {
   const { byCustomer, byPosition } = indexOf(transaction.market, buyersTable);
   const replaced =
@@ -87,9 +87,9 @@ export function storeKeptItems(
 
 export function forgetIdleBuyers(transaction: Transaction): void {
   const { market } = transaction;
-  let left = forgottenPerTick;
+  let left = evictionsPerTick;
   for (const { position, items } of indexOf(market, buyersTable).byPosition.values()) {
-    if (left-- === 0 || items.some((item) => stillCounts(market, item))) return;
+    if (left-- === 0 || items.some((item) => isUnexpired(market, item))) return;
     removeRows(transaction, buyersTable, position);
   }
 }

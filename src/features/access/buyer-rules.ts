@@ -18,12 +18,12 @@ import { currentHold } from "../holds/rules.ts";
 import { type HoldRow, holdsTable, partialTick } from "../holds/tables.ts";
 import { takenLines } from "../holds/taken-lines.ts";
 import { saleEndedRefusals } from "../orders/replies.ts";
-import { itemsPerBuyerMax, keptItems, storeKeptItems } from "./buyer-holds.ts";
+import { holdTimesOf, itemsPerBuyerMax, storeHoldTimes } from "./buyer-holds.ts";
 import { buyerLimit } from "./replies.ts";
 import { accessOf } from "./tables.ts";
 
 type HoldCommand<Kind> = Extract<OneOf<typeof holds.commands>, { readonly kind: Kind }>;
-type Limited = ValueOf<typeof buyerLimit>;
+type LimitRefusal = ValueOf<typeof buyerLimit>;
 
 const [holdNotFound] = inactiveRefusals;
 const notFound = { reason: "hold-not-found" } as const;
@@ -47,7 +47,7 @@ function activeHold(market: Market, id: Hash128): HoldRow | undefined {
 const unitsIn = (lines: readonly { readonly quantity: number }[]): number =>
   lines.reduce((sum, { quantity }) => sum + quantity, 0);
 
-export function unitsRefusal(market: Market, buyer: string, requested: number): Limited | undefined {
+export function unitsRefusal(market: Market, buyer: string, requested: number): LimitRefusal | undefined {
   const { units: allowed } = limitsOf(market);
   if (allowed === 0) return undefined;
   const held = activeHolds(market, buyer);
@@ -67,10 +67,10 @@ function allowedTicks(
   items: readonly ItemId[],
   requested: number,
   heldUntil = market.ticks + partialTick,
-): number | Limited {
+): number | LimitRefusal {
   const { seconds: allowed } = limitsOf(market);
   if (allowed === 0 || market.ticks + requested + partialTick <= heldUntil) return requested;
-  const kept = keptItems(market, buyer);
+  const kept = holdTimesOf(market, buyer);
   const available = itemsPerBuyerMax - kept.size;
   if (new Set(items.filter((id) => !kept.has(id))).size > available) {
     const firstEnd = Math.min(...[...kept.values()].map(({ until }) => until)) + allowed;
@@ -112,28 +112,28 @@ function requestedItems(market: Market, { lines }: HoldCommand<"hold" | "change-
 }
 
 /** Charges the hold's duration to its buyer. Time in which several holds have the same item is charged once. */
-function charge(transaction: Transaction, buyer: string, id: Hash128): void {
+function chargeHoldTime(transaction: Transaction, buyer: string, id: Hash128): void {
   const { market } = transaction;
   const hold = activeHold(market, id);
   if (hold === undefined || limitsOf(market).seconds === 0) return;
-  const kept = keptItems(market, buyer);
+  const kept = holdTimesOf(market, buyer);
   for (const id of heldItems(hold)) {
     const { used = 0, until = 0 } = kept.get(id) ?? {};
     const added = hold.expires - Math.max(market.ticks, until);
     const hasRoom = kept.has(id) || kept.size < itemsPerBuyerMax;
     if (added > 0 && hasRoom) kept.set(id, { id, used: used + added, until: hold.expires });
   }
-  storeKeptItems(transaction, buyer, kept);
+  storeHoldTimes(transaction, buyer, kept);
 }
 
 /**
  * Credits a hold's unused time to its buyer. The current tick stays charged, or a new hold in every tick would cost
  * nothing.
  */
-function refund(transaction: Transaction, hold: HoldRow): void {
+function creditUnusedHoldTime(transaction: Transaction, hold: HoldRow): void {
   const { market } = transaction;
   const { customer } = hold;
-  const kept = customer === undefined ? undefined : keptItems(market, customer);
+  const kept = customer === undefined ? undefined : holdTimesOf(market, customer);
   if (customer === undefined || kept === undefined || kept.size === 0) return;
   const others = activeHolds(market, customer);
   for (const id of heldItems(hold)) {
@@ -144,10 +144,10 @@ function refund(transaction: Transaction, hold: HoldRow): void {
     if (until < before.until)
       kept.set(id, { id, used: Math.max(0, before.used - (before.until - until)), until });
   }
-  storeKeptItems(transaction, customer, kept);
+  storeHoldTimes(transaction, customer, kept);
 }
 
-function saleEnded(market: Market, { lines }: HoldRow): OneOf<typeof saleEndedRefusals> | undefined {
+function saleEndedRefusal(market: Market, { lines }: HoldRow): OneOf<typeof saleEndedRefusals> | undefined {
   for (const [line, { id }] of lines.entries()) {
     const item = itemWithId(market, id);
     const { name } = item;
@@ -171,7 +171,7 @@ export const buyerLimits: Policy<HoldCommand<"hold">, typeof buyerLimit> = {
       allowedTicks(market, buyer, items, command.ticks);
     if (typeof ticks !== "number") return ticks;
     const result = decide({ ...command, customer: buyer, ticks });
-    if ("kind" in result) charge(transaction, buyer, command.hold);
+    if ("kind" in result) chargeHoldTime(transaction, buyer, command.hold);
     return result;
   },
 };
@@ -189,10 +189,11 @@ export const ownerAndLimitsOnExtension: Policy<
     if (hold?.customer !== buyer) return notFound;
     if (hold.end !== undefined) return decide(command);
     const items = heldItems(hold);
-    const ticks = saleEnded(market, hold) ?? allowedTicks(market, buyer, items, command.ticks, hold.expires);
+    const ticks =
+      saleEndedRefusal(market, hold) ?? allowedTicks(market, buyer, items, command.ticks, hold.expires);
     if (typeof ticks !== "number") return ticks;
     const result = decide({ ...command, ticks });
-    if ("kind" in result) charge(transaction, buyer, command.hold);
+    if ("kind" in result) chargeHoldTime(transaction, buyer, command.hold);
     return result;
   },
 };
@@ -203,7 +204,7 @@ function timeRefusal(
   buyer: string,
   items: readonly ItemId[],
   { expires }: HoldRow,
-): Limited | undefined {
+): LimitRefusal | undefined {
   const left = expires - market.ticks - partialTick;
   const granted = allowedTicks(market, buyer, items, left, expires - 1);
   return typeof granted === "number" ? undefined : granted;
@@ -215,7 +216,7 @@ function withTimeLimit(
   buyer: string,
   command: HoldCommand<"change-hold">,
   hold: HoldRow,
-): HoldCommand<"change-hold"> | Limited {
+): HoldCommand<"change-hold"> | LimitRefusal {
   const { seconds } = limitsOf(market);
   if (seconds === 0) return command;
   if (!holdRules.of(market).limitsAddedUnits) {
@@ -250,8 +251,8 @@ export const ownerAndLimitsOnChange: Policy<
           withTimeLimit(market, buyer, command, hold));
     const result = "reason" in limited ? limited : decide(limited);
     if (!("kind" in result) || limitsOf(market).seconds === 0) return result;
-    refund(transaction, hold);
-    if (buyer !== undefined) charge(transaction, buyer, command.hold);
+    creditUnusedHoldTime(transaction, hold);
+    if (buyer !== undefined) chargeHoldTime(transaction, buyer, command.hold);
     return result;
   },
 };
@@ -264,7 +265,7 @@ export const ownerOnly: Policy<AnyCommand & { readonly hold: Hash128 }, typeof h
     if (buyer !== undefined && currentHold(market, command.hold)?.customer !== buyer) return notFound;
     const hold = limitsOf(market).seconds === 0 ? undefined : activeHold(market, command.hold);
     const result = decide(command);
-    if (hold !== undefined && "kind" in result) refund(transaction, hold);
+    if (hold !== undefined && "kind" in result) creditUnusedHoldTime(transaction, hold);
     return result;
   },
 };

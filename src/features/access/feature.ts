@@ -42,16 +42,16 @@ import {
   accessTable,
   figuresHiddenBit,
   type KeyRow,
-  keyFacts,
   keyRow,
   keyRowsMax,
   keysMax,
   keysTable,
   limitFields,
-  runsKept,
+  publicKeyFields,
+  rememberedRunsMax,
 } from "./tables.ts";
 
-const common = { since: accessSince, loads: nothing, affects: noItems, work: smallWork } as const;
+const commandDefaults = { since: accessSince, loads: nothing, affects: noItems, work: smallWork } as const;
 
 type AccessChange = Partial<Omit<AccessRow, "hideSalesFigures">> & { readonly hideSalesFigures?: boolean };
 
@@ -75,17 +75,17 @@ function storeKey(
   const { nonce: _, ...facts } = key;
   putRow(transaction, keysTable, key);
   storeAccess(transaction, {});
-  recordChange<{ kind: string; key: RecordOf<typeof keyFacts> }>(transaction, change, { key: facts });
+  recordChange<{ kind: string; key: RecordOf<typeof publicKeyFields> }>(transaction, change, { key: facts });
   return key;
 }
 
 const addKey = command({
-  ...common,
+  ...commandDefaults,
   kind: "add-key",
   code: 34,
   since: ({ scopes }) => (scopes.includes("fulfill") ? correctionsSince : accessSince),
   from: "client",
-  body: { name: keyFacts.name, scopes: keyFacts.scopes, nonce: outsideBody(hash) },
+  body: { name: publicKeyFields.name, scopes: publicKeyFields.scopes, nonce: outsideBody(hash) },
   replies: [addedReply],
   refusals: [tooManyKeys],
   changes: [keyAdded],
@@ -111,7 +111,7 @@ const addKey = command({
 
 /** A revoked key stays revoked. */
 const changeKey = command({
-  ...common,
+  ...commandDefaults,
   kind: "change-key",
   code: 35,
   from: "client",
@@ -136,7 +136,7 @@ function changeAccess(transaction: Transaction, changes: AccessChange): AccessRo
 }
 
 const setAccess = command({
-  ...common,
+  ...commandDefaults,
   // Front-ends of older versions must not go on answering from their caches.
   affects: allItemsAffected,
   kind: "set-access",
@@ -166,7 +166,7 @@ const setAccess = command({
 
 /** `up --access` or `--min-access`. Every front-end of that run submits it, and one that restarts must not undo a later change. */
 const startAccess = command({
-  ...common,
+  ...commandDefaults,
   affects: allItemsAffected,
   kind: "start-access",
   code: 37,
@@ -182,7 +182,7 @@ const startAccess = command({
     if (before.runs.includes(run)) return;
     const isStricter = accessKinds.indexOf(before.kind) > accessKinds.indexOf(requested);
     const kind = isMinimum && isStricter ? before.kind : requested;
-    const runs = [...before.runs, run].slice(-runsKept);
+    const runs = [...before.runs, run].slice(-rememberedRunsMax);
     (before.kind === kind ? storeAccess : changeAccess)(transaction, { kind, runs });
   },
   describe: ({ access, isMinimum }) => `start with access ${access}${isMinimum ? " or stricter" : ""}`,

@@ -19,9 +19,9 @@ import type { LinesRequest } from "../orders/order-request.ts";
 
 const [shortage] = stockRefusals;
 type Shortage = ValueOf<typeof shortage>;
-type Naming = Shortage | ValueOf<typeof unknownItem>;
+type RefusalWithItem = Shortage | ValueOf<typeof unknownItem>;
 
-const namesItem = (decision: AnyDecision): decision is Naming =>
+const namesItem = (decision: AnyDecision): decision is RefusalWithItem =>
   "reason" in decision && (decision.reason === "insufficient-stock" || decision.reason === "item-not-found");
 
 /** Restates the shortage of a hidden item in units of the requested item that uses it. */

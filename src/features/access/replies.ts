@@ -3,11 +3,11 @@
 import { choice, type RecordOf, record, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
 import { refusal, reply, transient } from "../../market/state/reply.ts";
-import { type AccessRow, accessRow, keyFacts, keyRow } from "./tables.ts";
+import { type AccessRow, accessRow, keyRow, publicKeyFields } from "./tables.ts";
 
 /** The key as the API's JSON. */
 export function renderKey(
-  { id, name, scopes, status, at }: RecordOf<typeof keyFacts>,
+  { id, name, scopes, status, at }: RecordOf<typeof publicKeyFields>,
   secret?: string,
 ): string {
   return JSON.stringify({ id, name, scopes, status, secret, addedAt: new Date(at).toISOString() });
@@ -41,7 +41,7 @@ const keyChange = <const Kind extends string>(kind: Kind, code: number) =>
   change({
     kind,
     code,
-    fields: { key: record("a key", keyFacts) },
+    fields: { key: record("a key", publicKeyFields) },
     personal: undefined,
     movements: () => [],
     show: ({ key }) => ({ number: key.id, details: `"key":${renderKey(key)}` }),

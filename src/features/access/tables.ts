@@ -29,7 +29,7 @@ export const scopes = ["read", "checkout", "stock", "admin", "fulfill"] as const
 export const keysMax = 200;
 /** Maximum number of stored keys. Beyond it, the oldest revoked key is deleted. */
 export const keyRowsMax = 500;
-export const runsKept = 64;
+export const rememberedRunsMax = 64;
 export const limitMax = 1_000_000;
 
 const limit = integer(0, limitMax, "a limit");
@@ -53,7 +53,7 @@ const firstAccessRow = record("the access", {
   /** The position of the last change of this row or of a key. */
   changed: varint<Position>(),
   /** The newest runs of `up` whose `--access` was applied, so that it is applied once. */
-  runs: list(varint(), 0, runsKept, "a number of runs"),
+  runs: list(varint(), 0, rememberedRunsMax, "a number of runs"),
 });
 export const accessRow = extendedRecord(firstAccessRow, 1, { hideSalesFigures: optional(1, constant(true)) });
 export type AccessRow = Described<typeof accessRow>;
@@ -89,7 +89,7 @@ export const accessOf = (market: Market): AccessRow =>
 const keyScopes = list(choice(scopes), 1, scopes.length, "a number of scopes");
 
 /** The fields of a key that the change feed shows. */
-export const keyFacts = {
+export const publicKeyFields = {
   /** The position of the command that added the key. */
   id: commandPosition,
   name: text("a key's name"),
@@ -99,7 +99,7 @@ export const keyFacts = {
 };
 
 export const keyRow = record("a key", {
-  ...keyFacts,
+  ...publicKeyFields,
   /** The key's secret is derived from this random value and the market's secret. */
   nonce: hash,
 });

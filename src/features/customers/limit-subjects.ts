@@ -6,11 +6,11 @@ import type { OrderLine } from "../../market/tables/order-line.ts";
 import { foldName } from "../../market/values/names.ts";
 
 /** An item's id, or a product's case-folded name. */
-export type Limited = ItemId | string;
+export type LimitKey = ItemId | string;
 
 /** An item or a product that has terms. */
-export interface Subject {
-  readonly key: Limited;
+export interface LimitSubject {
+  readonly key: LimitKey;
   readonly terms: StoredTerms;
   /** The line's item, or one of its components. */
   readonly item: Item;
@@ -18,7 +18,7 @@ export interface Subject {
   readonly product?: string;
 }
 
-function addSubjects(subjects: Subject[], item: Item): void {
+function addSubjects(subjects: LimitSubject[], item: Item): void {
   if (item.terms !== undefined) subjects.push({ key: item.id, terms: item.terms, item });
   const { name, terms } = item.links?.product ?? {};
   if (name !== undefined && terms !== undefined && !subjects.some(({ product }) => product === name))
@@ -29,15 +29,15 @@ function addSubjects(subjects: Subject[], item: Item): void {
  * Returns the line's item and its product, then the components whose terms cover bundles and their products, without
  * duplicates.
  */
-export function subjectsOf(market: Market, { id, uses = [] }: OrderLine): readonly Subject[] {
-  const subjects: Subject[] = [];
+export function limitSubjectsOf(market: Market, { id, uses = [] }: OrderLine): readonly LimitSubject[] {
+  const subjects: LimitSubject[] = [];
   addSubjects(subjects, itemWithId(market, id));
   for (const use of uses) if (use.covered) addSubjects(subjects, itemWithId(market, use.id));
   return subjects;
 }
 
 /** Each variant has its own `countedSince`, because it may have joined its product later. */
-function belongsTo({ item: own, product }: Subject, item: Item, takenAt: number | undefined): boolean {
+function belongsTo({ item: own, product }: LimitSubject, item: Item, takenAt: number | undefined): boolean {
   const link = item.links?.product;
   if (product === undefined ? item !== own : link?.name !== product) return false;
   const since = (product === undefined ? item : link)?.terms?.countedSince;
@@ -49,9 +49,9 @@ function belongsTo({ item: own, product }: Subject, item: Item, takenAt: number 
  * same product as its contents counts as these contents. With `takenAt`, an item counts only if its purchases were
  * being counted at that position.
  */
-export function weightOf(
+export function limitedUnitsPerUnit(
   market: Market,
-  subject: Subject,
+  subject: LimitSubject,
   { id, uses = [] }: OrderLine,
   takenAt?: number,
 ): number {

@@ -15,7 +15,7 @@ import { customerKey } from "../../market/values/customer-key.ts";
 import { existingItemId, text } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
 import { customerKeysSince, journalSince, stockSince } from "../../market/versions.ts";
-import { type Limited, subjectsOf, weightOf } from "./limit-subjects.ts";
+import { type LimitKey, limitedUnitsPerUnit, limitSubjectsOf } from "./limit-subjects.ts";
 
 export const customerRules = ruleSet(
   {
@@ -65,20 +65,20 @@ export function customerId(market: Market, customer: string): string {
   return customerRules.of(market).comparesCustomerKeys ? customerKey(customer) : customer;
 }
 
-const countsOf = (limited: Limited): Table<{ readonly units: number }> =>
+const countsOf = (limited: LimitKey): Table<{ readonly units: number }> =>
   typeof limited === "number" ? purchasesTable : productPurchasesTable;
 
-export function unitsBought(market: Market, limited: Limited, customer: string): number {
+export function unitsBought(market: Market, limited: LimitKey, customer: string): number {
   return rowsOf(market, countsOf(limited)).get(limited, customerId(market, customer))?.units ?? 0;
 }
 
 export const purchaseCounts = (market: Market): number =>
   rowsOf(market, purchasesTable).size + rowsOf(market, productPurchasesTable).size;
 
-export const isFullOfCounts = (market: Market): boolean =>
+export const isPurchaseTableFull = (market: Market): boolean =>
   purchaseCounts(market) >= customerRules.of(market).purchaseCountsMax;
 
-function addUnits(transaction: Transaction, limited: Limited, customer: string, more: number): void {
+function addUnits(transaction: Transaction, limited: LimitKey, customer: string, more: number): void {
   const units = (rowsOf(transaction.market, countsOf(limited)).get(limited, customer)?.units ?? 0) + more;
   // A count may have been reset since the units were taken, after an erasure or the end of a sale.
   if (units <= 0) removeRows(transaction, countsOf(limited), limited, customer);
@@ -103,8 +103,10 @@ export function countLines(
   if (given === undefined) return;
   const { market } = transaction;
   for (const line of lines) {
-    for (const subject of subjectsOf(market, line)) {
-      const weight = weightOf(market, subject, line, since) - weightOf(market, subject, line, countedAt);
+    for (const subject of limitSubjectsOf(market, line)) {
+      const weight =
+        limitedUnitsPerUnit(market, subject, line, since) -
+        limitedUnitsPerUnit(market, subject, line, countedAt);
       if (weight > 0)
         addUnits(transaction, subject.key, customerId(market, given), sign * weight * line.quantity);
     }
@@ -159,7 +161,7 @@ export function forgetEndedSales(transaction: Transaction): void {
   const { market } = transaction;
   const { purchaseCountsKept } = customerRules.of(market);
   if (purchaseCounts(market) <= purchaseCountsKept) return;
-  const hasEnded = (limited: Limited): boolean => {
+  const hasEnded = (limited: LimitKey): boolean => {
     const items = typeof limited === "number" ? [itemWithId(market, limited)] : variantsOf(market, limited);
     const terms = typeof limited === "number" ? items[0]?.terms : items[0]?.links?.product?.terms;
     const { retired, maxPerCustomer, availableUntil = Number.POSITIVE_INFINITY } = terms ?? {};

@@ -9,7 +9,7 @@ import { integritySince } from "../../market/versions.ts";
 import { metadataTooLarge } from "../orders/amendments.ts";
 import { growthRefusal } from "./change-hold.ts";
 import { describeHold, holdReply, holdRevised, inactiveRefusals, limitRefusals } from "./replies.ts";
-import { findActive } from "./rules.ts";
+import { findActiveHold } from "./rules.ts";
 import { holdsTable, withMetadata } from "./tables.ts";
 
 export const annotateHold = command({
@@ -25,7 +25,7 @@ export const annotateHold = command({
   refusals: [...inactiveRefusals, limitRefusals[0], metadataTooLarge],
   changes: [holdRevised],
   decide(transaction, request) {
-    const before = findActive(transaction.market, request.hold);
+    const before = findActiveHold(transaction.market, request.hold);
     if ("reason" in before) return before;
     const metadata = mergeMetadata(before.marks?.metadata, request.metadata);
     if (metadata && metadataProblem(metadata)) return { reason: "metadata-too-large" } as const;

@@ -26,7 +26,7 @@ import {
   type limitRefusals,
 } from "./replies.ts";
 import { type changeBody, holdRules } from "./requests.ts";
-import { findActive, type Held } from "./rules.ts";
+import { findActiveHold, type HoldDecision } from "./rules.ts";
 import { countedAt, type HoldRow, holdsTable, partialTick, sizeOf, versionOf } from "./tables.ts";
 
 type Refusal =
@@ -34,14 +34,17 @@ type Refusal =
   | ValueOf<typeof holdChanged | typeof holdCannotGrow>;
 
 /** A requested line, split into the units that the hold already has and the units that must be added. */
-interface Match {
+interface LineMatch {
   readonly kept: readonly OrderLine[];
   readonly added: LineRequest | undefined;
 }
 
-export function changeHold(transaction: Transaction, request: RecordOf<typeof changeBody>): Held | Refusal {
+export function changeHold(
+  transaction: Transaction,
+  request: RecordOf<typeof changeBody>,
+): HoldDecision | Refusal {
   const { market } = transaction;
-  const hold = findActive(market, request.hold);
+  const hold = findActiveHold(market, request.hold);
   if ("reason" in hold) return hold;
   const outdated = request.version === undefined ? undefined : versionRefusal(hold, request);
   if (outdated !== undefined) return outdated;
@@ -59,7 +62,7 @@ export function changeHold(transaction: Transaction, request: RecordOf<typeof ch
   const basket = { kept, dropped, since: countedAt(hold) };
   const sourcing = sourcingOf(hold, kept);
   const added = selectLines(market, "buy", { ...hold, lines: wanted, ...(sourcing && { sourcing }) }, basket);
-  if ("reason" in added) return atRequestedLine(added, matches);
+  if ("reason" in added) return withRequestLineIndex(added, matches);
   const unplaced = [...added];
   const lines = matches.flatMap((match) =>
     joinLines([...match.kept, ...unplaced.splice(0, match.added ? 1 : 0)]),
@@ -103,9 +106,9 @@ function matchLines(
   market: Market,
   held: readonly OrderLine[],
   requests: readonly LineRequest[],
-): { readonly matches: readonly Match[]; readonly dropped: readonly OrderLine[] } | Refusal {
+): { readonly matches: readonly LineMatch[]; readonly dropped: readonly OrderLine[] } | Refusal {
   const rest = [...held];
-  const matches: Match[] = [];
+  const matches: LineMatch[] = [];
   for (const [line, request] of requests.entries()) {
     const item = resolveItem(market, request.item);
     if (item === undefined) return { reason: "item-not-found", line, item: referenceText(request.item) };
@@ -130,7 +133,7 @@ function sourcingOf({ sourcing }: HoldRow, kept: readonly OrderLine[]): Sourcing
 }
 
 /** Converts the refusal's `line` from an index among the lines that add units to an index in the request. */
-function atRequestedLine(refusal: Refusal, matches: readonly Match[]): Refusal {
+function withRequestLineIndex(refusal: Refusal, matches: readonly LineMatch[]): Refusal {
   if (!("line" in refusal) || refusal.line === undefined) return refusal;
   const adding = [...matches.keys()].filter((line) => matches[line]?.added !== undefined);
   return { ...refusal, line: adding[refusal.line] ?? 0 };

@@ -5,16 +5,21 @@ import { grandTotal } from "../../market/changes/order-amounts.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import { inheritMetadata } from "../../market/values/metadata.ts";
-import { addOrder, adjustmentsRefusal, type InvalidAdjustments, type Placed } from "../orders/place-order.ts";
+import {
+  addOrder,
+  adjustmentsRefusal,
+  type InvalidAdjustments,
+  type PlacedDecision,
+} from "../orders/place-order.ts";
 import type { holdChanged } from "./replies.ts";
-import { type confirmationBody, type expectations, holdRules } from "./requests.ts";
+import { type confirmationBody, type expectedHoldFields, holdRules } from "./requests.ts";
 import { type HoldRow, versionOf } from "./tables.ts";
 
 export type Confirmation = RecordOf<typeof confirmationBody>;
-type Changed = ValueOf<typeof holdChanged>;
-export type Mismatch = Changed | InvalidAdjustments;
+type HoldChangedRefusal = ValueOf<typeof holdChanged>;
+export type Mismatch = HoldChangedRefusal | InvalidAdjustments;
 
-export const changedRefusal = (hold: HoldRow): Changed => ({
+export const holdChangedRefusal = (hold: HoldRow): HoldChangedRefusal => ({
   reason: "hold-changed",
   version: versionOf(hold),
   totalMinor: hold.totalMinor,
@@ -26,10 +31,10 @@ export const changedRefusal = (hold: HoldRow): Changed => ({
  */
 export function versionRefusal(
   hold: HoldRow,
-  { version = 1, totalMinor = hold.totalMinor }: RecordOf<typeof expectations>,
-): Changed | undefined {
+  { version = 1, totalMinor = hold.totalMinor }: RecordOf<typeof expectedHoldFields>,
+): HoldChangedRefusal | undefined {
   if (version === versionOf(hold) && totalMinor === hold.totalMinor) return undefined;
-  return changedRefusal(hold);
+  return holdChangedRefusal(hold);
 }
 
 export function confirmationRefusal(hold: HoldRow, request: Confirmation): Mismatch | undefined {
@@ -38,16 +43,16 @@ export function confirmationRefusal(hold: HoldRow, request: Confirmation): Misma
   const grandTotalMinor = grandTotal({ ...hold, details: request });
   return grandTotalMinor === request.grandTotalMinor
     ? undefined
-    : { ...changedRefusal(hold), grandTotalMinor };
+    : { ...holdChangedRefusal(hold), grandTotalMinor };
 }
 
 /** Records the order of a hold, whose units have been moved as `lines`. */
-export function addHeldOrder(
+export function addOrderFromHold(
   transaction: Transaction,
   hold: HoldRow,
   { reference = hold.reference, adjustments, metadata }: Confirmation,
   lines: readonly OrderLine[],
-): Placed {
+): PlacedDecision {
   const isReplaced = reference !== hold.reference && holdRules.of(transaction.market).keepsHoldReference;
   const details = {
     adjustments,

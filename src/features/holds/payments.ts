@@ -22,18 +22,18 @@ import { salesSince } from "../../market/versions.ts";
 import { countLines } from "../customers/purchases.ts";
 import { selectLines } from "../orders/place-order.ts";
 import { invalidAdjustments, placedReply, shippedBeforeRestore } from "../orders/replies.ts";
-import { addHeldOrder, changedRefusal, confirmationRefusal } from "./confirmation.ts";
+import { addOrderFromHold, confirmationRefusal, holdChangedRefusal } from "./confirmation.ts";
 import { affectsHeld, heldWork } from "./feature.ts";
 import { hasOutcome, paymentDigest, refusalCause, refusedPaymentsMax } from "./payment-outcomes.ts";
 import {
   finalRefund,
   finalRefusal,
   keepRefund,
+  latePaymentDeadline,
   paymentRefused,
   refundDue,
   refusePayment,
   renewedEnd,
-  retakeBefore,
 } from "./refunds.ts";
 import {
   describeHold,
@@ -46,7 +46,7 @@ import {
   refundRefusal,
 } from "./replies.ts";
 import { confirmationBody, confirmationSince, holdRules } from "./requests.ts";
-import { expireHold, orderHeld, storeEnded } from "./rules.ts";
+import { convertHoldToOrder, expireHold, storeEndedHold } from "./rules.ts";
 import { keepShippedHold, keepShippedKey, shippedHoldsTable, shippedRefusal } from "./shipped-orders.ts";
 import { type HoldEnd, type HoldRow, holdsTable } from "./tables.ts";
 import { type TakenLine, takenLines } from "./taken-lines.ts";
@@ -83,18 +83,18 @@ export const beforeRetake = (check: RetakeCheck): Policy<CheckedSettlement> => (
 
 const holdRetaken = keyedByHold(holdChange("hold-retaken", 120, 0));
 
-const unloaded = { reason: "hold-unloaded" } as const;
+const holdUnloaded = { reason: "hold-unloaded" } as const;
 
 /** Returns the hold from the journal, unless a newer state of the hold may have been evicted since the search. */
-function recordedHold(
+function holdFromJournal(
   transaction: Transaction,
   { hold: id, searched, recorded }: Settlement,
-): HoldRow | typeof unloaded | undefined {
+): HoldRow | typeof holdUnloaded | undefined {
   const { market } = transaction;
   const [oldest] = indexOf(market, holdsTable).ended.byId.values();
   // If no ended hold is in memory, the last one was evicted by age. Each tick of that age took at least one position.
   const forgottenThrough = oldest?.end?.position ?? market.position - holdRules.of(market).endedHoldTicks;
-  if (searched === 0 || searched < forgottenThrough) return unloaded;
+  if (searched === 0 || searched < forgottenThrough) return holdUnloaded;
   const changes =
     recorded === 0 || recorded > transaction.positionBefore
       ? []
@@ -102,17 +102,17 @@ function recordedHold(
   const found = changes.findLast((each) => hasKey(market.schema, each, id));
   const hold = found && holdIn(found);
   // A journal row from before the hold ended is outdated.
-  return hold !== undefined && hold.end === undefined ? unloaded : hold;
+  return hold !== undefined && hold.end === undefined ? holdUnloaded : hold;
 }
 
-const settled = (hold: HoldRow, reference: string | undefined): HoldRow =>
+const markSettled = (hold: HoldRow, reference: string | undefined): HoldRow =>
   reference === undefined ? hold : { ...hold, marks: { ...hold.marks, isSettled: true } };
 
 /** Describes the components of one unit of the line, ignoring their locations. */
 const contentsOf = ({ from, uses = [] }: OrderLine): string =>
   [from?.length === 0, ...uses.map(({ id, units }) => `${id}×${units}`).sort()].join();
 
-function selectAgain(
+function reallocateLines(
   market: Market,
   hold: HoldRow,
   check: RetakeCheck | undefined,
@@ -129,14 +129,19 @@ function selectAgain(
 }
 
 /** Takes the units again, at the hold's prices. The order, or else the hold, gets the payment's reference. */
-function retake(transaction: Transaction, hold: HoldRow, ended: HoldEnd, request: CheckedSettlement) {
+function retakeEndedHold(
+  transaction: Transaction,
+  hold: HoldRow,
+  ended: HoldEnd,
+  request: CheckedSettlement,
+) {
   const { reference, retakeCheck } = request;
   const { market, at } = transaction;
   const paid = reference === undefined ? hold : { ...hold, reference };
-  const selected = selectAgain(market, hold, retakeCheck);
+  const selected = reallocateLines(market, hold, retakeCheck);
   const end = renewedEnd(market, ended);
   if ("reason" in selected) {
-    storeEnded(transaction, refundDue, {
+    storeEndedHold(transaction, refundDue, {
       ...paid,
       end,
       marks: { ...hold.marks, refundCause: selected.reason },
@@ -146,9 +151,9 @@ function retake(transaction: Transaction, hold: HoldRow, ended: HoldEnd, request
   const lines = selected.map((line, i) => ({ ...line, priceMinor: hold.lines[i]?.priceMinor ?? 0 }));
   for (const line of lines) tradeLine(transaction, line, "free", "customers");
   countLines(transaction, lines, hold.customer, 1, market.position);
-  const placed = addHeldOrder(transaction, hold, request, lines);
-  storeEnded(transaction, holdRetaken, {
-    ...settled(hold, reference),
+  const placed = addOrderFromHold(transaction, hold, request, lines);
+  storeEndedHold(transaction, holdRetaken, {
+    ...markSettled(hold, reference),
     end: { ...end, how: "confirmed", at, order: placed.order.number },
   });
   return placed;
@@ -161,20 +166,20 @@ function settleHold(transaction: Transaction, found: HoldRow, request: CheckedSe
   const paid = (hold: HoldRow): HoldRow =>
     payment === undefined ? hold : { ...hold, marks: { ...hold.marks, payment } };
   if (found.end === undefined && found.expires > market.ticks)
-    return orderHeld(transaction, settled(paid(found), reference), request);
+    return convertHoldToOrder(transaction, markSettled(paid(found), reference), request);
   const hold = found.end === undefined ? expireHold(transaction, found) : found;
   const end = hold.end as HoldEnd;
   if (end.order !== undefined) return { kind: "ordered-before", number: end.order } as const;
   if (hold.marks?.refundCause !== undefined)
     return { reason: "refund-due", cause: hold.marks.refundCause } as const;
-  if (market.ticks >= retakeBefore(hold, end)) return { reason: "hold-not-found" } as const;
-  return retake(transaction, paid(hold), end, request);
+  if (market.ticks >= latePaymentDeadline(hold, end)) return { reason: "hold-not-found" } as const;
+  return retakeEndedHold(transaction, paid(hold), end, request);
 }
 
 /** A second payment is answered with the first payment's order, unless a restore has dropped that order. */
 function refundAnswer(hold: HoldRow, cause: string) {
   const { end, marks } = hold;
-  if (cause === "hold-changed") return changedRefusal(hold);
+  if (cause === "hold-changed") return holdChangedRefusal(hold);
   if (end?.order !== undefined && marks?.isSettled)
     return { kind: "ordered-before", number: end.order } as const;
   return { reason: "refund-due", cause } as const;
@@ -201,7 +206,7 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
   return changed ?? refundAnswer(hold, cause);
 }
 
-const settle = command({
+const settleCommand = command({
   kind: "settle-hold",
   code: 120,
   since: (request) => confirmationSince(request, salesSince),
@@ -240,7 +245,7 @@ const settle = command({
   changes: [holdEnded, holdRetaken, refundDue, paymentRefused, orderPlaced],
   decide(transaction, request) {
     const { market } = transaction;
-    const found = indexOf(market, holdsTable).find(request.hold) ?? recordedHold(transaction, request);
+    const found = indexOf(market, holdsTable).find(request.hold) ?? holdFromJournal(transaction, request);
     if (found !== undefined && "reason" in found) return found;
     const shipped = shippedRefusal(market, request, found);
     if (shipped !== undefined) return shipped;
@@ -253,7 +258,7 @@ const settle = command({
 export const payments = {
   name: "payments",
   tables: [shippedHoldsTable],
-  commands: [settle, keepRefund, keepShippedHold, keepShippedKey],
+  commands: [settleCommand, keepRefund, keepShippedHold, keepShippedKey],
   queries: [],
   rewind: { final: [finalRefund, finalRefusal] },
 } as const satisfies Feature;

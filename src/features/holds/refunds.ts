@@ -13,7 +13,7 @@ import { workPerTurn } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
 import { hasOutcome } from "./payment-outcomes.ts";
 import { describeHold, holdEnded, holdIn, keyedByHold, showHold } from "./replies.ts";
-import { expireHold, forgetOldestEnded, storeEnded } from "./rules.ts";
+import { evictOldestEndedHolds, expireHold, storeEndedHold } from "./rules.ts";
 import {
   type HoldEnd,
   type HoldRow,
@@ -66,10 +66,10 @@ export const paymentRefused = keyedByHold(
 );
 
 /** How long after a hold has ended a late payment can still buy its units: 30 days. */
-const retakeTicks = 30 * 24 * 60 * 60;
+const latePaymentTicksMax = 30 * 24 * 60 * 60;
 
-export const retakeBefore = ({ marks }: HoldRow, end: HoldEnd): number =>
-  marks?.retakeBefore ?? end.tick + retakeTicks + 1;
+export const latePaymentDeadline = ({ marks }: HoldRow, end: HoldEnd): number =>
+  marks?.retakeBefore ?? end.tick + latePaymentTicksMax + 1;
 
 /** The new position and tick keep the hold in memory, like one that has just ended. */
 export const renewedEnd = (market: Market, end: HoldEnd): HoldEnd => ({
@@ -81,7 +81,7 @@ export const renewedEnd = (market: Market, end: HoldEnd): HoldEnd => ({
 const knowsPayment = (hold: HoldRow | undefined, { payment }: RefusedPayment): boolean =>
   hold?.marks?.payment === payment || hold?.marks?.refused?.some((each) => each.payment === payment) === true;
 
-function withRefused(hold: HoldRow, payments: readonly RefusedPayment[] = []): HoldRow {
+function withRefusedPayment(hold: HoldRow, payments: readonly RefusedPayment[] = []): HoldRow {
   const added = payments.filter((each) => !knowsPayment(hold, each));
   if (added.length === 0) return hold;
   return { ...hold, marks: { ...hold.marks, refused: [...(hold.marks?.refused ?? []), ...added] } };
@@ -97,14 +97,14 @@ export function refusePayment(
   const { end, marks } = hold;
   const renewed = end && {
     end: renewedEnd(transaction.market, end),
-    marks: { ...marks, retakeBefore: retakeBefore(hold, end) },
+    marks: { ...marks, retakeBefore: latePaymentDeadline(hold, end) },
   };
-  const stored = withRefused({ ...hold, ...renewed }, [refused]);
+  const stored = withRefusedPayment({ ...hold, ...renewed }, [refused]);
   putRow(transaction, holdsTable, stored);
   recordChange(transaction, paymentRefused, {
     hold: reference === undefined ? stored : { ...stored, payment: reference },
   });
-  forgetOldestEnded(transaction);
+  evictOldestEndedHolds(transaction);
 }
 
 /** No row may be newer than the market. The hold's ticks move together, so that its `expiresAt` stays. */
@@ -152,7 +152,7 @@ export const keepRefund = command({
     if (hasOutcome(known)) return;
     if (known !== undefined && known.end === undefined) expireHold(transaction, known);
     const end = renewedEnd(market, refunded.end as HoldEnd);
-    storeEnded(transaction, refundDue, withRefused({ ...restored, end }, known?.marks?.refused));
+    storeEndedHold(transaction, refundDue, withRefusedPayment({ ...restored, end }, known?.marks?.refused));
   },
   describe: ({ refunded }) => `keep the refund for ${describeHold(refunded.hold)}`,
 });

@@ -8,10 +8,10 @@ import { type AnyChange, type ChangeKind, change, type ShownChange } from "../..
 import type { Renderer } from "../../market/changes/renderer.ts";
 import type { StockMovement } from "../../market/items/item-stock.ts";
 import { laterRefusal, refusal, reply } from "../../market/state/reply.ts";
-import { ofUnits } from "../../market/stock/stock-refusals.ts";
+import { quantityRefusalFields } from "../../market/stock/stock-refusals.ts";
 import { lineMovements, orderLines } from "../../market/tables/order-line.ts";
 import { text } from "../../market/values/field-codecs.ts";
-import { shownMetadata } from "../../market/values/metadata.ts";
+import { metadataForApi } from "../../market/values/metadata.ts";
 import type { HoldRow } from "./tables.ts";
 import { heldUntil, holdRow, versionOf } from "./tables.ts";
 
@@ -22,7 +22,7 @@ export function renderHold(hold: HoldRow, renderer: Renderer): string {
     offer: marks.isOffer,
     settled: marks.isSettled,
     refundDue: marks.refundCause !== undefined || undefined,
-    metadata: shownMetadata(marks.metadata),
+    metadata: metadataForApi(marks.metadata),
   };
   const shown = flags === undefined ? "" : JSON.stringify(flags).slice(1, -1);
   const marked = shown === "" ? "" : `,${shown}`;
@@ -143,7 +143,7 @@ export const limitRefusals = [
   refusal(
     "hold-too-large",
     22,
-    ofUnits,
+    quantityRefusalFields,
     ({ requested, available }) => `${requested} units, ${available} at most`,
   ),
 ] as const;

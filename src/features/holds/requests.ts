@@ -3,7 +3,7 @@
 import { integer, optional, type RecordOf, varint } from "../../lib/codec.ts";
 import { outsideBody } from "../../market/core/command.ts";
 import { ruleSet } from "../../market/rules.ts";
-import { adjustments, adjustmentsSince } from "../../market/tables/order-details.ts";
+import { adjustments, minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import { hash, orderFields } from "../../market/values/field-codecs.ts";
 import { metadata } from "../../market/values/metadata.ts";
 import { integritySince, journalSince, salesSince } from "../../market/versions.ts";
@@ -35,13 +35,13 @@ export const holdBody = {
 };
 
 /** The state of the hold that the client expects. If the hold differs, the request is refused. */
-export const expectations = { version: optional(1, varint()), totalMinor: optional(2, varint()) };
+export const expectedHoldFields = { version: optional(1, varint()), totalMinor: optional(2, varint()) };
 
 export const confirmationBody = {
   hold: hash,
   /** Replaces the hold's reference, for example with a payment's id. */
   reference: orderFields.reference,
-  ...expectations,
+  ...expectedHoldFields,
   adjustments: optional(16, adjustments),
   /** The amount paid, which must equal the order's grand total. */
   grandTotalMinor: optional(32, varint()),
@@ -53,12 +53,12 @@ export const confirmationBody = {
 export const confirmationSince = (request: RecordOf<typeof confirmationBody>, base: number): number =>
   (request.adjustments ?? request.grandTotalMinor ?? request.metadata) === undefined
     ? base
-    : adjustmentsSince(request.adjustments);
+    : minRulesForAdjustments(request.adjustments);
 
 export const changeBody = {
   hold: hash,
   lines: requestedLines,
-  version: expectations.version,
+  version: expectedHoldFields.version,
   unitsMax,
   admission: linesBody.admission,
   /** How long from now this client may hold added units. If absent, they last as long as the hold. */

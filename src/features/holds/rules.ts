@@ -22,11 +22,11 @@ import type { unknownItem } from "../../market/stock/stock-refusals.ts";
 import type { Mutable, OrderRow } from "../../market/tables/rows.ts";
 import { countLines } from "../customers/purchases.ts";
 import { canonicalSourcing } from "../orders/allocate.ts";
-import type { Placed } from "../orders/place-order.ts";
+import type { PlacedDecision } from "../orders/place-order.ts";
 import { selectLines, setOrderTexts, totalOf } from "../orders/place-order.ts";
 import type { lineRefusals } from "../orders/replies.ts";
 import { writeOff } from "../orders/write-off.ts";
-import { addHeldOrder, type Confirmation, confirmationRefusal, type Mismatch } from "./confirmation.ts";
+import { addOrderFromHold, type Confirmation, confirmationRefusal, type Mismatch } from "./confirmation.ts";
 import { refusalCause } from "./payment-outcomes.ts";
 import {
   holdEnded,
@@ -43,16 +43,16 @@ import { type holdFilter, selectHolds } from "./select-holds.ts";
 import type { HoldEnd, HoldRow } from "./tables.ts";
 import { countedAt, heldUntil, holdsTable, partialTick, sizeOf } from "./tables.ts";
 
-export interface Held {
+export interface HoldDecision {
   readonly kind: "hold";
   readonly hold: HoldRow;
 }
 
-type Inactive = OneOf<typeof inactiveRefusals>;
+type InactiveHoldRefusal = OneOf<typeof inactiveRefusals>;
 
 type HoldChange = ChangeKind<{ kind: string; hold: HoldRow }>;
 
-export function storeHold(transaction: Transaction, kind: HoldChange, hold: HoldRow): Held {
+export function storeHold(transaction: Transaction, kind: HoldChange, hold: HoldRow): HoldDecision {
   putRow(transaction, holdsTable, hold);
   recordChange(transaction, kind, { hold });
   return { kind: "hold", hold };
@@ -61,7 +61,7 @@ export function storeHold(transaction: Transaction, kind: HoldChange, hold: Hold
 export function makeHold(
   transaction: Transaction,
   request: RecordOf<typeof holdBody>,
-): Held | OneOf<typeof limitRefusals> | OneOf<typeof lineRefusals> {
+): HoldDecision | OneOf<typeof limitRefusals> | OneOf<typeof lineRefusals> {
   const { market, at } = transaction;
   const { lines, customer, ticksMax, unitsMax } = request;
   const holds = indexOf(market, holdsTable);
@@ -93,21 +93,29 @@ export function makeHold(
 export function confirmHold(
   transaction: Transaction,
   request: Confirmation,
-): Placed | Inactive | Mismatch | ValueOf<typeof refundRefusal> {
-  const hold = findActive(transaction.market, request.hold);
+): PlacedDecision | InactiveHoldRefusal | Mismatch | ValueOf<typeof refundRefusal> {
+  const hold = findActiveHold(transaction.market, request.hold);
   if ("reason" in hold) return hold;
   const cause = refusalCause(hold, request.reference);
   if (cause !== undefined) return { reason: "refund-due", cause };
-  return confirmationRefusal(hold, request) ?? orderHeld(transaction, hold, request);
+  return confirmationRefusal(hold, request) ?? convertHoldToOrder(transaction, hold, request);
 }
 
 /** Turns an active hold into an order, at the prices of the hold. */
-export function orderHeld(transaction: Transaction, hold: HoldRow, request: Confirmation): Placed {
-  return sellHeld(transaction, hold, () => addHeldOrder(transaction, hold, request, hold.lines));
+export function convertHoldToOrder(
+  transaction: Transaction,
+  hold: HoldRow,
+  request: Confirmation,
+): PlacedDecision {
+  return sellHeldUnits(transaction, hold, () => addOrderFromHold(transaction, hold, request, hold.lines));
 }
 
 /** Moves an active hold's units to its customer, and ends it with the order that `place` records. */
-export function sellHeld(transaction: Transaction, hold: HoldRow, place: () => Placed): Placed {
+export function sellHeldUnits(
+  transaction: Transaction,
+  hold: HoldRow,
+  place: () => PlacedDecision,
+): PlacedDecision {
   for (const line of hold.lines) tradeLine(transaction, line, "held", "customers");
   // Recount the units: every current purchase limit applies to the order, even a limit that is newer than the hold.
   countLines(transaction, hold.lines, hold.customer, 1, transaction.market.position, countedAt(hold));
@@ -129,8 +137,8 @@ export function releaseHold(
   transaction: Transaction,
   id: Hash128,
   options: ReleaseOptions = {},
-): Held | Inactive {
-  const hold = findActive(transaction.market, id);
+): HoldDecision | InactiveHoldRefusal {
+  const hold = findActiveHold(transaction.market, id);
   if ("reason" in hold) return hold;
   returnUnits(transaction, hold);
   if (options.writeOff) writeOff(transaction, hold.position, hold.lines);
@@ -162,9 +170,9 @@ export function releaseHolds(
 export function extendHold(
   transaction: Transaction,
   request: RecordOf<typeof extensionBody>,
-): Held | Inactive | ValueOf<typeof holdTooLong> {
+): HoldDecision | InactiveHoldRefusal | ValueOf<typeof holdTooLong> {
   const { market } = transaction;
-  const hold = findActive(market, request.hold);
+  const hold = findActiveHold(market, request.hold);
   if ("reason" in hold) return hold;
   const expires = ticks(market.ticks + request.ticks + partialTick);
   if (expires <= hold.expires) return { kind: "hold", hold };
@@ -187,7 +195,7 @@ export function currentHold(market: Market, id: Hash128): HoldRow | undefined {
   };
 }
 
-export function findActive(market: Market, id: Hash128): HoldRow | Inactive {
+export function findActiveHold(market: Market, id: Hash128): HoldRow | InactiveHoldRefusal {
   const hold = currentHold(market, id);
   if (hold === undefined) return { reason: "hold-not-found" };
   const { end } = hold;
@@ -208,7 +216,12 @@ function returnUnits(transaction: Transaction, hold: HoldRow): void {
   countLines(transaction, hold.lines, hold.customer, -1, countedAt(hold));
 }
 
-function endHold(transaction: Transaction, hold: HoldRow, how: HoldEnd["how"], order?: OrderRow): Held {
+function endHold(
+  transaction: Transaction,
+  hold: HoldRow,
+  how: HoldEnd["how"],
+  order?: OrderRow,
+): HoldDecision {
   const { market, at } = transaction;
   const end = {
     how,
@@ -217,18 +230,18 @@ function endHold(transaction: Transaction, hold: HoldRow, how: HoldEnd["how"], o
     tick: market.ticks,
     ...(order && { order: order.number }),
   };
-  return storeEnded(transaction, holdEnded, { ...hold, end });
+  return storeEndedHold(transaction, holdEnded, { ...hold, end });
 }
 
 /** Stores a hold that has ended at the current position, and evicts the oldest ended holds to make room. */
-export function storeEnded(transaction: Transaction, kind: HoldChange, hold: HoldRow): Held {
+export function storeEndedHold(transaction: Transaction, kind: HoldChange, hold: HoldRow): HoldDecision {
   const held = storeHold(transaction, kind, hold);
-  forgetOldestEnded(transaction);
+  evictOldestEndedHolds(transaction);
   return held;
 }
 
 /** Keeps the ended holds in memory within their limit. */
-export function forgetOldestEnded(transaction: Transaction): void {
+export function evictOldestEndedHolds(transaction: Transaction): void {
   const { market } = transaction;
   const { ended } = indexOf(market, holdsTable);
   for (const oldest of ended.byId.values()) {

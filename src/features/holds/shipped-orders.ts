@@ -62,7 +62,7 @@ export function shippedRefusal(
   return { reason: "shipped-before-restore", order };
 }
 
-const common = {
+const commandDefaults = {
   since: correctionsSince,
   loads: nothing,
   affects: noItems,
@@ -73,7 +73,7 @@ const common = {
 
 /** In the restored market the hold may be active, ended, forgotten or not yet made. */
 export const keepShippedHold = command({
-  ...common,
+  ...commandDefaults,
   kind: "keep-shipped-hold",
   code: 162,
   from: "leader",
@@ -89,7 +89,7 @@ export const keepShippedHold = command({
 
 /** A restore applies this under the dropped request's key, so that the refusal becomes the stored answer. */
 export const keepShippedKey = command({
-  ...common,
+  ...commandDefaults,
   kind: "keep-shipped-key",
   code: 163,
   from: "client",

@@ -12,7 +12,7 @@ import type { Transaction } from "../../market/state/transaction.ts";
 import { type ExchangePlan, type ExchangeRequest, planExchange } from "../orders/exchanges.ts";
 import type { LinesRequest, OrderRequest } from "../orders/order-request.ts";
 import type { changeBody } from "./requests.ts";
-import { findActive } from "./rules.ts";
+import { findActiveHold } from "./rules.ts";
 import type { HoldRow } from "./tables.ts";
 
 export interface TakenLine {
@@ -79,7 +79,7 @@ export function takingPolicies<Refusals>({ refusals, applies, decide: check }: T
     refusals,
     decide(transaction, command, decide) {
       const { market, actor: { buyer } = {} } = transaction;
-      const hold = applies(market) ? findActive(market, command.hold) : undefined;
+      const hold = applies(market) ? findActiveHold(market, command.hold) : undefined;
       // The command itself refuses an unknown or ended hold.
       if (hold === undefined || "reason" in hold || (buyer !== undefined && buyer !== hold.customer))
         return decide(command);

@@ -1,13 +1,13 @@
 /** Removes the staged parts of an import. */
 import { indexOf, rowsOf } from "../../market/state/market.ts";
 import { removeRows, type Transaction } from "../../market/state/transaction.ts";
-import { Reserved } from "./reserved.ts";
+import { ImportReservations } from "./reserved.ts";
 import { importerTable, partsTable } from "./tables.ts";
 
 export function dropImport(transaction: Transaction): void {
   const importing = indexOf(transaction.market, partsTable);
   for (const { position } of [...importing.parts]) removeRows(transaction, partsTable, position);
-  importing.reserved = new Reserved();
+  importing.reserved = new ImportReservations();
   if (rowsOf(transaction.market, importerTable).size > 0) removeRows(transaction, importerTable, 1);
 }
 

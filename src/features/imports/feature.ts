@@ -23,16 +23,16 @@ import {
 } from "./rules.ts";
 import { importerTable, partsTable } from "./tables.ts";
 
-const common = { since: journalSince, loads: nothing, replies: [importReply] } as const;
+const commandDefaults = { since: journalSince, loads: nothing, replies: [importReply] } as const;
 
 /** Decoding and checking this many bytes of an import's rows counts as one unit of work. */
-const bytesPerWork = 10;
+const bytesPerWorkUnit = 10;
 /** The leader applies this many parts per tick, as separate commands, so that orders can run between them. */
 const partsPerTick = 20;
 
 /** Stages the next part of an import without changing any item. The first part begins the import. */
-const stage = command({
-  ...common,
+const stageCommand = command({
+  ...commandDefaults,
   kind: "stage-import",
   code: 23,
   since: ({ rows, isDryRun }) => Math.max(rulesOfRows(rows), isDryRun ? integritySince : journalSince),
@@ -47,7 +47,7 @@ const stage = command({
   later: { code: 171, body: { isDryRun: optional(1, constant(true)) } },
   problem: ({ rows }) => (rows.length === 0 ? "an import part has no rows" : undefined),
   affects: noItems,
-  work: ({ rows }) => rows.length / bytesPerWork,
+  work: ({ rows }) => rows.length / bytesPerWorkUnit,
   refusals: importRefusals,
   changes: [],
   decide: (transaction, part) => stageImport(transaction, part.import, part.part, part.rows, part.isDryRun),
@@ -55,8 +55,8 @@ const stage = command({
 });
 
 /** Accepts an import as a whole, or refuses it. Removes units from the stock at once; the other changes follow. */
-const commit = command({
-  ...common,
+const commitCommand = command({
+  ...commandDefaults,
   kind: "commit-import",
   code: 24,
   from: "client",
@@ -73,8 +73,8 @@ const commit = command({
 });
 
 /** Carries out the next part of the accepted import, if there is one. The leader does that if the front-end dies. */
-const carryOut = command({
-  ...common,
+const applyCommand = command({
+  ...commandDefaults,
   kind: "apply-import",
   code: 25,
   from: "frontend",
@@ -96,7 +96,7 @@ const carryOut = command({
 });
 
 /** Whether any item belongs to a product or uses other items. Only then does an export include those columns. */
-const linkedQuery = query({
+const hasLinkedItemsQuery = query({
   kind: "has-links",
   code: 60,
   fields: {},
@@ -108,8 +108,8 @@ export const imports = {
   name: "imports",
   rules: importRules,
   tables: [partsTable, importerTable],
-  commands: [stage, commit, carryOut],
-  queries: [linkedQuery],
+  commands: [stageCommand, commitCommand, applyCommand],
+  queries: [hasLinkedItemsQuery],
   subcommands: importSubcommands,
   settings: importSettings,
   tick: { changes: [], affects: noItems, run: dropIdleImport },

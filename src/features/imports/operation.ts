@@ -30,10 +30,7 @@ export const importSubcommands = {
         similarRows,
         "for rows that look like items with corrected titles: add them with a warning, ask first, or say what they are; default: the market's --import-similar",
       ),
-      decimal: choice(
-        ["comma", "point"],
-        "the decimal separator, if it cannot be detected from the file",
-      ),
+      decimal: choice(["comma", "point"], "the decimal separator, if it cannot be detected from the file"),
       column: texts(
         "NAME=HEADING",
         'which column of the file is the name, sku, price, quantity and so on, such as price="Regular price"; NAME= for none; may be repeated',

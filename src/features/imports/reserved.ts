@@ -8,7 +8,7 @@ import { foldName } from "../../market/values/names.ts";
 import { type ImportRow, stocksOfRow, textsOf } from "./import-rows.ts";
 
 /** Names are case-folded, except in `usable`. */
-export class Reserved {
+export class ImportReservations {
   additions = 0;
   readonly names = new Set<string>();
   readonly skus = new Set<string>();

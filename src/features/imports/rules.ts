@@ -71,7 +71,7 @@ const tooManyRemovals = {
 } as const;
 
 /** Estimates how many characters the item's locations and components add to its row. */
-function stockCharacters(market: Market, { places = [], links }: Item): number {
+function stockDataSize(market: Market, { places = [], links }: Item): number {
   const used = (links?.uses ?? []).map(({ id }) => itemWithId(market, id).name);
   return [...places.map(({ location }) => location), ...used].reduce(
     (sum, name) => sum + name.length + 12,
@@ -96,7 +96,7 @@ export function stageImport(
     if (!isDryRun) dropDryRun(transaction);
     if (isImporting(market) || importRules.of(market).importBytesMax === 0)
       return { reason: "import-in-progress" };
-  } else if (!isNext(market, id, part)) return { reason: "import-dropped" };
+  } else if (!isStagedWithParts(market, id, part)) return { reason: "import-dropped" };
   const refused = rowsRefusal(market, rows);
   if (refused !== undefined) {
     dropImport(transaction);
@@ -107,7 +107,7 @@ export function stageImport(
 }
 
 /** Whether this import is the staged one, and has exactly the given number of parts. */
-export function isNext(market: Market, id: Hash128, count: number): boolean {
+export function isStagedWithParts(market: Market, id: Hash128, count: number): boolean {
   const { parts, isAccepted } = indexOf(market, partsTable);
   return parts[0] !== undefined && equalHash(parts[0].import, id) && parts.length === count && !isAccepted;
 }
@@ -127,7 +127,7 @@ function rowsRefusal(market: Market, rows: Uint8Array): Refusal | undefined {
 /** A dry run makes the same checks, and then drops the import. */
 export function commitImport(transaction: Transaction, id: Hash128, parts: number, isDryRun = false): Result {
   const { market } = transaction;
-  if (!isNext(market, id, parts)) return { reason: "import-dropped" };
+  if (!isStagedWithParts(market, id, parts)) return { reason: "import-dropped" };
   const removals = Array.from(indexOf(market, partsTable).reserved.removals, ([item, units]) => {
     const stocks = Array.from(units, ([location, removed]) => ({ location, delta: -removed }));
     const first = stocks.find(({ location }) => location === defaultLocation);
@@ -139,7 +139,7 @@ export function commitImport(transaction: Transaction, id: Hash128, parts: numbe
   });
   let characters = 0;
   for (const [item, edit] of removals) {
-    characters += stockCharacters(market, item);
+    characters += stockDataSize(market, item);
     const isTooLarge = characters > importRules.of(market).importRemovalCharactersMax;
     const refused = isTooLarge ? tooManyRemovals : editRefusal(market, item, edit);
     if (refused !== undefined) {
@@ -170,7 +170,7 @@ export function applyImport(transaction: Transaction): number {
     const item = applyRow(transaction, row);
     if (item !== undefined && "source" in row)
       putRow(transaction, sourcesTable, { item: item.id, source: row.source });
-    if (item !== undefined) left -= stockCharacters(market, item);
+    if (item !== undefined) left -= stockDataSize(market, item);
   }
   if (reader.remaining > 0) {
     putRow(transaction, partsTable, { ...part, rows: part.rows.slice(-reader.remaining) });

@@ -98,7 +98,7 @@ const sourcesQuery = query({
 });
 
 /** The items whose sources have one of these variants, and all variants of these products. Send it only under rules 10. */
-const relativesQuery = query({
+const relatedItemsQuery = query({
   kind: "item-relatives",
   code: 237,
   fields: { variants: list(string), products: list(string) },
@@ -114,5 +114,5 @@ export const itemSources = {
   name: "item-sources",
   tables: [sourcesTable],
   commands: [],
-  queries: [sourcesQuery, relativesQuery],
+  queries: [sourcesQuery, relatedItemsQuery],
 } as const satisfies Feature;

@@ -16,7 +16,7 @@ import { commandPosition, hash } from "../../market/values/field-codecs.ts";
 import { accessSince, journalSince } from "../../market/versions.ts";
 import { changesLinks, type LinkEdit, linksOfAddition } from "../items/link-edit.ts";
 import { decodeImportRows, importRows } from "./import-rows.ts";
-import { Reserved } from "./reserved.ts";
+import { ImportReservations } from "./reserved.ts";
 
 const firstPartRow = record("a part of an import", {
   /** The position of the command that staged this part. */
@@ -52,7 +52,7 @@ class ImportIndex implements TableIndex<StagedPart> {
   /** The total size of the rows of `parts`. */
   bytes = 0;
   /** What the staged rows reserve. It is not needed once the import is accepted. */
-  reserved = new Reserved();
+  reserved = new ImportReservations();
 
   constructor(parts: readonly StagedPart[]) {
     for (const part of parts) this.replace(undefined, part);
@@ -88,7 +88,8 @@ export const partsTable = table({
     const parts = rows.toSorted((a, b) => a.position - b.position);
     if (parts.some(({ position, tick }) => position > counters.position || tick > counters.ticks))
       return "a part of an import is newer than the state";
-    if (new Set(parts.map((part) => formatHash(part.import))).size > 1) return "the staged parts belong to different imports";
+    if (new Set(parts.map((part) => formatHash(part.import))).size > 1)
+      return "the staged parts belong to different imports";
     return parts.slice(0, -1).some((part) => part.rows.length === 0)
       ? "an import part has no rows"
       : undefined;

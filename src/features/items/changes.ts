@@ -6,7 +6,7 @@ import { change } from "../../market/changes/change.ts";
 import type { Renderer } from "../../market/changes/renderer.ts";
 import { defaultLocation, locationName, stockAt } from "../../market/items/item-stock.ts";
 import { laterRefusal, refusal, reply } from "../../market/state/reply.ts";
-import { ofItem, unknownLocation } from "../../market/stock/stock-refusals.ts";
+import { itemRefusalFields, unknownLocation } from "../../market/stock/stock-refusals.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { itemsTable } from "../../market/tables/rows.ts";
 import { existingItemId, itemName, text } from "../../market/values/field-codecs.ts";
@@ -88,7 +88,7 @@ export const stockChanged = laterRefusal(
   refusal(
     "stock-changed",
     21,
-    { ...ofItem, onHand: varint() },
+    { ...itemRefusalFields, onHand: varint() },
     ({ onHand, name }) => `${onHand} ${name} on hand`,
   ),
   61,

@@ -42,10 +42,10 @@ import {
 } from "./rules.ts";
 import { skipItems } from "./skip-items.ts";
 
-const common = { from: "client", loads: nothing, work: smallWork } as const;
+const commandDefaults = { from: "client", loads: nothing, work: smallWork } as const;
 
-const add = command({
-  ...common,
+const addCommand = command({
+  ...commandDefaults,
   kind: "add-item",
   code: 2,
   since({ item }) {
@@ -76,7 +76,10 @@ export interface EditRequest extends ItemEdit {
   readonly count?: { readonly onHand: number; readonly expected: number };
 }
 
-function affectsEdited({ item, texts = {}, terms, product, uses }: EditRequest, writeSet: WriteSet): void {
+function affectsEditedItem(
+  { item, texts = {}, terms, product, uses }: EditRequest,
+  writeSet: WriteSet,
+): void {
   writeSet.addItem(item);
   // Cached lists depend on an item's topic, product and visibility. A new name may also invalidate a cached "not found".
   if ([texts.topic, texts.name, terms?.retired, terms?.hidden, product].some((field) => field !== undefined))
@@ -138,15 +141,15 @@ function describeEdit({
   return `change ${describeReference(item)}: ${changes.join(", ")}`;
 }
 
-const editing = {
-  ...common,
+const editCommandDefaults = {
+  ...commandDefaults,
   replies: [changedReply],
   refusals: [...editRefusals, stockChanged],
   changes: [itemChanged],
 } as const;
 
-const edit = command({
-  ...editing,
+const editCommand = command({
+  ...editCommandDefaults,
   kind: "edit-item",
   code: 17,
   since(request) {
@@ -170,8 +173,10 @@ const edit = command({
     ),
   },
   problem: ({ delta, count }) =>
-    delta !== undefined && count !== undefined ? "an item edit cannot have both a count and a delta" : undefined,
-  affects: affectsEdited,
+    delta !== undefined && count !== undefined
+      ? "an item edit cannot have both a count and a delta"
+      : undefined,
+  affects: affectsEditedItem,
   decide: decideEdit,
   describe: describeEdit,
 });
@@ -191,12 +196,12 @@ function asEdit({ title, topic, sku, ...others }: RecordOf<typeof changeBody>): 
 
 /** The part of `edit-item` that all versions of the rules have. */
 const changeItem = command({
-  ...editing,
+  ...editCommandDefaults,
   kind: "change-item",
   code: 7,
   since: 1,
   body: changeBody,
-  affects: (request, writeSet) => affectsEdited(asEdit(request), writeSet),
+  affects: (request, writeSet) => affectsEditedItem(asEdit(request), writeSet),
   decide: (transaction, request) => decideEdit(transaction, asEdit(request)),
   describe: (request) => describeEdit(asEdit(request)),
 });
@@ -217,7 +222,7 @@ const exportColumns = query({
 export const items = {
   name: "items",
   tables: [],
-  commands: [add, edit, changeItem, skipItems],
+  commands: [addCommand, editCommand, changeItem, skipItems],
   queries: [exportColumns],
   tick: {
     changes: [itemRestocked],

@@ -9,12 +9,12 @@ import { outOfRange, unknownItem } from "../../market/stock/stock-refusals.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 
-const nameOf = ({ name }: { readonly name: string }): string => name;
+const describeByName = ({ name }: { readonly name: string }): string => name;
 
 export const linkRefusals = [
   /** The item `name` would be both a bundle and a component. */
-  refusal("uses-nested", 54, { name: itemName }, nameOf),
-  refusal("uses-repeated", 55, { name: itemName }, nameOf),
+  refusal("uses-nested", 54, { name: itemName }, describeByName),
+  refusal("uses-repeated", 55, { name: itemName }, describeByName),
   unknownItem,
   outOfRange,
 ] as const;

@@ -31,10 +31,10 @@ import { changeStocks, stockChangeRefusal, stockChangeRefusals } from "./stock-c
 const { linesPerOrder, stockMax } = requestLimits;
 
 /** An import relies on the locations and stocks that it has checked, so both commands are refused during an import. */
-const common = { since: stockSince, from: "client", loads: nothing } as const;
+const commandDefaults = { since: stockSince, from: "client", loads: nothing } as const;
 
-const add = command({
-  ...common,
+const addCommand = command({
+  ...commandDefaults,
   kind: "add-location",
   code: 51,
   body: locationFields,
@@ -76,7 +76,7 @@ const transferRow = record("a transfer", {
 export const renderTransfer = ({ from, to, lines }: Described<typeof transferRow>): string =>
   JSON.stringify({ from: from.name, to: to.name, lines });
 
-const transferred = change({
+const unitsTransferred = change({
   kind: "units-transferred",
   code: 52,
   fields: { transfer: transferRow },
@@ -88,7 +88,7 @@ const transferred = change({
 
 /** Moves the free units of all lines atomically. */
 const transfer = command({
-  ...common,
+  ...commandDefaults,
   kind: "transfer",
   code: 52,
   body: {
@@ -101,7 +101,8 @@ const transfer = command({
       "a number of lines",
     ),
   },
-  problem: ({ from, to }) => (hasRepeatedName([from, to]) ? "a transfer's source and destination must differ" : undefined),
+  problem: ({ from, to }) =>
+    hasRepeatedName([from, to]) ? "a transfer's source and destination must differ" : undefined,
   affects({ lines }, writeSet) {
     for (const { item } of lines) writeSet.addItem(item);
   },
@@ -117,7 +118,7 @@ const transfer = command({
     }),
   ],
   refusals: [...stockChangeRefusals, unknownItem],
-  changes: [transferred],
+  changes: [unitsTransferred],
   decide(transaction, request) {
     const { market } = transaction;
     const [from, to] = [findLocation(market, request.from), findLocation(market, request.to)];
@@ -143,7 +144,7 @@ const transfer = command({
     }
     for (const [item, quantity] of sums) changeStocks(transaction, item, changesOf(quantity));
     const row = { from, to, lines: Array.from(sums, ([{ id, name }, quantity]) => ({ id, name, quantity })) };
-    recordChange(transaction, transferred, { transfer: row });
+    recordChange(transaction, unitsTransferred, { transfer: row });
     return { kind: "transferred", transfer: row } as const;
   },
   describe: ({ from, to, lines }) =>
@@ -153,6 +154,6 @@ const transfer = command({
 export const locations = {
   name: "locations",
   tables: [locationsTable],
-  commands: [add, transfer],
+  commands: [addCommand, transfer],
   queries: [query({ kind: "locations", code: 53, fields: {}, row: locationRow, run: allLocations })],
 } as const satisfies Feature;

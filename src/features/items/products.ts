@@ -6,7 +6,7 @@
 import type { Described } from "../../lib/codec.ts";
 import { optional, record, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
-import { shownTerms } from "../../market/changes/renderer.ts";
+import { termsForApi } from "../../market/changes/renderer.ts";
 import { allItemsAffected, command, nothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
@@ -39,7 +39,7 @@ export const productRow = record("a product", {
 type ProductRow = Described<typeof productRow>;
 
 export const renderProduct = ({ name, variants, terms, formerName }: ProductRow): string =>
-  JSON.stringify({ name, formerName, variants, ...shownTerms(terms) });
+  JSON.stringify({ name, formerName, variants, ...termsForApi(terms) });
 
 function findProduct(market: Market, given: string): ProductRow | undefined {
   const variants = variantsOf(market, given);
@@ -87,7 +87,7 @@ export function changeProduct(
   return product;
 }
 
-const edit = command({
+const editCommand = command({
   kind: "edit-product",
   code: 50,
   since: ({ name, terms }) =>
@@ -151,6 +151,6 @@ export const products = {
   name: "products",
   rules: linkRules,
   tables: [],
-  commands: [edit],
+  commands: [editCommand],
   queries: [productQuery, publicProductQuery],
 } as const satisfies Feature;

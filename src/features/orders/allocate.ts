@@ -32,7 +32,7 @@ interface Demand {
 }
 
 /** Most requests are filled from their first locations, so an item's other locations are read only when needed. */
-function freeAt(demand: Demand, location: string): number {
+function freeUnitsAt(demand: Demand, location: string): number {
   const { item, free } = demand;
   if (!free.has(location) && !demand.isComplete) {
     demand.isComplete = free.size > 2;
@@ -60,12 +60,14 @@ export function allocate(
   const demands = sumDemands(market, lines);
   for (const { id, quantity, location = defaultLocation, isUnstocked } of partsOf(basket.dropped)) {
     const demand = isUnstocked ? undefined : demands.get(id);
-    demand?.free.set(location, freeAt(demand, location) + quantity);
+    demand?.free.set(location, freeUnitsAt(demand, location) + quantity);
   }
   const all = [...demands.values()];
-  const whole = locations.find((location) => all.every((demand) => demand.units <= freeAt(demand, location)));
+  const whole = locations.find((location) =>
+    all.every((demand) => demand.units <= freeUnitsAt(demand, location)),
+  );
   if (whole === undefined) {
-    const counted = isWhole ? [closestLocation(all, locations)] : locations;
+    const counted = isWhole ? [bestStockedLocation(all, locations)] : locations;
     const short = all.find((demand) => demand.units > freeIn(demand, counted));
     if (short !== undefined)
       return {
@@ -141,12 +143,12 @@ function sumDemands(market: Market, lines: readonly OrderLine[]): ReadonlyMap<It
 }
 
 const freeIn = (demand: Demand, locations: readonly string[]): number =>
-  locations.reduce((sum, location) => sum + freeAt(demand, location), 0);
+  locations.reduce((sum, location) => sum + freeUnitsAt(demand, location), 0);
 
 /** Returns the location that lacks the fewest units. Ties go to the earlier location. */
-function closestLocation(demands: readonly Demand[], locations: readonly string[]): string {
+function bestStockedLocation(demands: readonly Demand[], locations: readonly string[]): string {
   const missing = locations.map((location) =>
-    demands.reduce((sum, demand) => sum + Math.max(0, demand.units - freeAt(demand, location)), 0),
+    demands.reduce((sum, demand) => sum + Math.max(0, demand.units - freeUnitsAt(demand, location)), 0),
   );
   return locations[missing.indexOf(Math.min(...missing))] as string;
 }
@@ -188,9 +190,9 @@ function takeUnits(demand: Demand, units: number, locations: readonly string[]):
   let missing = units;
   for (const location of locations) {
     if (missing === 0) break;
-    const quantity = Math.min(missing, freeAt(demand, location));
+    const quantity = Math.min(missing, freeUnitsAt(demand, location));
     if (quantity === 0) continue;
-    demand.free.set(location, freeAt(demand, location) - quantity);
+    demand.free.set(location, freeUnitsAt(demand, location) - quantity);
     sources.push({ location, quantity });
     missing -= quantity;
   }

@@ -3,7 +3,7 @@
 import { varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { orderChanged, orderRefunded, refundReversed } from "../../market/changes/event-changes.ts";
-import { refundable, refundSteps } from "../../market/changes/order-amounts.ts";
+import { refundableAmount, refundSteps } from "../../market/changes/order-amounts.ts";
 import { currentMetadata, metadataOwner } from "../../market/changes/shown-order.ts";
 import { command, noItems } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
@@ -27,7 +27,7 @@ export const eventLimitRefusal = (state: OrderState, kind: OrderEvent["kind"]) =
   eventsOfKind(state, kind).length < eventsOfKindMax ? undefined : ({ reason: "too-many-changes" } as const);
 
 /** Returns the fields that link an event to this customer, so that erasing the customer erases the event's texts. */
-export const erasedWith = ({ market }: Transaction, customer: string | undefined) => ({
+export const erasureFieldsFor = ({ market }: Transaction, customer: string | undefined) => ({
   position: market.position,
   ...(customer !== undefined && { customer }),
 });
@@ -65,7 +65,7 @@ const refund = command({
   decide(transaction, { order, refundMinor, reference, of, line }) {
     const state = orderState(transaction, order);
     if (state === undefined) return { reason: "order-not-found", order } as const;
-    const available = state.order.side === "buy" ? refundable(state) : 0;
+    const available = state.order.side === "buy" ? refundableAmount(state) : 0;
     // A cancelled order has a refundable amount only if a refund was reversed.
     if (state.cancellation && available === 0) return { reason: "already-cancelled", order } as const;
     if (line !== undefined && line >= state.order.lines.length)
@@ -73,7 +73,7 @@ const refund = command({
     if (refundMinor > available)
       return { reason: "refund-too-large", requested: refundMinor, available } as const;
     const texts = reference !== undefined && {
-      texts: { ...erasedWith(transaction, state.order.customer), reference },
+      texts: { ...erasureFieldsFor(transaction, state.order.customer), reference },
     };
     const details = {
       ...texts,
@@ -91,19 +91,19 @@ const refund = command({
   describe: ({ order, refundMinor }) => `refund ${refundMinor} of order ${order}`,
 });
 
-const ofRefund = { refundId: varint() };
+const refundIdFields = { refundId: varint() };
 
 const reverseRefund = command({
   ...eventCommand,
   kind: "reverse-refund",
   code: 242,
   since: correctionsSince,
-  body: { order: varint<OrderNumber>(), ...ofRefund },
+  body: { order: varint<OrderNumber>(), ...refundIdFields },
   affects: noItems,
   refusals: [
     reversalRefusals[0],
-    refusal("refund-not-found", 242, ofRefund),
-    refusal("already-reversed", 243, ofRefund),
+    refusal("refund-not-found", 242, refundIdFields),
+    refusal("already-reversed", 243, refundIdFields),
     refusal("refund-exchanged", 244, { order: varint<OrderNumber>() }),
     tooManyEvents,
   ],
@@ -129,7 +129,7 @@ const reverseRefund = command({
   describe: ({ order, refundId }) => `reverse refund ${refundId} of order ${order}`,
 });
 
-const annotate = command({
+const annotateCommand = command({
   ...eventCommand,
   kind: "annotate-order",
   code: 220,
@@ -142,7 +142,7 @@ const annotate = command({
     if (state === undefined) return { reason: "order-not-found", order } as const;
     const metadata = mergeMetadata(currentMetadata(state), change);
     if (metadata && metadataProblem(metadata)) return { reason: "metadata-too-large" } as const;
-    const texts = { ...erasedWith(transaction, metadataOwner(state)), ...(metadata && { metadata }) };
+    const texts = { ...erasureFieldsFor(transaction, metadataOwner(state)), ...(metadata && { metadata }) };
     const event = { kind: "order-changed", order, texts } as const;
     return eventLimitRefusal(state, event.kind) ?? stateReply(recordEvent(transaction, state, event));
   },
@@ -152,6 +152,6 @@ const annotate = command({
 export const amendments = {
   name: "amendments",
   tables: [],
-  commands: [refund, annotate, reverseRefund],
+  commands: [refund, annotateCommand, reverseRefund],
   queries: [],
 } as const satisfies Feature;

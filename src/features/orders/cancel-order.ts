@@ -10,7 +10,7 @@
 import type { ValueOf } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { remainingLines } from "../../market/changes/order-changes.ts";
-import { orderUnits, stillCommitted } from "../../market/changes/order-units.ts";
+import { orderUnits, remainingCommittedParts } from "../../market/changes/order-units.ts";
 import type { Item, Market } from "../../market/state/market.ts";
 import { itemWithId } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
@@ -63,7 +63,7 @@ export function cancelOrder(
     else moveLine(transaction, line, "free", "customers");
   }
   if (order.side === "buy") countLines(transaction, remaining, order.customer, -1, order.position);
-  commitUnits(transaction, stillCommitted(state), -1);
+  commitUnits(transaction, remainingCommittedParts(state), -1);
   recordCancellation(transaction, number);
   if (isWrittenOff) writeOff(transaction, number, remaining);
   return state;

@@ -14,7 +14,7 @@ import type { RequestId } from "../../market/values/request-id.ts";
 import { requestId } from "../../market/values/request-id.ts";
 import { orderWork } from "../../market/values/work.ts";
 import type { OrderRequest } from "./order-request.ts";
-import { orderBody, placeCode } from "./order-request.ts";
+import { orderBody, placeCommandCode } from "./order-request.ts";
 
 /** All calls share this buffer. */
 const scratch = new ByteWriter(4_096);
@@ -23,10 +23,11 @@ const scratch = new ByteWriter(4_096);
 const body = record("an order", orderBody);
 
 /** Reads the result of `EncodedOrders.bodies`. */
-export function readBodies(bytes: Uint8Array): readonly OrderRequest[] {
+export function decodeOrderRequests(bytes: Uint8Array): readonly OrderRequest[] {
   const orders: OrderRequest[] = [];
   for (const reader = new ByteReader(bytes); reader.remaining > 0; ) {
-    if (reader.u8() !== placeCode) throw new DecodeError("expected an order, but found another kind of command");
+    if (reader.u8() !== placeCommandCode)
+      throw new DecodeError("expected an order, but found another kind of command");
     orders.push(body.read(reader));
   }
   return orders;
@@ -48,7 +49,7 @@ export class EncodedOrders {
   /** Appends an order, and returns its estimated cost. */
   add(order: OrderRequest): number {
     scratch.reset();
-    scratch.u8(placeCode);
+    scratch.u8(placeCommandCode);
     body.write(scratch, order);
     hash.write(this.#hashes, scratch.hash());
     this.#bodies.part(scratch, 0, scratch.length);

@@ -15,7 +15,7 @@ import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import { type OneOf, refusal } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { tradeLine } from "../../market/stock/ledger.ts";
-import { adjustmentsSince } from "../../market/tables/order-details.ts";
+import { minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import { type OrderLine, partsOf } from "../../market/tables/order-line.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
@@ -33,7 +33,7 @@ import {
   shapeProblem,
   stockWork,
 } from "./order-request.ts";
-import { addOrder, adjustmentsRefusal, type Placed, selectLines, totalOf } from "./place-order.ts";
+import { addOrder, adjustmentsRefusal, type PlacedDecision, selectLines, totalOf } from "./place-order.ts";
 import {
   invalidAdjustments,
   lineRefusals,
@@ -66,7 +66,10 @@ export type ExchangeRequest = RecordOf<typeof exchangeBody>;
 
 export interface OfferedUnits {
   /** Set by the policy that has checked `offer`. `sell` moves and counts the units, calls `place`, and ends the offer. */
-  readonly offered?: { readonly lines: readonly OrderLine[]; sell(place: () => Placed): Placed };
+  readonly offered?: {
+    readonly lines: readonly OrderLine[];
+    sell(place: () => PlacedDecision): PlacedDecision;
+  };
 }
 
 export interface ExchangePlan extends ReturnPlan {
@@ -130,7 +133,7 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
   if (request.expected !== undefined && request.expected.differenceMinor !== differenceMinor)
     return { reason: "difference-changed", differenceMinor } as const;
   applyReturn(transaction, plan, newOrderNumber(market));
-  const place = (): Placed =>
+  const place = (): PlacedDecision =>
     addOrder(
       transaction,
       "buy",
@@ -148,7 +151,7 @@ const exchange = command({
   kind: "exchange",
   code: 230,
   since: (request) =>
-    request.offer === undefined ? adjustmentsSince(request.adjustments) : correctionsSince,
+    request.offer === undefined ? minRulesForAdjustments(request.adjustments) : correctionsSince,
   from: "client",
   body: exchangeBody,
   problem: (request) => shapeProblem(request) ?? returnProblem(request.returned),

@@ -11,14 +11,14 @@ import { skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
 import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
 import { cancelOrder } from "./cancel-order.ts";
-import { readBodies } from "./encoded-orders.ts";
+import { decodeOrderRequests } from "./encoded-orders.ts";
 import {
   affectsLines,
   describeLines,
   linesSince,
   orderBody,
   orderRules,
-  placeCode,
+  placeCommandCode,
   shapeProblem,
   stockWork,
 } from "./order-request.ts";
@@ -38,14 +38,16 @@ import {
 import { skipOrders } from "./skip-orders.ts";
 import { nothingToWriteOff, unitsWrittenOff, writeOffField } from "./write-off.ts";
 
-const place = command({
+const placeCommand = command({
   kind: "place",
-  code: placeCode,
+  code: placeCommandCode,
   since: (request) => linesSince(request, 1),
   from: "client",
   body: orderBody,
   problem: (request) =>
-    request.side === "sell" && request.adjustments ? "a sell order cannot have adjustments" : shapeProblem(request),
+    request.side === "sell" && request.adjustments
+      ? "a sell order cannot have adjustments"
+      : shapeProblem(request),
   loads: nothing,
   affects(request, writeSet) {
     affectsLines(request, writeSet);
@@ -61,7 +63,7 @@ const place = command({
   describe: (request) => `${request.side} ${describeLines(request)}`,
 });
 
-const cancel = command({
+const cancelCommand = command({
   kind: "cancel",
   code: 8,
   since: ({ writeOff }) => (writeOff ? integritySince : 1),
@@ -87,18 +89,19 @@ const cancel = command({
 });
 
 /** This query needs version 5 of the protocol. The reply has one row for each order of `EncodedOrders.bodies`. */
-const workOfOrders = query({
+const orderWorkQuery = query({
   kind: "stock-work",
   code: 15,
   fields: { orders: bytes },
   row: varint(),
-  run: (market, { orders }) => readBodies(orders).map((order) => Math.ceil(stockWork(market, order))),
+  run: (market, { orders }) =>
+    decodeOrderRequests(orders).map((order) => Math.ceil(stockWork(market, order))),
 });
 
 export const orders = {
   name: "orders",
   rules: orderRules,
   tables: [skippedOrdersTable],
-  commands: [place, cancel, skipOrders],
-  queries: [workOfOrders],
+  commands: [placeCommand, cancelCommand, skipOrders],
+  queries: [orderWorkQuery],
 } as const satisfies Feature;

@@ -15,7 +15,7 @@ import { recordEvent } from "../../market/state/transaction.ts";
 import { commitUnits } from "../../market/stock/ledger.ts";
 import { findLocation } from "../../market/stock/locations.ts";
 import { unitsRebooked } from "../../market/stock/rebooking.ts";
-import { ofUnits, unknownLocation } from "../../market/stock/stock-refusals.ts";
+import { quantityRefusalFields, unknownLocation } from "../../market/stock/stock-refusals.ts";
 import {
   eventsOfKind,
   type LineQuantities,
@@ -26,7 +26,7 @@ import type { OrderState } from "../../market/tables/rows.ts";
 import { lineIndex, text } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { correctionsSince, integritySince } from "../../market/versions.ts";
-import { erasedWith, eventCommand, eventLimitRefusal, tooManyEvents } from "./amendments.ts";
+import { erasureFieldsFor, eventCommand, eventLimitRefusal, tooManyEvents } from "./amendments.ts";
 import { reversibleOrder } from "./cancel-order.ts";
 import { displaceParcel, notAtLocation, packParcel, shelfRefusal } from "./parcels.ts";
 import { reversalRefusals, stateReply } from "./replies.ts";
@@ -45,14 +45,14 @@ function shippingLimitRefusal(state: OrderState, kind: OrderEvent["kind"]) {
 }
 
 /** The order's fulfilments that were not undone. */
-function standingFulfillments(state: OrderState) {
+function activeFulfillments(state: OrderState) {
   const undone = new Set(eventsOfKind(state, "fulfillment-cancelled").map(({ id }) => id));
   return eventsOfKind(state, "order-fulfilled").filter(({ id }) => !undone.has(id));
 }
 
 /** Whether a fulfilment that was not undone has this tracking text, or had it before a correction. */
 function hasTracking(state: OrderState, tracking: string | undefined): boolean {
-  const standing = new Set(standingFulfillments(state).map(({ id }) => id));
+  const standing = new Set(activeFulfillments(state).map(({ id }) => id));
   return [...eventsOfKind(state, "order-fulfilled"), ...eventsOfKind(state, "tracking-changed")].some(
     ({ id, texts }) => standing.has(id) && texts?.tracking === tracking,
   );
@@ -73,7 +73,7 @@ export function linesToShip(state: OrderState, request: Shipment) {
     .filter(({ quantity }) => quantity > 0);
   const { lines = rest } = request;
   if (lines.length === 0) return { reason: "nothing-to-fulfill" } as const;
-  if (request.once && standingFulfillments(state).some(({ texts }) => texts && texts.tracking === undefined))
+  if (request.once && activeFulfillments(state).some(({ texts }) => texts && texts.tracking === undefined))
     return { reason: "tracking-erased" } as const;
   for (const { line, quantity: requested } of lines) {
     const available = rest.find((each) => each.line === line)?.quantity ?? 0;
@@ -105,7 +105,7 @@ const fulfill = command({
   refusals: [
     ...reversalRefusals,
     refusal("nothing-to-fulfill", 210, {}),
-    refusal("fulfillment-too-large", 211, { line: lineIndex, ...ofUnits }),
+    refusal("fulfillment-too-large", 211, { line: lineIndex, ...quantityRefusalFields }),
     refusal("already-fulfilled", 247, {}),
     refusal("tracking-erased", 248, {}),
     unknownLocation,
@@ -132,7 +132,7 @@ const fulfill = command({
     commitUnits(transaction, parcel.moved, -1);
     const id = eventsOfKind(state, kind).length + 1;
     const texts = tracking !== undefined && {
-      texts: { ...erasedWith(transaction, state.order.customer), tracking },
+      texts: { ...erasureFieldsFor(transaction, state.order.customer), tracking },
     };
     return stateReply(recordEvent(transaction, state, { kind, order, id, lines, ...parcel, ...texts }));
   },
@@ -157,7 +157,7 @@ const cancelFulfillment = command({
     const state = reversibleOrder(transaction, order);
     if ("reason" in state) return state;
     const kind = "fulfillment-cancelled";
-    const shipped = standingFulfillments(state).find((each) => each.id === id);
+    const shipped = activeFulfillments(state).find((each) => each.id === id);
     if (shipped === undefined) return { reason: "fulfillment-not-found" } as const;
     const kept = orderUnits(state).flatMap(({ fulfilled }) =>
       fulfilled.filter(({ fulfillment }) => fulfillment === id),
@@ -184,10 +184,10 @@ const changeTracking = command({
   decide(transaction, { order, fulfillment: id, tracking }) {
     const state = reversibleOrder(transaction, order);
     if ("reason" in state) return state;
-    if (!standingFulfillments(state).some((each) => each.id === id))
+    if (!activeFulfillments(state).some((each) => each.id === id))
       return { reason: "fulfillment-not-found" } as const;
     const texts = {
-      ...erasedWith(transaction, state.order.customer),
+      ...erasureFieldsFor(transaction, state.order.customer),
       ...(tracking !== undefined && { tracking }),
     };
     const event = { kind: "tracking-changed", order, id, texts } as const;

@@ -8,11 +8,11 @@ import { locationName, perLocation } from "../../market/items/item-stock.ts";
 import { ruleSet } from "../../market/rules.ts";
 import { type Item, type Market, resolveItem } from "../../market/state/market.ts";
 import { hasParts } from "../../market/stock/locations.ts";
-import { adjustments, adjustmentsSince } from "../../market/tables/order-details.ts";
+import { adjustments, minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import { orderFields, quantity } from "../../market/values/field-codecs.ts";
 import { metadata } from "../../market/values/metadata.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { placesPerWork, workPerPart } from "../../market/values/work.ts";
+import { locationsPerWorkUnit, workPerPart } from "../../market/values/work.ts";
 import { batchKeysSince, integritySince, salesSince, stockSince } from "../../market/versions.ts";
 import { admission } from "./admission.ts";
 
@@ -51,11 +51,12 @@ export function linesSince(
   request: Pick<OrderRequest, "sourcing" | "admission" | "metadata" | "adjustments">,
   base: number,
 ): number {
-  if ((request.metadata ?? request.adjustments) !== undefined) return adjustmentsSince(request.adjustments);
+  if ((request.metadata ?? request.adjustments) !== undefined)
+    return minRulesForAdjustments(request.adjustments);
   return request.admission !== undefined ? salesSince : request.sourcing === undefined ? base : stockSince;
 }
 
-export const placeCode = 1;
+export const placeCommandCode = 1;
 export const orderBody = { side: orderFields.side, ...linesBody, adjustments: optional(512, adjustments) };
 export type OrderRequest = RecordOf<typeof orderBody>;
 
@@ -67,11 +68,11 @@ export function affectsLines({ lines }: Pick<LinesRequest, "lines">, writeSet: W
 }
 
 /** Assumption: a line that takes some fraction of an item's units takes them from the same fraction of its locations. */
-function placesWork(item: Item | undefined, units: number): number {
+function workForLocations(item: Item | undefined, units: number): number {
   if (item?.places === undefined) return 0;
   const { length } = item.places;
   const parts = units > item.quantity ? 0 : Math.min(units, Math.floor((length * units) / item.quantity));
-  return length / placesPerWork + workPerPart * parts;
+  return length / locationsPerWorkUnit + workPerPart * parts;
 }
 
 /** Estimates the cost of allocating the lines' components and locations. */
@@ -80,9 +81,9 @@ export function stockWork(market: Market, { lines }: Pick<LinesRequest, "lines">
   let work = 0;
   for (const line of lines) {
     const item = resolveItem(market, line.item);
-    work += placesWork(item, line.quantity);
+    work += workForLocations(item, line.quantity);
     for (const { id, units } of item?.links?.uses ?? [])
-      work += workPerPart + placesWork(market.items[id - 1], units * line.quantity);
+      work += workPerPart + workForLocations(market.items[id - 1], units * line.quantity);
   }
   return work;
 }

@@ -17,7 +17,7 @@ import { itemWithId, type Market } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { displaceUnits } from "../../market/stock/ledger.ts";
-import { ofItem, ofUnits } from "../../market/stock/stock-refusals.ts";
+import { itemRefusalFields, quantityRefusalFields } from "../../market/stock/stock-refusals.ts";
 import { eventsOfKind, type LineQuantities } from "../../market/tables/order-events.ts";
 import type { LinePart } from "../../market/tables/order-line.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
@@ -31,8 +31,8 @@ interface Parcel {
 
 /** `available` counts all units physically at that location, including units sold to others. */
 export const notAtLocation = refusal("not-at-location", 246, {
-  ...ofItem,
-  ...ofUnits,
+  ...itemRefusalFields,
+  ...quantityRefusalFields,
   location: locationName,
 });
 
@@ -84,7 +84,7 @@ export function displaceParcel(transaction: Transaction, { moved, location }: Pa
 }
 
 /** Puts returned units back on the shelves from which their parcels left. `state` is the order before the return. */
-export function returnToSender(
+export function restockAtParcelOrigin(
   transaction: Transaction,
   state: OrderState,
   lines: readonly (LineQuantities[number] & { readonly fulfilled?: boolean })[],

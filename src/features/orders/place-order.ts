@@ -6,7 +6,7 @@
 import { present } from "../../lib/assert.ts";
 import type { ValueOf } from "../../lib/codec.ts";
 import { adjustmentsProblem } from "../../market/changes/order-amounts.ts";
-import { stillCommitted } from "../../market/changes/order-units.ts";
+import { remainingCommittedParts } from "../../market/changes/order-units.ts";
 import type { Side } from "../../market/definition/definition.ts";
 import type { ItemReference } from "../../market/items/item-reference.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
@@ -38,7 +38,7 @@ export type InvalidAdjustments = ValueOf<typeof invalidAdjustments>;
 export function placeOrder(
   transaction: Transaction,
   request: OrderRequest,
-): Placed | Refusal | InvalidAdjustments {
+): PlacedDecision | Refusal | InvalidAdjustments {
   const { side, customer } = request;
   const lines = selectLines(transaction.market, side, request);
   if ("reason" in lines) return lines;
@@ -60,7 +60,7 @@ export function adjustmentsRefusal(
   return why && { reason: "invalid-adjustments", why };
 }
 
-export interface Placed {
+export interface PlacedDecision {
   readonly kind: "placed";
   readonly order: OrderRow;
 }
@@ -229,7 +229,7 @@ export function addOrder(
   request: Pick<LinesRequest, "shape" | "reference" | "customer"> & GivenDetails,
   lines: readonly OrderLine[],
   totalMinor: number,
-): Placed {
+): PlacedDecision {
   const order: Mutable<OrderRow> = {
     number: newOrderNumber(transaction.market),
     position: transaction.market.position,
@@ -243,7 +243,7 @@ export function addOrder(
   const details = detailsOf(request, side === "buy" ? shippingLines(transaction.market, lines) : undefined);
   if (details !== undefined) {
     order.details = details;
-    commitUnits(transaction, stillCommitted({ order }), 1);
+    commitUnits(transaction, remainingCommittedParts({ order }), 1);
   }
   recordOrder(transaction, order);
   return { kind: "placed", order };

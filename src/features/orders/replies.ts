@@ -6,11 +6,11 @@ import { locationName } from "../../market/items/item-stock.ts";
 import { laterRefusal, refusal, reply } from "../../market/state/reply.ts";
 import {
   describeShortage,
+  itemRefusalFields,
   noOwnStock,
-  ofItem,
-  ofProduct,
-  ofUnits,
   outOfRange,
+  productRefusalFields,
+  quantityRefusalFields,
   stockRefusals,
   unknownItem,
   unknownLocation,
@@ -67,7 +67,7 @@ export const stateReply = ({ cancellation, ...history }: OrderState) =>
 export const refundTooLarge = refusal(
   "refund-too-large",
   190,
-  ofUnits,
+  quantityRefusalFields,
   ({ requested, available }) => `${requested}, ${available} left`,
 );
 
@@ -80,23 +80,27 @@ export const invalidAdjustments = refusal(
 
 export const hasShippedUnits = refusal("order-fulfilled", 214, { line: lineIndex });
 
-const ofLine = { line: lineIndex, ...ofItem };
+const lineRefusalFields = { line: lineIndex, ...itemRefusalFields };
 const nameOf = ({ name }: { readonly name: string }): string => name;
 
 export const saleEndedRefusals = [
-  refusal("item-retired", 17, ofLine, nameOf),
+  refusal("item-retired", 17, lineRefusalFields, nameOf),
   refusal(
     "not-on-sale",
     18,
-    { ...ofLine, from: optional(1, varint()), until: optional(2, varint()) },
+    { ...lineRefusalFields, from: optional(1, varint()), until: optional(2, varint()) },
     nameOf,
   ),
 ] as const;
 
 export const termsRefusals = [
   ...saleEndedRefusals,
-  refusal("customer-required", 19, ofLine, nameOf),
-  laterRefusal(refusal("customer-limit", 20, { ...ofLine, ...ofUnits }, describeShortage), 60, ofProduct),
+  refusal("customer-required", 19, lineRefusalFields, nameOf),
+  laterRefusal(
+    refusal("customer-limit", 20, { ...lineRefusalFields, ...quantityRefusalFields }, describeShortage),
+    60,
+    productRefusalFields,
+  ),
   ...stockRefusals,
   outOfRange,
 ] as const;
@@ -118,17 +122,17 @@ export const lineRefusals = [
   refusal(
     "price-changed",
     4,
-    { ...ofLine, priceMinor: varint(), limitMinor: varint() },
+    { ...lineRefusalFields, priceMinor: varint(), limitMinor: varint() },
     ({ name, priceMinor, limitMinor }) => `${name} is ${priceMinor}, limit ${limitMinor}`,
   ),
 ] as const;
 
-const ofOrder = { order: varint<OrderNumber>() };
+const orderRefusalFields = { order: varint<OrderNumber>() };
 
 /** The refusals for orders that can be neither cancelled nor returned. */
 export const reversalRefusals = [
-  refusal("order-not-found", 8, ofOrder, ({ order }) => `${order}`),
-  refusal("already-cancelled", 9, ofOrder, ({ order }) => `${order}`),
+  refusal("order-not-found", 8, orderRefusalFields, ({ order }) => `${order}`),
+  refusal("already-cancelled", 9, orderRefusalFields, ({ order }) => `${order}`),
 ] as const;
 
 /** The request became an order that was shipped, and that a restore has dropped. See holds/shipped-orders.ts. */

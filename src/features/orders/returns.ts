@@ -6,7 +6,7 @@
 
 import { choice, flag, list, optional, type RecordOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { defaultRefund, refundable } from "../../market/changes/order-amounts.ts";
+import { defaultRefund, refundableAmount } from "../../market/changes/order-amounts.ts";
 import { unitsReturned, withLaterChanges } from "../../market/changes/order-changes.ts";
 import {
   committedParts,
@@ -24,7 +24,7 @@ import { type OneOf, refusal } from "../../market/state/reply.ts";
 import { recordReturn, type Transaction } from "../../market/state/transaction.ts";
 import { commitUnits, moveLine, moveUnits } from "../../market/stock/ledger.ts";
 import { findLocation, type Location, movementAt } from "../../market/stock/locations.ts";
-import { ofUnits, outOfRange, unknownLocation } from "../../market/stock/stock-refusals.ts";
+import { outOfRange, quantityRefusalFields, unknownLocation } from "../../market/stock/stock-refusals.ts";
 import { lineQuantities } from "../../market/tables/order-events.ts";
 import { isPlainLine, type OrderLine, partsOf } from "../../market/tables/order-line.ts";
 import type { OrderState, ReturnRow } from "../../market/tables/rows.ts";
@@ -35,25 +35,31 @@ import { correctionsSince, integritySince, journalSince, stockSince } from "../.
 import { countLines } from "../customers/purchases.ts";
 import { reversibleOrder } from "./cancel-order.ts";
 import { orderRules } from "./order-request.ts";
-import { returnToSender } from "./parcels.ts";
+import { restockAtParcelOrigin } from "./parcels.ts";
 import { orderStateReply, refundTooLarge, returnedReply, reversalRefusals, stateReply } from "./replies.ts";
 
 /** `available` counts the line's units that have not been returned yet. */
-const tooLarge = refusal(
+const returnTooLarge = refusal(
   "return-too-large",
   23,
-  { line: lineIndex, ...ofUnits },
+  { line: lineIndex, ...quantityRefusalFields },
   ({ requested, line, available }) => `${requested} of line ${line}, ${available} left`,
 );
 
 /** The line has both shipped and unshipped units, and the request does not say which it means. */
-const ambiguous = refusal("return-ambiguous", 191, {
+const returnAmbiguous = refusal("return-ambiguous", 191, {
   line: lineIndex,
   fulfilled: varint(),
   unfulfilled: varint(),
 });
 
-export const returnRefusals = [tooLarge, ambiguous, refundTooLarge, unknownLocation, outOfRange] as const;
+export const returnRefusals = [
+  returnTooLarge,
+  returnAmbiguous,
+  refundTooLarge,
+  unknownLocation,
+  outOfRange,
+] as const;
 
 export const returnBody = {
   lines: lineQuantities,
@@ -75,7 +81,8 @@ export const repeatsLine = (lines: ReturnRequest["lines"]): boolean =>
   new Set(lines.map(({ line }) => line)).size < lines.length;
 
 export function returnProblem({ lines, states }: ReturnRequest): string | undefined {
-  if (states !== undefined && states.length !== lines.length) return "a return must have one state for each line";
+  if (states !== undefined && states.length !== lines.length)
+    return "a return must have one state for each line";
   return repeatsLine(lines) ? "a return lists the same line twice" : undefined;
 }
 
@@ -135,7 +142,7 @@ function plannedLine(
  * Whether the return covers all shipped or all committed units of its lines. Such a return is exempt from the limit on
  * returns, because a cancellation cannot replace it.
  */
-function takesTheRest(state: OrderState, lines: readonly PlannedLine[]): boolean {
+function returnsAllRemainingUnits(state: OrderState, lines: readonly PlannedLine[]): boolean {
   const units = orderUnits(state);
   return lines.every(
     ({ line, fulfilled, uncommitted, given }) =>
@@ -157,12 +164,12 @@ export function planReturn(
   const parts = returns
     .flatMap((row) => row.lines)
     .reduce((sum, { moved = [], uncommitted = [] }) => sum + moved.length + uncommitted.length, 0);
-  if (parts >= requestLimits.returnedPartsPerOrder && !takesTheRest(state, lines))
+  if (parts >= requestLimits.returnedPartsPerOrder && !returnsAllRemainingUnits(state, lines))
     return { reason: "out-of-range", what: "returns" };
   const target = location === undefined ? undefined : findLocation(market, location);
   if (location !== undefined && target === undefined) return { reason: "location-not-found", location };
   const { refundMinor = defaultRefund(state, request.lines) } = request;
-  const available = refundable(state);
+  const available = refundableAmount(state);
   if (refundMinor > available) return { reason: "refund-too-large", requested: refundMinor, available };
   return { state, lines, restock, target, refundMinor };
 }
@@ -181,7 +188,7 @@ export function applyReturn(
       ...line,
       id: given.id,
       quantity: given.quantity,
-      ...takeBack(transaction, given, restock, target),
+      ...moveReturnedUnits(transaction, given, restock, target),
     };
   });
   countLines(
@@ -191,7 +198,7 @@ export function applyReturn(
     -1,
     order.position,
   );
-  if (restock && target === undefined) returnToSender(transaction, state, lines);
+  if (restock && target === undefined) restockAtParcelOrigin(transaction, state, lines);
   const row = {
     order: order.number,
     position: transaction.market.position,
@@ -206,7 +213,7 @@ export function applyReturn(
 }
 
 /** Moves the returned units. Returns the fields that the return's row stores besides their quantity. */
-function takeBack(
+function moveReturnedUnits(
   transaction: Transaction,
   line: OrderLine,
   restock: boolean,

@@ -6,8 +6,8 @@ import { isHidden } from "../../market/items/item-table.ts";
 import { type Item, itemWithId, type Market } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
-import { type Subject, subjectsOf, weightOf } from "../customers/limit-subjects.ts";
-import { isFullOfCounts, unitsBought } from "../customers/purchases.ts";
+import { type LimitSubject, limitedUnitsPerUnit, limitSubjectsOf } from "../customers/limit-subjects.ts";
+import { isPurchaseTableFull, unitsBought } from "../customers/purchases.ts";
 import type { termsRefusals } from "./replies.ts";
 
 /** The lines of a hold that a request changes, or of an order from which it exchanges units. */
@@ -34,7 +34,7 @@ type Refusal = OneOf<typeof termsRefusals>;
 export function termsRefusal(market: Market, request: TermsRequest, line: number): Refusal | undefined {
   const taken = request.lines[line] as OrderLine;
   const { id, name } = itemWithId(market, taken.id);
-  for (const subject of subjectsOf(market, taken)) {
+  for (const subject of limitSubjectsOf(market, taken)) {
     const { retired, availableFrom: from, availableUntil: until } = subject.terms;
     if (retired && subject.item.id === id) return { reason: "item-retired", line, id, name };
     if (request.side === "sell") continue;
@@ -70,24 +70,24 @@ function limitRefusal(
   market: Market,
   { customer, lines, basket }: TermsRequest,
   line: number,
-  subject: Subject,
+  subject: LimitSubject,
 ): Refusal | undefined {
   const { maxPerOrder, maxPerCustomer } = subject.terms;
   if ((maxPerOrder ?? maxPerCustomer) === undefined) return undefined;
   const taken = lines[line] as OrderLine;
   const unitsIn = (some: readonly OrderLine[] = [], takenAt?: Position): number =>
-    some.reduce((sum, each) => sum + each.quantity * weightOf(market, subject, each, takenAt), 0);
+    some.reduce((sum, each) => sum + each.quantity * limitedUnitsPerUnit(market, subject, each, takenAt), 0);
   const requested = unitsIn(lines) + unitsIn(basket?.kept);
   if (maxPerOrder !== undefined && requested > maxPerOrder)
     return {
       reason: "max-quantity-exceeded",
       line,
-      ...excessFacts(market, subject, taken, requested, maxPerOrder),
+      ...limitRefusalFields(market, subject, taken, requested, maxPerOrder),
     };
   if (maxPerCustomer === undefined) return undefined;
   if (customer === undefined) return { reason: "customer-required", line, id: taken.id, name: taken.name };
   const bought = unitsBought(market, subject.key, customer);
-  if (bought === 0 && isFullOfCounts(market))
+  if (bought === 0 && isPurchaseTableFull(market))
     return { reason: "out-of-range", what: "the number of customers" };
   const counted =
     basket === undefined
@@ -95,14 +95,14 @@ function limitRefusal(
       : unitsIn([...basket.kept, ...(basket.returned ?? basket.dropped)], basket.since);
   const available = Math.max(0, maxPerCustomer - Math.max(0, bought - counted));
   return requested > available
-    ? { reason: "customer-limit", line, ...excessFacts(market, subject, taken, requested, available) }
+    ? { reason: "customer-limit", line, ...limitRefusalFields(market, subject, taken, requested, available) }
     : undefined;
 }
 
 /** The limit of a hidden item is restated in units of the bundle, so that buyers do not learn of the item. */
-function excessFacts(
+function limitRefusalFields(
   market: Market,
-  subject: Subject,
+  subject: LimitSubject,
   line: OrderLine,
   requested: number,
   available: number,
@@ -110,7 +110,7 @@ function excessFacts(
   const { item, product } = subject;
   if (item.id === line.id || !isHidden(item))
     return { id: item.id, name: item.name, requested, available, ...(product && { product }) };
-  const weight = weightOf(market, subject, line);
+  const weight = limitedUnitsPerUnit(market, subject, line);
   return {
     id: line.id,
     name: line.name,

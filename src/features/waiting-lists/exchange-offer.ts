@@ -9,7 +9,7 @@ import { refusal } from "../../market/state/reply.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { paymentDigest, refusalCause } from "../holds/payment-outcomes.ts";
 import { holdEnded, inactiveRefusals, refundRefusal } from "../holds/replies.ts";
-import { findActive, sellHeld } from "../holds/rules.ts";
+import { findActiveHold, sellHeldUnits } from "../holds/rules.ts";
 import type { HoldRow } from "../holds/tables.ts";
 import { type ExchangeRequest, type OfferedUnits, planExchange } from "../orders/exchanges.ts";
 
@@ -42,7 +42,7 @@ export const exchangeForOffer: Policy<
     const plan = planExchange(transaction, request);
     // The exchange command itself refuses an invalid return.
     if ("reason" in plan) return decide(request);
-    const offer = findActive(transaction.market, request.offer);
+    const offer = findActiveHold(transaction.market, request.offer);
     if ("reason" in offer) return offer;
     if (!matches(transaction.market, offer, request, plan.customer)) return { reason: "offer-mismatch" };
     const { reference = "" } = request;
@@ -52,7 +52,7 @@ export const exchangeForOffer: Policy<
     const paid = { ...offer, marks: { ...offer.marks, payment: paymentDigest(offer, reference) } };
     return decide({
       ...request,
-      offered: { lines: offer.lines, sell: (place) => sellHeld(transaction, paid, place) },
+      offered: { lines: offer.lines, sell: (place) => sellHeldUnits(transaction, paid, place) },
     });
   },
 };

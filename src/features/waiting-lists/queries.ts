@@ -20,13 +20,17 @@ export const entriesOf = (market: Market, customer: string): readonly EntryRow[]
   indexOf(market, entriesTable).byCustomer.get(customerKey(customer)) ?? [];
 
 /** The awaited items that are on sale, keyed by the stocks that they compete for. It saves searches within one query. */
-type RivalCache = Map<string, readonly Item[]>;
+type CompetingItemsCache = Map<string, readonly Item[]>;
 
 /**
  * Returns the other items that compete for a stock that is too low for the entry. If no stock is too low, all of the
  * entry's stocks count.
  */
-function rivalsOf(market: Market, { item, quantity }: EntryRow, cache: RivalCache): readonly Item[] {
+function competingItemsOf(
+  market: Market,
+  { item, quantity }: EntryRow,
+  cache: CompetingItemsCache,
+): readonly Item[] {
   const stocks = stocksTaken(itemWithId(market, item));
   const missing = stocks.filter(({ id, units }) => itemWithId(market, id).quantity < units * quantity);
   const ids = (missing.length > 0 ? missing : stocks).map(({ id }) => id);
@@ -38,9 +42,9 @@ function rivalsOf(market: Market, { item, quantity }: EntryRow, cache: RivalCach
 }
 
 /** Returns the entry's place on its waiting list, counted from 1. */
-export function placeOf(market: Market, entry: EntryRow, cache: RivalCache = new Map()): number {
+export function placeOf(market: Market, entry: EntryRow, cache: CompetingItemsCache = new Map()): number {
   const { byItem } = indexOf(market, entriesTable);
-  const rivals = listRules.of(market).placesSpanItems ? rivalsOf(market, entry, cache) : [];
+  const rivals = listRules.of(market).placesSpanItems ? competingItemsOf(market, entry, cache) : [];
   let place = 0;
   for (const { id } of [{ id: entry.item }, ...rivals])
     for (const group of byItem.get(id)?.values() ?? []) place += countThrough(group, rankOf(entry));
@@ -53,7 +57,7 @@ export const entryView = record("an entry or its offer", {
   offer: optional(2, holdRow),
 });
 
-const viewOf = (market: Market, entry: EntryRow, cache?: RivalCache) => ({
+const viewOf = (market: Market, entry: EntryRow, cache?: CompetingItemsCache) => ({
   waiting: {
     entry: { ...entry, name: itemWithId(market, entry.item).name },
     place: placeOf(market, entry, cache),
@@ -110,7 +114,7 @@ const listQuery = query({
   fields: listFilter,
   row: entryView,
   run(market, filter) {
-    const cache: RivalCache = new Map();
+    const cache: CompetingItemsCache = new Map();
     return selectEntries(market, filter).map((entry) => viewOf(market, entry, cache));
   },
 });

@@ -3,7 +3,7 @@ import { optional, varint } from "../../lib/codec.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { change } from "../../market/changes/change.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
-import { ofItem } from "../../market/stock/stock-refusals.ts";
+import { itemRefusalFields } from "../../market/stock/stock-refusals.ts";
 import { holdChange } from "../holds/replies.ts";
 import { type EntryRow, entryRow } from "./tables.ts";
 
@@ -55,8 +55,8 @@ export const holdOffered = { ...holdChange("hold-offered", 112, 1), followsStock
 const nameOf = ({ name }: { readonly name: string }): string => name;
 
 export const joinRefusals = [
-  refusal("item-available", 110, ofItem, nameOf),
-  refusal("already-waiting", 111, ofItem, nameOf),
+  refusal("item-available", 110, itemRefusalFields, nameOf),
+  refusal("already-waiting", 111, itemRefusalFields, nameOf),
   refusal("waiting-list-full", 112, {}),
 ] as const;
 

@@ -19,4 +19,5 @@ export const arrivalAt = (time: number, opensAt: number): number =>
   time < opensAt ? 0 : Math.min(arrivalMax, 1 + Math.floor((time - opensAt) / 1_000));
 
 /** Returns the first arrival second in which every rank is at least `rank`. */
-export const arrivalFrom = (rank: number): number => Math.min(arrivalMax, Math.ceil(rank / 2 ** rankedBits));
+export const firstArrivalFromRank = (rank: number): number =>
+  Math.min(arrivalMax, Math.ceil(rank / 2 ** rankedBits));

@@ -37,7 +37,7 @@ export const barrierRules = ruleSet(
 export const shortPauseMax = ({ admissionSeconds }: SaleRow): number => Math.min(30, admissionSeconds / 4);
 
 /** The lowest rank that cannot be admitted at this tick. It is infinite if no barrier stands. */
-export const barredFrom = ({ barriers }: SaleRow, ticks: number): number =>
+export const lowestBlockedRank = ({ barriers }: SaleRow, ticks: number): number =>
   barriers?.find(({ until }) => until > ticks)?.rank ?? Number.POSITIVE_INFINITY;
 
 /** The first tick at which the rank can be admitted. */

@@ -26,11 +26,11 @@ import { correctionsSince, integritySince, salesSince } from "../../market/versi
 import { partialTick } from "../holds/tables.ts";
 import { defaultsOf } from "../items/item-defaults.ts";
 import { unknownProduct } from "../items/products.ts";
-import { barredFrom, barrierRules, withBarriers } from "./barriers.ts";
-import { salesTaken } from "./gate.ts";
+import { barrierRules, lowestBlockedRank, withBarriers } from "./barriers.ts";
+import { salesCoveringItem } from "./gate.ts";
 import { nextSteps, step } from "./pace.ts";
 import { issueAdmission, issuedTable } from "./presale.ts";
-import { proposedUnits } from "./proposed-units.ts";
+import { suggestUnitsPerBuyer } from "./proposed-units.ts";
 import { saleQueries } from "./queries.ts";
 import {
   changeRefusals,
@@ -53,35 +53,35 @@ import {
   salesTable,
   thresholdOf,
   unitsPerBuyer,
-  usesTable,
+  usedAdmissionsTable,
 } from "./tables.ts";
 
-const common = { since: salesSince, loads: nothing, affects: noItems } as const;
+const commandDefaults = { since: salesSince, loads: nothing, affects: noItems } as const;
 
-function answer(market: Market, sale: SaleRow) {
+function replyWithSale(market: Market, sale: SaleRow) {
   return { kind: "sale", sale: factsOf(market, sale), time: market.time } as const;
 }
 
-function store(transaction: Transaction, sale: SaleRow): ReturnType<typeof answer> {
-  const { kind, ...fields } = answer(transaction.market, sale);
+function storeSale(transaction: Transaction, sale: SaleRow): ReturnType<typeof replyWithSale> {
+  const { kind, ...fields } = replyWithSale(transaction.market, sale);
   putRow(transaction, salesTable, sale);
   recordChange(transaction, saleChanged, fields);
   return { kind, ...fields };
 }
 
 /** An opening time further in the past is replaced by the current time, because ranks can encode only about a year. */
-const pastMsMax = 24 * 3_600_000;
+const openingAgeMsMax = 24 * 3_600_000;
 
 /**
  * Finds a running sale that shares an item with these goods. Sales must not overlap, because a request carries only one
  * ticket.
  */
-function overlapOf(
+function findOverlappingSale(
   market: Market,
   items: readonly Item[],
 ): { readonly sale: string; readonly name: string } | undefined {
   for (const item of items) {
-    const [other] = salesTaken(market, item);
+    const [other] = salesCoveringItem(market, item);
     if (other !== undefined) return { sale: other.name, name: item.name };
   }
   const used = new Set(items.flatMap(({ id }) => (market.users.has(id) ? id : [])));
@@ -94,8 +94,8 @@ function overlapOf(
   return undefined;
 }
 
-const create = command({
-  ...common,
+const createCommand = command({
+  ...commandDefaults,
   kind: "create-sale",
   code: 100,
   since(request) {
@@ -141,17 +141,17 @@ const create = command({
       items: Array.from(found, (item) => ({ id: item.id, name: item.name })),
       products: [...products],
     };
-    const overlap = overlapOf(market, itemsOf(market, goods));
+    const overlap = findOverlappingSale(market, itemsOf(market, goods));
     if (overlap !== undefined) return { reason: "sale-overlaps", ...overlap } as const;
     const { saleUnitsPerBuyer } = defaultsOf(market);
     const units =
-      request.unitsPerBuyer ?? (saleUnitsPerBuyer && proposedUnits(market, goods, saleUnitsPerBuyer));
+      request.unitsPerBuyer ?? (saleUnitsPerBuyer && suggestUnitsPerBuyer(market, goods, saleUnitsPerBuyer));
     if (request.pacing === "scarcest" && !units) return { reason: "no-units-per-buyer", sale: name } as const;
     const { opensAt = 0 } = request;
     const all = rowsOf(market, salesTable);
     const [oldest] = all.size < saleLimits.kept ? [] : all.all(({ state }) => state === "ended");
     if (oldest !== undefined) removeRows(transaction, salesTable, oldest.id);
-    return store(transaction, {
+    return storeSale(transaction, {
       ...{
         id: market.position,
         name,
@@ -160,7 +160,7 @@ const create = command({
         ...(request.presale && { issued: 0 }),
         ...(units && { unitsPerBuyer: units }),
         ...(request.pacing && { pacing: request.pacing }),
-        opensAt: opensAt < market.time - pastMsMax ? market.time : opensAt,
+        opensAt: opensAt < market.time - openingAgeMsMax ? market.time : opensAt,
       },
       ...{
         admissionSeconds,
@@ -179,8 +179,8 @@ const create = command({
 
 const actionNames = { running: "resume", paused: "pause", ended: "end" } as const;
 
-const change = command({
-  ...common,
+const changeCommand = command({
+  ...commandDefaults,
   kind: "change-sale",
   code: 101,
   from: "client",
@@ -193,20 +193,20 @@ const change = command({
     const { market } = transaction;
     const sale = findSale(market, name);
     if (sale === undefined) return { reason: "sale-not-found", sale: name } as const;
-    if (sale.state === state) return answer(market, sale);
+    if (sale.state === state) return replyWithSale(market, sale);
     if (sale.state === "ended") return { reason: "sale-ended", sale: sale.name } as const;
-    if (state !== "ended") return store(transaction, { ...sale, state });
+    if (state !== "ended") return storeSale(transaction, { ...sale, state });
     const facts = factsOf(market, sale);
     if (sale.issued) removeRows(transaction, issuedTable, sale.id);
-    if (facts.buyers > 0) removeRows(transaction, usesTable, sale.id);
-    return store(transaction, { ...facts, state, waves: [], hasQueue: false, frontends: [] });
+    if (facts.buyers > 0) removeRows(transaction, usedAdmissionsTable, sale.id);
+    return storeSale(transaction, { ...facts, state, waves: [], hasQueue: false, frontends: [] });
   },
   describe: ({ name, state }) => `${actionNames[state]} sale ${name}`,
 });
 
 /** Buyers keep their places, because a ticket from before the opening depends only on the sale's nonce and the customer. */
 const reschedule = command({
-  ...common,
+  ...commandDefaults,
   kind: "reschedule-sale",
   code: 131,
   since: integritySince,
@@ -224,13 +224,13 @@ const reschedule = command({
     // The clock may have stepped back since buyers were admitted.
     if (market.time >= sale.opensAt || sale.waves.length > 0)
       return { reason: "sale-opened", sale: sale.name } as const;
-    return store(transaction, { ...sale, opensAt: Math.max(opensAt, market.time) });
+    return storeSale(transaction, { ...sale, opensAt: Math.max(opensAt, market.time) });
   },
   describe: ({ name, opensAt }) => `open sale ${name} at ${opensAt}`,
 });
 
 const changePacing = command({
-  ...common,
+  ...commandDefaults,
   kind: "pace-sale",
   code: 235,
   since: correctionsSince,
@@ -246,7 +246,7 @@ const changePacing = command({
     if (sale.state === "ended") return { reason: "sale-ended", sale: sale.name } as const;
     if (request.pacing === "scarcest" && sale.unitsPerBuyer === undefined)
       return { reason: "no-units-per-buyer", sale: sale.name } as const;
-    return store(transaction, { ...sale, pacing: request.pacing });
+    return storeSale(transaction, { ...sale, pacing: request.pacing });
   },
   describe: (request) => `pace sale ${request.name} by its ${request.pacing} stock`,
 });
@@ -254,7 +254,7 @@ const changePacing = command({
 /** The leader computed the admission steps from an earlier state, so a step may be outdated when it is applied. */
 const admit = (unitsAwaited: UnitsAwaited) =>
   command({
-    ...common,
+    ...commandDefaults,
     kind: "admit",
     code: 102,
     since: ({ steps }) =>
@@ -275,7 +275,8 @@ const admit = (unitsAwaited: UnitsAwaited) =>
         const sale = rowsOf(market, salesTable).get(id);
         if (sale === undefined || sale.state === "ended") continue;
         const isAdmitting = sale.state === "running" && market.time >= sale.opensAt;
-        const rises = isAdmitting && below > thresholdOf(sale) && below <= barredFrom(sale, market.ticks);
+        const rises =
+          isAdmitting && below > thresholdOf(sale) && below <= lowestBlockedRank(sale, market.ticks);
         const expires = ticks(market.ticks + sale.admissionSeconds + partialTick);
         // Keep the last expired wave of admissions, because it shows which ranks have missed their turn.
         const first = Math.max(
@@ -312,8 +313,8 @@ export const waitingRoom = (unitsAwaited: UnitsAwaited) =>
   ({
     name: "sales",
     rules: barrierRules,
-    tables: [salesTable, usesTable, issuedTable],
-    commands: [create, change, admit(unitsAwaited), reschedule, issueAdmission, changePacing],
+    tables: [salesTable, usedAdmissionsTable, issuedTable],
+    commands: [createCommand, changeCommand, admit(unitsAwaited), reschedule, issueAdmission, changePacing],
     queries: saleQueries,
     subcommands: saleSubcommands,
     paused: (market) =>

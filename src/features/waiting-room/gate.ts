@@ -4,7 +4,7 @@ import { equalHash } from "../../lib/hash128.ts";
 import { type Item, indexOf, itemWithId, type Market, rowsOf } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { putRow, type Transaction } from "../../market/state/transaction.ts";
-import { ofUnits, outOfRange } from "../../market/stock/stock-refusals.ts";
+import { outOfRange, quantityRefusalFields } from "../../market/stock/stock-refusals.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { keysTable } from "../access/tables.ts";
 import { holdRules } from "../holds/requests.ts";
@@ -15,14 +15,14 @@ import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
 import { isIssued, issuedTable } from "./presale.ts";
 import { lineOf, unitsOfSale } from "./sale-units.ts";
 import {
+  admissionStatusOf,
   isPaused,
   type SaleRow,
   saleFacts,
   saleLimits,
   saleOfItem,
   salesTable,
-  standingOf,
-  usesTable,
+  usedAdmissionsTable,
 } from "./tables.ts";
 
 const notAdmitted = refusal(
@@ -35,24 +35,24 @@ const notAdmitted = refusal(
 const admissionLimit = refusal(
   "admission-limit",
   234,
-  { sale: saleFacts.name, ...ofUnits },
+  { sale: saleFacts.name, ...quantityRefusalFields },
   ({ sale, requested, available }) => `${sale}, ${requested} of ${available}`,
 );
 
 /** Returns the running sales that include the item or one of its components. */
-export function salesTaken(market: Market, item: Item): readonly SaleRow[] {
+export function salesCoveringItem(market: Market, item: Item): readonly SaleRow[] {
   const used = (item.links?.uses ?? []).map(({ id }) => itemWithId(market, id));
   return [item, ...used].flatMap((each) => saleOfItem(market, each) ?? []);
 }
 
 /** Whether the item's free units belong to the buyers in a sale's queue. */
 export function isQueuedFor(market: Market, item: Item): boolean {
-  return salesTaken(market, item).some((sale) => isPaused(sale) || sale.hasQueue);
+  return salesCoveringItem(market, item).some((sale) => isPaused(sale) || sale.hasQueue);
 }
 
 /** Returns the hold, marked with each sale from which it has just taken units. late-payments.ts reads these marks. */
 export function withSaleMarks(market: Market, hold: HoldRow, taken: readonly Item[]): HoldRow {
-  const added = taken.flatMap((item) => salesTaken(market, item)).map(({ id }) => id);
+  const added = taken.flatMap((item) => salesCoveringItem(market, item)).map(({ id }) => id);
   if (added.length === 0 || !holdRules.of(market).retakesOnlyAsHeld) return hold;
   const kept = hold.marks?.sales?.filter((id) => rowsOf(market, salesTable).get(id) !== undefined) ?? [];
   return { ...hold, marks: { ...hold.marks, sales: [...new Set([...kept, ...added])] } };
@@ -106,15 +106,15 @@ function isAdministrator({ market, actor }: Transaction): boolean {
  * Returns the remaining ticks of the ticket's admission, the position at which its customer last used an admission, and
  * whether that use invalidates the ticket.
  */
-function stateOf(market: Market, sale: SaleRow, admission: Admission) {
+function admissionStateOf(market: Market, sale: SaleRow, admission: Admission) {
   if (isIssued(sale, admission)) {
     const { expires = 0, position } = rowsOf(market, issuedTable).get(sale.id, admission.lot) ?? {};
     const standing = expires > market.ticks ? expires - market.ticks : ("missed" as const);
     return { standing, position, isUsed: position !== undefined };
   }
-  const use = rowsOf(market, usesTable).get(sale.id, admission.lot);
+  const use = rowsOf(market, usedAdmissionsTable).get(sale.id, admission.lot);
   return {
-    standing: standingOf(sale, rankOf(admission), market.ticks),
+    standing: admissionStatusOf(sale, rankOf(admission), market.ticks),
     position: use?.position,
     isUsed: use !== undefined && admission.arrival < use.validFrom,
   };
@@ -124,7 +124,7 @@ function stateOf(market: Market, sale: SaleRow, admission: Admission) {
  * `kept` means that the request changes the hold for which the admission was used. Its units of the sale can grow only
  * while the admission lasts.
  */
-function verdictOf(
+function admissionVerdict(
   market: Market,
   sale: SaleRow,
   { admission, customer, hold }: Taking,
@@ -132,7 +132,7 @@ function verdictOf(
 ): ValueOf<typeof notAdmitted>["why"] | "admitted" | "kept" {
   if (admission === undefined || !equalHash(admission.sale, sale.nonce)) return "no-ticket";
   if (!isSameCustomer(customer, admission.customer)) return "other-customer";
-  const { standing, position, isUsed } = stateOf(market, sale, admission);
+  const { standing, position, isUsed } = admissionStateOf(market, sale, admission);
   if (hold !== undefined && position === hold.position && (!grows || typeof standing === "number"))
     return "kept";
   if (isUsed) return "used";
@@ -151,12 +151,12 @@ export const {
     const { market } = transaction;
     if (isAdministrator(transaction)) return markHold(transaction, taking, decide());
     let spent: SaleRow | undefined;
-    for (const sale of new Set(taking.lines.flatMap(({ item }) => salesTaken(market, item)))) {
+    for (const sale of new Set(taking.lines.flatMap(({ item }) => salesCoveringItem(market, item)))) {
       const requested = netUnits(market, sale, taking);
       if (taking.exchange !== undefined && requested <= 0) continue;
       const grows = requested > heldUnits(market, sale, taking);
       // If the sale reserves each item for admitted buyers, swapping items in a hold also takes reserved units.
-      const why = verdictOf(market, sale, taking, grows || sale.pacing === "scarcest");
+      const why = admissionVerdict(market, sale, taking, grows || sale.pacing === "scarcest");
       if (why === "admitted") spent = sale;
       else if (why !== "kept") return { reason: "not-admitted", sale: sale.name, why };
       const { unitsPerBuyer: available = Number.POSITIVE_INFINITY } = sale;
@@ -165,7 +165,7 @@ export const {
     }
     const { admission, hold } = taking;
     if (spent === undefined || admission === undefined) return decide();
-    if (rowsOf(market, usesTable).size >= saleLimits.uses)
+    if (rowsOf(market, usedAdmissionsTable).size >= saleLimits.uses)
       return { reason: "out-of-range", what: "the number of customers" };
     const result = markHold(transaction, taking, decide());
     if ("reason" in result) return result;
@@ -179,7 +179,7 @@ export const {
     const validFrom = Math.max(admission.arrival + 1, arrivalAt(market.time - clockLagMs, spent.opensAt));
     const units = unitsTaken(market, spent, taking.lines);
     const use = { sale: spent.id, lot: admission.lot, rank: rankOf(admission), validFrom, units };
-    putRow(transaction, usesTable, { ...use, position });
+    putRow(transaction, usedAdmissionsTable, { ...use, position });
     return result;
   },
 });

@@ -3,8 +3,8 @@ import { type Market, rowsOf } from "../../market/state/market.ts";
 import type { RetakeCheck } from "../holds/payments.ts";
 import { holdRules } from "../holds/requests.ts";
 import type { HoldRow } from "../holds/tables.ts";
-import { salesTaken } from "./gate.ts";
-import { isPaused, type SaleRow, usesTable } from "./tables.ts";
+import { salesCoveringItem } from "./gate.ts";
+import { isPaused, type SaleRow, usedAdmissionsTable } from "./tables.ts";
 
 /**
  * A hold made under rules 8 has no sale marks, but its customer's used admission points to it. A scan is cheap enough,
@@ -12,14 +12,14 @@ import { isPaused, type SaleRow, usesTable } from "./tables.ts";
  */
 function hasAdmitted(market: Market, sale: SaleRow, hold: HoldRow): boolean {
   if (hold.marks?.sales?.includes(sale.id)) return true;
-  for (const use of rowsOf(market, usesTable).groups.get(sale.id)?.values() ?? [])
+  for (const use of rowsOf(market, usedAdmissionsTable).groups.get(sale.id)?.values() ?? [])
     if (use.position === hold.position) return true;
   return false;
 }
 
 export const newerQueuesFirst: RetakeCheck = (market, lines, hold) => {
   if (!holdRules.of(market).retakesOnlyAsHeld) return undefined;
-  const sales = lines.flatMap(({ item }) => salesTaken(market, item));
+  const sales = lines.flatMap(({ item }) => salesCoveringItem(market, item));
   const passesQueue = [...new Set(sales)].some(
     (sale) => (isPaused(sale) || sale.hasQueue) && !hasAdmitted(market, sale, hold),
   );

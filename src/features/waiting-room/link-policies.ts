@@ -10,7 +10,7 @@ import { foldName } from "../../market/values/names.ts";
 import { takingPolicies } from "../holds/taken-lines.ts";
 import { dropImport } from "../imports/drop-import.ts";
 import { importInProgress, importLock } from "../imports/import-lock.ts";
-import { isNext } from "../imports/rules.ts";
+import { isStagedWithParts } from "../imports/rules.ts";
 import { partsTable } from "../imports/tables.ts";
 import type { EditRequest } from "../items/feature.ts";
 import { changesLinks, linkRules, linksOfAddition } from "../items/link-edit.ts";
@@ -84,7 +84,7 @@ export const protectionOnImport: Protection<{ readonly import: Hash128; readonly
   changes: [productChanged],
   decide(transaction, command, decide) {
     const { market } = transaction;
-    if (!isNext(market, command.import, command.parts)) return decide(command);
+    if (!isStagedWithParts(market, command.import, command.parts)) return decide(command);
     const plan = planLinks(
       market,
       indexOf(market, partsTable).links.flatMap(({ edits }) => edits),

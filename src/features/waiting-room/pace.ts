@@ -6,7 +6,7 @@ import { boolean, type Described, extendedRecord, record, varint } from "../../l
 import { hintsOf, indexOf, type Market } from "../../market/state/market.ts";
 import { commandPosition } from "../../market/values/field-codecs.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
-import { barredFrom, planBarriers, shortPauseMax } from "./barriers.ts";
+import { lowestBlockedRank, planBarriers, shortPauseMax } from "./barriers.ts";
 import { type Census, countBelow, mergeCensuses } from "./census.ts";
 import { openAdmissions } from "./presale.ts";
 import { promisedUnits } from "./promised-units.ts";
@@ -15,12 +15,12 @@ import {
   barriersField,
   factsOf,
   frontendIds,
-  missedBelow,
+  missedRankThreshold,
   type SaleRow,
   saleLimits,
   salesTable,
   thresholdOf,
-  usesTable,
+  usedAdmissionsTable,
 } from "./tables.ts";
 
 /** Maximum number of admitted buyers who have taken nothing yet. */
@@ -28,10 +28,10 @@ const shoppersMax = 5_000;
 /** Smooths the estimated conversion rate, by assuming this many additional admitted buyers who all bought. */
 const assumedBuyers = 5;
 /** A report is fresh for this many ticks. Front-ends report twice per tick. */
-const freshTicks = 2;
+const reportFreshTicks = 2;
 
 /** After this many ticks, the buyers of a front-end that has died have polled another front-end, or are behind a barrier. */
-const reportTicks = (sale: SaleRow): number => shortPauseMax(sale) + 5;
+const reportLifetimeTicks = (sale: SaleRow): number => shortPauseMax(sale) + 5;
 
 export const step = extendedRecord(
   record("a step of a sale", {
@@ -48,7 +48,7 @@ export const step = extendedRecord(
 type Step = Described<typeof step>;
 
 /** What the leader knows about one sale. Times are in ticks. */
-interface Watch {
+interface PacingState {
   /** The latest reports, keyed by the front-end's id. */
   readonly reports: Map<number, { readonly tick: number; readonly census: Census }>;
   /**
@@ -66,27 +66,33 @@ interface Watch {
 }
 
 /** Creates the leader's state for each sale, keyed by the sale's id. */
-const newWatches = (): Map<number, Watch> => new Map();
+const newPacingStates = (): Map<number, PacingState> => new Map();
 
-function watchOf(market: Market, sale: SaleRow): Watch {
-  const watches = hintsOf(market, newWatches);
+function pacingStateOf(market: Market, sale: SaleRow): PacingState {
+  const watches = hintsOf(market, newPacingStates);
   const { ticks } = market;
   const since = { ledSince: ticks, reportedSince: ticks, lastStep: ticks, idleSince: ticks };
-  const watch: Watch = watches.get(sale.id) ?? { reports: new Map(), queue: undefined, taken: 0, ...since };
+  const watch: PacingState = watches.get(sale.id) ?? {
+    reports: new Map(),
+    queue: undefined,
+    taken: 0,
+    ...since,
+  };
   if (sale.state !== "ended") watches.set(sale.id, watch);
-  for (const [id, { tick }] of watch.reports) if (ticks - tick > reportTicks(sale)) watch.reports.delete(id);
+  for (const [id, { tick }] of watch.reports)
+    if (ticks - tick > reportLifetimeTicks(sale)) watch.reports.delete(id);
   return watch;
 }
 
 export function noteReport(market: Market, sale: SaleRow, frontend: number, census: Census): void {
-  const watch = watchOf(market, sale);
+  const watch = pacingStateOf(market, sale);
   if (watch.reports.size >= saleLimits.frontends && !watch.reports.has(frontend)) return;
   watch.reports.set(frontend, { tick: market.ticks, census });
   if (!census.isCut) watch.queue = undefined;
 }
 
 /** All buyers whom a front-end has seen lately, from the rank `from` on. */
-function censusOf({ reports }: Watch, sale: SaleRow, from: number): Census {
+function censusOf({ reports }: PacingState, sale: SaleRow, from: number): Census {
   return mergeCensuses(
     Array.from(reports.values(), ({ census }) => census),
     from,
@@ -95,7 +101,7 @@ function censusOf({ reports }: Watch, sale: SaleRow, from: number): Census {
 }
 
 export function queueOf(market: Market, sale: SaleRow): Census {
-  const watch = watchOf(market, sale);
+  const watch = pacingStateOf(market, sale);
   watch.queue ??= censusOf(watch, sale, thresholdOf(sale));
   return watch.queue;
 }
@@ -105,10 +111,10 @@ export function queueOf(market: Market, sale: SaleRow): Census {
  * factor grows only slowly with the sale's age, because buyers who are still choosing look the same at first. Units that
  * nobody has wanted for a whole admission, such as a rare size, double it again and again.
  */
-function shoppersWanted(market: Market, sale: SaleRow, watch: Watch, shoppers: number): number {
+function targetShopperCount(market: Market, sale: SaleRow, watch: PacingState, shoppers: number): number {
   const { buyers, admitted, opensAt, admissionSeconds } = factsOf(market, sale);
   const available = unitsOnSale(market, sale);
-  const taken = indexOf(market, usesTable).bySale.get(sale.id)?.units ?? 0;
+  const taken = indexOf(market, usedAdmissionsTable).bySale.get(sale.id)?.units ?? 0;
   if (available === 0 || taken !== watch.taken) Object.assign(watch, { idleSince: market.ticks, taken });
   if (available === 0) return 0;
   const perPurchase = (admitted - shoppers + assumedBuyers) / (buyers + assumedBuyers);
@@ -122,7 +128,7 @@ function shoppersWanted(market: Market, sale: SaleRow, watch: Watch, shoppers: n
  * How many more buyers can each take `unitsPerBuyer`. A smaller remainder goes to one buyer, once no admitted buyer can
  * take it.
  */
-function buyersFitting(free: number, promised: number, unitsPerBuyer: number): number {
+function countServableBuyers(free: number, promised: number, unitsPerBuyer: number): number {
   const fitting = Math.floor((Math.min(free, shoppersMax * unitsPerBuyer) - promised) / unitsPerBuyer);
   return Math.max(fitting, free > 0 && promised === 0 ? 1 : 0);
 }
@@ -132,7 +138,7 @@ function buyersFitting(free: number, promised: number, unitsPerBuyer: number): n
  * issued, and would be admitted without being counted. Ranks far in the future come from a wrong clock, and are not
  * held back.
  */
-function countSettled({ time }: Market, { opensAt }: SaleRow, ranks: readonly number[]): number {
+function countAdmissibleRanks({ time }: Market, { opensAt }: SaleRow, ranks: readonly number[]): number {
   const countBefore = (ms: number): number =>
     countBelow(ranks, rankOf({ arrival: arrivalAt(ms, opensAt), lot: 0 }));
   const settled = countBefore(time - clockLagMs);
@@ -141,23 +147,25 @@ function countSettled({ time }: Market, { opensAt }: SaleRow, ranks: readonly nu
 
 function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): Step | undefined {
   const { ticks, time } = market;
-  const watch = watchOf(market, sale);
+  const watch = pacingStateOf(market, sale);
   const reports = [...watch.reports];
-  const hasFreshReport = reports.some(([, { tick }]) => ticks - tick <= freshTicks);
-  if (ticks - watch.lastStep > freshTicks) Object.assign(watch, { ledSince: ticks, reportedSince: ticks });
+  const hasFreshReport = reports.some(([, { tick }]) => ticks - tick <= reportFreshTicks);
+  if (ticks - watch.lastStep > reportFreshTicks)
+    Object.assign(watch, { ledSince: ticks, reportedSince: ticks });
   if (!hasFreshReport) watch.reportedSince = ticks;
   Object.assign(watch, { lastStep: ticks, queue: undefined });
   // The buyers of a missing front-end would be admitted without being counted, until they have polled another front-end.
   const isIncomplete =
-    ticks - watch.reportedSince <= reportTicks(sale) && sale.frontends.some((id) => !watch.reports.has(id));
-  const isDeserted = reports.length === 0 && ticks - watch.ledSince > reportTicks(sale);
+    ticks - watch.reportedSince <= reportLifetimeTicks(sale) &&
+    sale.frontends.some((id) => !watch.reports.has(id));
+  const isDeserted = reports.length === 0 && ticks - watch.ledSince > reportLifetimeTicks(sale);
   const threshold = thresholdOf(sale);
-  const census = censusOf(watch, sale, missedBelow(sale, ticks));
+  const census = censusOf(watch, sale, missedRankThreshold(sale, ticks));
   const { near } = census;
   const first = countBelow(near, threshold);
-  const used = indexOf(market, usesTable).bySale.get(sale.id)?.ranks;
+  const used = indexOf(market, usedAdmissionsTable).bySale.get(sale.id)?.ranks;
   const shoppers = near.slice(0, first).filter((rank) => used?.has(rank) !== true).length;
-  const barred = barredFrom(sale, ticks);
+  const barred = lowestBlockedRank(sale, ticks);
   const waiting = near.slice(first, countBelow(near, barred));
   const isOpen = time >= sale.opensAt;
   const admits = isOpen && sale.state === "running" && hasFreshReport && !isIncomplete && waiting.length > 0;
@@ -172,11 +180,11 @@ function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): St
   if (admits)
     wanted =
       unitsPerBuyer === undefined
-        ? shoppersWanted(market, sale, watch, shoppers) - expected
-        : buyersFitting(unitsOnSale(market, sale), expected, unitsPerBuyer);
+        ? targetShopperCount(market, sale, watch, shoppers) - expected
+        : countServableBuyers(unitsOnSale(market, sale), expected, unitsPerBuyer);
   const count = Math.max(
     0,
-    Math.min(wanted, countSettled(market, sale, waiting), saleLimits.admittedPerTick),
+    Math.min(wanted, countAdmissibleRanks(market, sale, waiting), saleLimits.admittedPerTick),
   );
   const { available, held } = stockOf(market, sale);
   const isShort =
@@ -200,7 +208,7 @@ function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): St
 
 /** Called at every tick while this replica leads. */
 export function nextSteps(market: Market, unitsAwaited: UnitsAwaited): readonly Step[] {
-  const watches = hintsOf(market, newWatches);
+  const watches = hintsOf(market, newPacingStates);
   const running = [...indexOf(market, salesTable).byName.values()];
   for (const id of watches.keys()) if (!running.some((sale) => sale.id === id)) watches.delete(id);
   return running.flatMap((sale) => nextStep(market, sale, unitsAwaited) ?? []);

@@ -66,7 +66,7 @@ export function openAdmissions(market: Market, { id }: SaleRow): number {
   return count;
 }
 
-const ofSale = { sale: saleFacts.name };
+const saleNameFields = { sale: saleFacts.name };
 
 export const issueAdmission = command({
   kind: "issue-admission",
@@ -89,8 +89,8 @@ export const issueAdmission = command({
   ],
   refusals: [
     ...changeRefusals,
-    refusal("no-presale", 133, ofSale),
-    refusal("sale-paused", 134, ofSale),
+    refusal("no-presale", 133, saleNameFields),
+    refusal("sale-paused", 134, saleNameFields),
     refusal("too-many-admissions", 135, {}),
   ],
   changes: [],

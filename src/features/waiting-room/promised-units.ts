@@ -3,7 +3,7 @@ import { indexOf, type Market, rowsOf } from "../../market/state/market.ts";
 import { holdsTable } from "../holds/tables.ts";
 import { issuedTable, openAdmissions } from "./presale.ts";
 import { unitsOfSale } from "./sale-units.ts";
-import { missedBelow, type SaleRow, usesTable } from "./tables.ts";
+import { missedRankThreshold, type SaleRow, usedAdmissionsTable } from "./tables.ts";
 
 /** The admissions of the queue that are neither used nor expired, according to the log. */
 function unusedAdmissions(market: Market, sale: SaleRow): number {
@@ -11,15 +11,16 @@ function unusedAdmissions(market: Market, sale: SaleRow): number {
   for (const [i, { expires }] of sale.waves.entries())
     if (expires > market.ticks) count += sale.waveCounts?.[i] ?? 0;
   if (count === 0) return 0;
-  const missed = missedBelow(sale, market.ticks);
-  for (const rank of indexOf(market, usesTable).bySale.get(sale.id)?.ranks ?? []) if (rank >= missed) count--;
+  const missed = missedRankThreshold(sale, market.ticks);
+  for (const rank of indexOf(market, usedAdmissionsTable).bySale.get(sale.id)?.ranks ?? [])
+    if (rank >= missed) count--;
   return count;
 }
 
 /** The positions of the orders and holds whose admissions have not expired. */
 function* recentUses(market: Market, sale: SaleRow): Iterable<number> {
-  const missed = missedBelow(sale, market.ticks);
-  for (const { rank, position } of rowsOf(market, usesTable).groups.get(sale.id)?.values() ?? [])
+  const missed = missedRankThreshold(sale, market.ticks);
+  for (const { rank, position } of rowsOf(market, usedAdmissionsTable).groups.get(sale.id)?.values() ?? [])
     if (rank >= missed) yield position;
   for (const { expires, position } of rowsOf(market, issuedTable).groups.get(sale.id)?.values() ?? [])
     if (expires > market.ticks && position !== undefined) yield position;

@@ -9,7 +9,7 @@ import { saleLimits } from "./tables.ts";
  * Suggests a `unitsPerBuyer`: the goods' highest purchase limit, or else `fallback`, and at least enough for any one
  * bundle.
  */
-export function proposedUnits(market: Market, goods: Goods, fallback: number): number {
+export function suggestUnitsPerBuyer(market: Market, goods: Goods, fallback: number): number {
   const items = itemsOf(market, goods);
   const ids = new Set(items.map(({ id }) => id));
   let proposed = greatestLimit(items.map((item) => effectiveTerms(market.items, item))) ?? fallback;

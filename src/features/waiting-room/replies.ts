@@ -55,20 +55,25 @@ export const saleChanged = change({
   show: ({ sale, time }) => ({ number: sale.id, details: `"sale":${renderSale(sale, time)}` }),
 });
 
-const ofSale = { sale: saleFacts.name };
+const saleNameFields = { sale: saleFacts.name };
 const nameOf = ({ sale }: { readonly sale: string }): string => sale;
 
 export const creationRefusals = [
-  refusal("sale-exists", 101, ofSale, nameOf),
-  refusal("sale-overlaps", 102, { ...ofSale, name: itemName }, ({ sale, name }) => `${name} is in ${sale}`),
+  refusal("sale-exists", 101, saleNameFields, nameOf),
+  refusal(
+    "sale-overlaps",
+    102,
+    { ...saleNameFields, name: itemName },
+    ({ sale, name }) => `${name} is in ${sale}`,
+  ),
   refusal("too-many-sales", 103, {}),
 ] as const;
 
 export const changeRefusals = [
-  refusal("sale-not-found", 104, ofSale, nameOf),
-  refusal("sale-ended", 105, ofSale, nameOf),
+  refusal("sale-not-found", 104, saleNameFields, nameOf),
+  refusal("sale-ended", 105, saleNameFields, nameOf),
 ] as const;
 
-export const noUnitsPerBuyer = refusal("no-units-per-buyer", 235, ofSale, nameOf);
+export const noUnitsPerBuyer = refusal("no-units-per-buyer", 235, saleNameFields, nameOf);
 
-export const saleOpened = refusal("sale-opened", 132, ofSale, nameOf);
+export const saleOpened = refusal("sale-opened", 132, saleNameFields, nameOf);

@@ -140,11 +140,15 @@ export const isPaused = ({ state }: SaleRow): boolean => state === "paused" || s
 export const thresholdOf = ({ waves }: SaleRow): number => waves.at(-1)?.below ?? 0;
 
 /** Ranks below this have missed their admission. */
-export const missedBelow = ({ waves }: SaleRow, ticks: number): number =>
+export const missedRankThreshold = ({ waves }: SaleRow, ticks: number): number =>
   waves.findLast(({ expires }) => expires <= ticks)?.below ?? 0;
 
 /** Returns the remaining ticks of the rank's admission, or that the rank is still waiting or has missed its turn. */
-export function standingOf({ waves }: SaleRow, rank: number, ticks: number): number | "waiting" | "missed" {
+export function admissionStatusOf(
+  { waves }: SaleRow,
+  rank: number,
+  ticks: number,
+): number | "waiting" | "missed" {
   const wave = waves.find(({ below }) => rank < below);
   if (wave === undefined) return "waiting";
   return wave.expires > ticks ? wave.expires - ticks : "missed";
@@ -218,7 +222,7 @@ export function saleOfItem(market: Market, { id, links }: Item): SaleRow | undef
   return byGoods.get(id) ?? (links?.product && byGoods.get(foldName(links.product.name)));
 }
 
-const useRow = record("a used admission", {
+const usedAdmissionRow = record("a used admission", {
   sale: commandPosition,
   lot: varint(),
   rank: varint(),
@@ -228,17 +232,17 @@ const useRow = record("a used admission", {
   position: commandPosition,
   units: varint(),
 });
-type UseRow = Described<typeof useRow>;
+type UsedAdmissionRow = Described<typeof usedAdmissionRow>;
 
 /** Indexes the used admissions by the sale's id, for the leader's estimates. */
-class UseIndex implements TableIndex<UseRow> {
+class UsedAdmissionIndex implements TableIndex<UsedAdmissionRow> {
   readonly bySale = new Map<number, { readonly ranks: Set<number>; units: number }>();
 
-  constructor(rows: readonly UseRow[]) {
+  constructor(rows: readonly UsedAdmissionRow[]) {
     for (const row of rows) this.replace(undefined, row);
   }
 
-  replace(before: UseRow | undefined, after: UseRow | undefined): void {
+  replace(before: UsedAdmissionRow | undefined, after: UsedAdmissionRow | undefined): void {
     // Rows are removed only when their sale ends.
     if (after === undefined) return void this.bySale.delete(before?.sale ?? 0);
     const used = this.bySale.get(after.sale) ?? { ranks: new Set<number>(), units: 0 };
@@ -250,13 +254,13 @@ class UseIndex implements TableIndex<UseRow> {
 }
 
 /** Stores each customer's most recently used admission. */
-export const usesTable = table({
+export const usedAdmissionsTable = table({
   name: "admissions",
   since: salesSince,
   code: 101,
-  row: useRow,
+  row: usedAdmissionRow,
   key: ["sale", "lot"],
-  index: (rows) => new UseIndex(rows),
+  index: (rows) => new UsedAdmissionIndex(rows),
 });
 
 export function factsOf(
@@ -278,6 +282,6 @@ export function factsOf(
     ...facts,
     state,
     items,
-    buyers: rowsOf(market, usesTable).groups.get(facts.id)?.size ?? facts.buyers,
+    buyers: rowsOf(market, usedAdmissionsTable).groups.get(facts.id)?.size ?? facts.buyers,
   };
 }

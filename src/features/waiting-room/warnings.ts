@@ -5,16 +5,16 @@ import { coversBundles, effectiveTerms, inheritableTerms } from "../../market/it
 import { isHidden, isRetired } from "../../market/items/item-table.ts";
 import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
-import { proposedUnits } from "./proposed-units.ts";
+import { suggestUnitsPerBuyer } from "./proposed-units.ts";
 import { lineOf, unitsOfSale } from "./sale-units.ts";
 import { expectedItems, scarcestOf, stockOf, ticketedItems } from "./stock.ts";
 import { type SaleRow, salesTable } from "./tables.ts";
 
 export const bundleWarningsMax = 20;
 /** The `unitsPerBuyer` that is suggested for items without a purchase limit. */
-const usualUnits = 2;
+const defaultUnitsPerBuyer = 2;
 /** A sale is slow if it would last longer than this at its present pace, with buyers who use all their time. */
-const slowSeconds = 3_600;
+const slowSaleSeconds = 3_600;
 
 export const warningRow = record("a warning", {
   kind: choice([
@@ -50,7 +50,7 @@ function* pacingWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
   if (available - units < unitsOfSale(market, sale, [lineOf(item)])) return;
   const rounds = available / Math.max(units, unitsPerBuyer);
   if (pacing === undefined) yield { kind: "separate-stocks", name, item: item.name };
-  else if (units === 0 || rounds * admissionSeconds > slowSeconds)
+  else if (units === 0 || rounds * admissionSeconds > slowSaleSeconds)
     yield { kind: "slow-pacing", name, item: item.name };
 }
 
@@ -67,11 +67,16 @@ function* saleWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
   });
   if (misfit === undefined) return;
   const kind = limit === undefined ? "no-units-per-buyer" : "bundle-too-large";
-  yield { kind, name, item: misfit.name, unitsPerBuyer: proposedUnits(market, sale, usualUnits) };
+  yield {
+    kind,
+    name,
+    item: misfit.name,
+    unitsPerBuyer: suggestUnitsPerBuyer(market, sale, defaultUnitsPerBuyer),
+  };
 }
 
 /** Whether the bundle can be bought at times or in numbers that the used item's terms forbid. */
-function bypasses(market: Market, bundle: Item, used: Item): boolean {
+function bypassesComponentTerms(market: Market, bundle: Item, used: Item): boolean {
   const { availableFrom: from = 0, availableUntil: until = Number.POSITIVE_INFINITY } = effectiveTerms(
     market.items,
     bundle,
@@ -99,7 +104,7 @@ function bundleWarnings(market: Market, only: number | undefined): readonly Warn
     const bundle = [...users]
       .filter((user) => only === undefined || only === id || only === user)
       .map((user) => itemWithId(market, user))
-      .find((each) => canStillBeSold(market, each) && bypasses(market, each, used));
+      .find((each) => canStillBeSold(market, each) && bypassesComponentTerms(market, each, used));
     if (bundle !== undefined) found.push({ kind: "bypassed-terms", name: used.name, item: bundle.name });
     if (found.length === bundleWarningsMax) break;
   }

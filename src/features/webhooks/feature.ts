@@ -36,7 +36,7 @@ const webhookReply = <const Kind extends string>(kind: Kind, code: number) =>
     describe: ({ webhook }) => `webhook ${webhook.id}`,
   });
 
-const common = {
+const commandDefaults = {
   since: journalSince,
   loads: nothing,
   affects: noItems,
@@ -45,8 +45,8 @@ const common = {
 } as const;
 
 /** The receiver gets every change after this command. */
-const add = command({
-  ...common,
+const addCommand = command({
+  ...commandDefaults,
   kind: "add-webhook",
   code: 30,
   from: "client",
@@ -64,16 +64,16 @@ const add = command({
   describe: ({ url }) => `add webhook ${url}`,
 });
 
-const ofExisting = {
-  ...common,
+const existingWebhookDefaults = {
+  ...commandDefaults,
   from: "client",
   body: { webhook: varint<Position>() },
   replies: [webhookReply("webhook-changed", 41)],
   refusals: [refusal("webhook-not-found", 41, {})],
 } as const;
 
-const remove = command({
-  ...ofExisting,
+const removeCommand = command({
+  ...existingWebhookDefaults,
   kind: "remove-webhook",
   code: 31,
   decide(transaction, { webhook: id }) {
@@ -86,8 +86,8 @@ const remove = command({
 });
 
 /** Deliveries begin again where they failed. */
-const resume = command({
-  ...ofExisting,
+const resumeCommand = command({
+  ...existingWebhookDefaults,
   kind: "resume-webhook",
   code: 32,
   decide(transaction, { webhook: id }) {
@@ -101,13 +101,13 @@ const resume = command({
 });
 
 /** Replaces the secret. Only the replaced secret stays valid for the overlap, so any older secret expires immediately. */
-const rotate = command({
-  ...ofExisting,
+const rotateCommand = command({
+  ...existingWebhookDefaults,
   since: accessSince,
   kind: "rotate-webhook",
   code: 40,
   body: {
-    ...ofExisting.body,
+    ...existingWebhookDefaults.body,
     overlapSeconds: checked(varint(), (seconds) =>
       seconds > overlapSeconds.max ? "the overlap of a webhook's secrets is too long" : undefined,
     ),
@@ -129,8 +129,8 @@ const rotate = command({
     `rotate the secret of webhook ${command.webhook}, overlapping ${command.overlapSeconds} s`,
 });
 
-const report = command({
-  ...common,
+const reportCommand = command({
+  ...commandDefaults,
   kind: "report-webhooks",
   code: 33,
   from: "frontend",
@@ -180,7 +180,7 @@ export const webhooks = {
   name: "webhooks",
   rules: webhookRules,
   tables: [webhooksTable],
-  commands: [add, remove, resume, report, rotate],
+  commands: [addCommand, removeCommand, resumeCommand, reportCommand, rotateCommand],
   queries: [webhooksQuery],
   subcommands: webhookSubcommands,
   settings: webhookSettings,

@@ -34,10 +34,10 @@ export function recordReport(transaction: Transaction, frontend: number, report:
   const row = rowsOf(transaction.market, webhooksTable).get(report.webhook);
   if (row === undefined || row.failure?.isFinal === true) return;
   if (row.claim !== undefined && row.claim.frontend !== frontend) return;
-  putRow(transaction, webhooksTable, reported(transaction, row, frontend, report));
+  putRow(transaction, webhooksTable, applyReport(transaction, row, frontend, report));
 }
 
-function reported(
+function applyReport(
   { market, at }: Transaction,
   { claim: _, failure: before, ...row }: WebhookRow,
   frontend: number,

@@ -49,7 +49,7 @@ export function withActors<C extends { readonly by?: Actor }>(command: Codec<C>)
 }
 
 /** Records the actor of the other changes at its position. The feed does not show it as a separate change. */
-export const acted = change({
+export const actorRecorded = change({
   kind: "acted",
   code: 11,
   fields: {
@@ -73,4 +73,5 @@ export const acted = change({
 });
 
 export const carriedFromOf = ({ changes }: ChangeRow): Position | undefined =>
-  changes.find((each): each is ValueOf<typeof acted> => each.kind === acted.name)?.carriedFrom;
+  changes.find((each): each is ValueOf<typeof actorRecorded> => each.kind === actorRecorded.name)
+    ?.carriedFrom;

@@ -1,11 +1,11 @@
 /** The events of orders (order-events.ts) as changes in the journal and the feed. */
 import { eventFields, type OrderEvent, type RecordedEvent } from "../tables/order-events.ts";
 import { withCommitted } from "../tables/order-line.ts";
-import { shownMetadata } from "../values/metadata.ts";
+import { metadataForApi } from "../values/metadata.ts";
 import { change, type JournalRow, type ShownChange } from "./change.ts";
-import { shownFulfillment, shownRefund } from "./shown-order.ts";
+import { fulfillmentForApi, refundForApi } from "./shown-order.ts";
 
-function shown(name: string, number: number, fields: object): ShownChange {
+function renderEvent(name: string, number: number, fields: object): ShownChange {
   return { number, details: `"${name}":${JSON.stringify({ number, ...fields })}` };
 }
 
@@ -15,7 +15,7 @@ export const orderFulfilled = change({
   fields: eventFields.fulfilled,
   personal: "texts",
   movements: ({ moved }) => withCommitted([], moved, -1),
-  show: (event) => shown("fulfillment", event.order, shownFulfillment(event)),
+  show: (event) => renderEvent("fulfillment", event.order, fulfillmentForApi(event)),
 });
 
 export const fulfillmentCancelled = change({
@@ -24,7 +24,7 @@ export const fulfillmentCancelled = change({
   fields: eventFields.undone,
   personal: undefined,
   movements: ({ moved }) => withCommitted([], moved, 1),
-  show: ({ order, id }) => shown("fulfillment", order, { id }),
+  show: ({ order, id }) => renderEvent("fulfillment", order, { id }),
 });
 
 export const trackingChanged = change({
@@ -33,7 +33,7 @@ export const trackingChanged = change({
   fields: eventFields.tracked,
   personal: "texts",
   movements: () => [],
-  show: ({ order, id, texts }) => shown("fulfillment", order, { id, tracking: texts.tracking }),
+  show: ({ order, id, texts }) => renderEvent("fulfillment", order, { id, tracking: texts.tracking }),
 });
 
 export const orderRefunded = change({
@@ -42,7 +42,7 @@ export const orderRefunded = change({
   fields: eventFields.refunded,
   personal: "texts",
   movements: () => [],
-  show: (event) => shown("refund", event.order, shownRefund(event)),
+  show: (event) => renderEvent("refund", event.order, refundForApi(event)),
 });
 
 export const refundReversed = change({
@@ -51,7 +51,7 @@ export const refundReversed = change({
   fields: eventFields.reversed,
   personal: undefined,
   movements: () => [],
-  show: ({ order, refundId, refundMinor }) => shown("reversal", order, { refundId, refundMinor }),
+  show: ({ order, refundId, refundMinor }) => renderEvent("reversal", order, { refundId, refundMinor }),
 });
 
 export const orderChanged = change({
@@ -60,7 +60,8 @@ export const orderChanged = change({
   fields: eventFields.changed,
   personal: "texts",
   movements: () => [],
-  show: ({ order, texts }) => shown("changed", order, { metadata: shownMetadata(texts.metadata) ?? {} }),
+  show: ({ order, texts }) =>
+    renderEvent("changed", order, { metadata: metadataForApi(texts.metadata) ?? {} }),
 });
 
 export const eventChanges = [

@@ -8,14 +8,14 @@ import type { OrderRow } from "../tables/rows.ts";
 
 export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
-export const charged = (adjustments: readonly Adjustment[] = []): number =>
+export const chargedAmount = (adjustments: readonly Adjustment[] = []): number =>
   sum(adjustments.map(({ amountMinor, included }) => (included ? 0 : amountMinor)));
 
 /**
  * Splits an amount by weight, using the largest remainder method. Ties go to the lower index. Unless the amount is 0,
  * some weight must be positive.
  */
-export function spread(amount: number, weights: readonly number[]): readonly number[] {
+export function splitByWeight(amount: number, weights: readonly number[]): readonly number[] {
   if (amount === 0) return weights.map(() => 0);
   const total = BigInt(sum(weights));
   const shares = weights.map((weight) => {
@@ -43,15 +43,17 @@ interface LineAmounts {
 /** Returns each line's amounts. They exclude fees, and shipping with its discounts and taxes. */
 export function lineAmounts({ lines, details }: PricedLines): readonly LineAmounts[] {
   const amountOf = (kind: Adjustment["kind"], line?: number): number =>
-    charged(details?.adjustments?.filter((each) => each.kind === kind && each.line === line && !each.of));
+    chargedAmount(
+      details?.adjustments?.filter((each) => each.kind === kind && each.line === line && !each.of),
+    );
   const weights = (values: readonly number[]): readonly number[] =>
     sum(values) > 0 ? values : lines.map(({ quantity }) => quantity);
   const values = lines.map(({ priceMinor, quantity }, i) =>
     Math.max(0, priceMinor * quantity + amountOf("discount", i)),
   );
-  const discounts = spread(-amountOf("discount"), weights(values));
+  const discounts = splitByWeight(-amountOf("discount"), weights(values));
   const discounted = values.map((value, i) => Math.max(0, value - (discounts[i] ?? 0)));
-  const taxes = spread(amountOf("tax"), weights(discounted));
+  const taxes = splitByWeight(amountOf("tax"), weights(discounted));
   return discounted.map((value, i) => {
     const orderTax = taxes[i] ?? 0;
     return { discounted: value, orderTax, share: value + orderTax + amountOf("tax", i) };

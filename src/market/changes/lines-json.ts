@@ -9,7 +9,7 @@ interface CachedLine extends OrderLine {
 }
 
 /** The cache is direct-mapped: each line has one possible slot. With short names a full cache takes 2 MB. */
-const slots = 8_192;
+const cacheSlotCount = 8_192;
 /** The distance between the slots of one item's quantities. It is odd, so that all slots are used. */
 const quantityStride = 1_031;
 
@@ -17,11 +17,11 @@ const quantityStride = 1_031;
 export function linesJson(
   piecesOf: (line: OrderLine) => readonly string[],
 ): (lines: readonly OrderLine[]) => string {
-  const cache = new Array<CachedLine | undefined>(slots).fill(undefined);
+  const cache = new Array<CachedLine | undefined>(cacheSlotCount).fill(undefined);
   const textOf = (line: OrderLine): string => {
     if (!isPlainLine(line)) return piecesOf(line).join("");
     const { id, name, quantity, priceMinor } = line;
-    const slot = (id + Math.imul(quantity, quantityStride)) & (slots - 1);
+    const slot = (id + Math.imul(quantity, quantityStride)) & (cacheSlotCount - 1);
     const cached = cache[slot];
     if (
       cached?.id === id &&

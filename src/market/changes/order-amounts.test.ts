@@ -4,7 +4,7 @@ import { itemId, orderNumber, position } from "../../lib/units.ts";
 import type { Adjustment } from "../tables/order-details.ts";
 import type { OrderRow, ReturnRow } from "../tables/rows.ts";
 import { lineShares } from "./line-shares.ts";
-import { adjustmentsProblem, defaultRefund, grandTotal, refundable } from "./order-amounts.ts";
+import { adjustmentsProblem, defaultRefund, grandTotal, refundableAmount } from "./order-amounts.ts";
 
 const id = itemId(1);
 const when = { position: position(3), at: 0 };
@@ -62,7 +62,7 @@ test("refunds for single returned units add up to the amount paid for the line",
     assert.equal(defaultRefund({ order, returns }, lines), refundMinor);
     returns.push({ ...when, order: order.number, lines, restocked: true, refundMinor });
   }
-  assert.equal(refundable({ order, returns }), 0);
+  assert.equal(refundableAmount({ order, returns }), 0);
 });
 
 test("a return refunds no more than earlier refunds have left", () => {

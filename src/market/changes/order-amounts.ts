@@ -3,13 +3,13 @@ import { present } from "../../lib/assert.ts";
 import type { Adjustment } from "../tables/order-details.ts";
 import type { LineQuantities, OrderEvent, RefundTarget } from "../tables/order-events.ts";
 import type { OrderHistory, OrderRow, ReturnRow } from "../tables/rows.ts";
-import { charged, lineShares, shareOfUnits, sum } from "./line-shares.ts";
+import { chargedAmount, lineShares, shareOfUnits, sum } from "./line-shares.ts";
 
 type PricedOrder = Pick<OrderRow, "lines" | "totalMinor" | "details">;
 
 /** What the buyer has paid. */
 export const grandTotal = ({ totalMinor, details }: PricedOrder): number =>
-  totalMinor + charged(details?.adjustments);
+  totalMinor + chargedAmount(details?.adjustments);
 
 /** Returns the problem if the adjustments are invalid for these lines. */
 export function adjustmentsProblem(
@@ -18,9 +18,9 @@ export function adjustmentsProblem(
 ): "unknown-line" | "negative-total" | "total-too-large" | "exceeds-shipping" | undefined {
   if (adjustments.some(({ line = 0 }) => line >= lines.length)) return "unknown-line";
   const shipping = adjustments.filter(({ kind, of }) => kind === "shipping" || (kind === "discount" && of));
-  if (charged(shipping) < 0) return "exceeds-shipping";
-  if (totalMinor + charged(adjustments) < 0) return "negative-total";
-  const charges = charged(adjustments.filter(({ kind }) => kind !== "discount"));
+  if (chargedAmount(shipping) < 0) return "exceeds-shipping";
+  if (totalMinor + chargedAmount(adjustments) < 0) return "negative-total";
+  const charges = chargedAmount(adjustments.filter(({ kind }) => kind !== "discount"));
   return Number.isSafeInteger(totalMinor + charges) ? undefined : "total-too-large";
 }
 
@@ -73,7 +73,7 @@ export function refundSteps({
 export const refundedTotal = (history: OrderHistory): number => totalOf(refundSteps(history));
 
 /** Returns the amount that can still be refunded. */
-export const refundable = (history: OrderHistory): number =>
+export const refundableAmount = (history: OrderHistory): number =>
   grandTotal(history.order) - refundedTotal(history);
 
 /** Returns the default refund for returning these units. No line may be listed twice. */
@@ -89,5 +89,5 @@ export function defaultRefund(history: OrderHistory, lines: LineQuantities): num
     const before = sum(earlier.get(line)?.map((each) => each.quantity) ?? []);
     return shareOfUnits(shares[line] ?? 0, ordered, before, quantity);
   });
-  return Math.min(sum(refunds), refundable(history));
+  return Math.min(sum(refunds), refundableAmount(history));
 }

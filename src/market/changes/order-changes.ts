@@ -9,8 +9,8 @@ import type { OrderChanges, OrderRow, OrderState, ReturnRow } from "../tables/ro
 import { orderRow, returnedFields, returnRows } from "../tables/rows.ts";
 import type { JournalRow } from "./change.ts";
 import { change, changesIn } from "./change.ts";
-import { lineOfUnits, orderUnits, stillCommitted } from "./order-units.ts";
-import { shownReturn } from "./shown-order.ts";
+import { lineOfUnits, orderUnits, remainingCommittedParts } from "./order-units.ts";
+import { returnForApi } from "./shown-order.ts";
 
 /** The units of each line that the buyer still has. */
 export function remainingUnits(
@@ -113,7 +113,7 @@ export const orderPlaced = change({
   fields: { order: orderRow },
   personal: "order",
   movements: ({ order }) =>
-    withCommitted(tradeMovements(order, order.lines, 1), stillCommitted({ order }), 1),
+    withCommitted(tradeMovements(order, order.lines, 1), remainingCommittedParts({ order }), 1),
   show({ order }, renderer, { orderFields }) {
     const shown = renderer.order({ order, cancellation: undefined });
     const details = orderFields === undefined ? shown : `${shown.slice(0, -1)},${orderFields}}`;
@@ -130,7 +130,7 @@ export const orderCancelled = change({
   movements: (cancelled) =>
     withCommitted(
       tradeMovements(cancelled.order, remainingLines(cancelled.order, cancelled), -1),
-      stillCommitted(cancelled),
+      remainingCommittedParts(cancelled),
       -1,
     ),
   show(cancelled, renderer, { position, at }) {
@@ -148,6 +148,6 @@ export const unitsReturned = change({
   movements: ({ lines, restocked }) => lines.flatMap((line) => returnedMovements(line, restocked)),
   show: (row) => ({
     number: row.order,
-    details: `"returned":${JSON.stringify({ number: row.order, ...shownReturn(row) })}`,
+    details: `"returned":${JSON.stringify({ number: row.order, ...returnForApi(row) })}`,
   }),
 });

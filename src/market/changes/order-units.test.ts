@@ -4,7 +4,7 @@ import { itemId, orderNumber, position } from "../../lib/units.ts";
 import type { OrderEvent } from "../tables/order-events.ts";
 import type { OrderHistory, OrderRow, ReturnRow } from "../tables/rows.ts";
 import { remainingLines } from "./order-changes.ts";
-import { fulfillmentOf, stillCommitted } from "./order-units.ts";
+import { fulfillmentOf, remainingCommittedParts } from "./order-units.ts";
 
 const id = itemId(1);
 const from = ["A", "B"].map((location) => ({ location, quantity: 1 }));
@@ -62,7 +62,7 @@ test("shipping, undoing a shipment and returning each affect the units of the co
     assert.deepEqual(
       [
         fulfillmentOf(history),
-        places(stillCommitted(history)),
+        places(remainingCommittedParts(history)),
         places(remainingLines(order, changes)[0]?.from),
       ],
       expected,

@@ -42,11 +42,11 @@ export function splitUnits(ranges: Ranges, count: number): readonly [low: Ranges
   return [low, high];
 }
 
-const merged = (first: Ranges, second: Ranges): Ranges =>
+const mergeRanges = (first: Ranges, second: Ranges): Ranges =>
   [...first, ...second].sort((a, b) => a.start - b.start);
 
 /** The line's units whose shipped parts are all booked at the location. The range is empty if there are none. */
-function bookedAt(order: OrderRow, line: number, location: string): UnitRange {
+function unitsBookedAt(order: OrderRow, line: number, location: string): UnitRange {
   const whole = present(order.lines[line], "a line of the order");
   const items = order.details?.shipping?.find((each) => each.line === line)?.items;
   let [start, end] = [0, whole.quantity];
@@ -68,34 +68,34 @@ export function unitsToShip(
   location: string | undefined,
 ): readonly [shipped: Ranges, rest: Ranges] {
   if (location === undefined) return splitUnits(unshipped, quantity);
-  const { start, end } = bookedAt(order, line, location);
+  const { start, end } = unitsBookedAt(order, line, location);
   const between = (low: number, high: number): Ranges =>
     unshipped
       .map((range) => ({ start: Math.max(range.start, low), end: Math.min(range.end, high) }))
       .filter((range) => range.start < range.end);
   const preferred = [...between(start, end), ...between(0, start), ...between(end, Number.POSITIVE_INFINITY)];
   const [shipped, rest] = splitUnits(preferred, quantity);
-  return [merged(shipped, []), merged(rest, [])];
+  return [mergeRanges(shipped, []), mergeRanges(rest, [])];
 }
 
 function fulfill(units: LineUnits, [shipped, rest]: readonly [Ranges, Ranges], fulfillment: number): void {
   units.unfulfilled = rest;
-  units.fulfilled = merged(
+  units.fulfilled = mergeRanges(
     units.fulfilled,
     shipped.map((range) => ({ ...range, fulfillment })),
   );
 }
 
-function undo(units: LineUnits, id: number): void {
+function undoFulfillment(units: LineUnits, id: number): void {
   const undone = units.fulfilled.filter(({ fulfillment }) => fulfillment === id);
   units.fulfilled = units.fulfilled.filter(({ fulfillment }) => fulfillment !== id);
-  units.unfulfilled = merged(
+  units.unfulfilled = mergeRanges(
     units.unfulfilled,
     undone.map(({ start, end }) => ({ start, end })),
   );
 }
 
-function giveBack(units: LineUnits, quantity: number, isFulfilled = false): void {
+function removeReturnedUnits(units: LineUnits, quantity: number, isFulfilled = false): void {
   const state = isFulfilled ? "fulfilled" : "unfulfilled";
   [units[state]] = splitUnits(units[state], countUnits(units[state]) - quantity);
   units.hasShippedReturns ||= isFulfilled;
@@ -117,11 +117,12 @@ export function orderUnits({
   const of = (line: number): LineUnits => present(all[line], "a line of the order");
   for (const step of [...returns, ...events].sort((a, b) => a.position - b.position)) {
     if ("restocked" in step)
-      for (const { line, quantity, fulfilled } of step.lines) giveBack(of(line), quantity, fulfilled);
+      for (const { line, quantity, fulfilled } of step.lines)
+        removeReturnedUnits(of(line), quantity, fulfilled);
     else if (step.kind === "order-fulfilled")
       for (const each of step.lines)
         fulfill(of(each.line), unitsToShip(order, of(each.line).unfulfilled, each, step.location), step.id);
-    else if (step.kind === "fulfillment-cancelled") for (const units of all) undo(units, step.id);
+    else if (step.kind === "fulfillment-cancelled") for (const units of all) undoFulfillment(units, step.id);
   }
   return all;
 }
@@ -142,7 +143,7 @@ export function committedParts(order: OrderRow, line: number, ranges: Ranges): r
 }
 
 /** Returns all stock that is still committed to the order, ignoring any cancellation. */
-export function stillCommitted(history: OrderHistory): readonly LinePart[] {
+export function remainingCommittedParts(history: OrderHistory): readonly LinePart[] {
   if (history.order.details?.shipping === undefined) return [];
   return orderUnits(history).flatMap(({ unfulfilled }, line) =>
     committedParts(history.order, line, unfulfilled),

@@ -1,11 +1,11 @@
 /** An order as packers see it. Its fields are listed one by one, so that packers never see an amount of money. */
 import { defaultLocation } from "../items/item-stock.ts";
 import type { OrderHistory } from "../tables/rows.ts";
-import { shownMetadata } from "../values/metadata.ts";
+import { metadataForApi } from "../values/metadata.ts";
 import { lineShares } from "./line-shares.ts";
-import { grandTotal, refundable } from "./order-amounts.ts";
+import { grandTotal, refundableAmount } from "./order-amounts.ts";
 import { committedParts, fulfillmentOf, orderUnits } from "./order-units.ts";
-import { currentMetadata, shownFulfillments, shownUnits } from "./shown-order.ts";
+import { currentMetadata, fulfillmentsForApi, lineUnitsForApi } from "./shown-order.ts";
 
 /**
  * Whether the buyer has got the whole payment back. This is false for a free order, and for a free gift whose order was
@@ -13,14 +13,14 @@ import { currentMetadata, shownFulfillments, shownUnits } from "./shown-order.ts
  */
 export function isFullyRefunded(history: OrderHistory): boolean {
   const { order, returns = [] } = history;
-  if (grandTotal(order) === 0 || refundable(history) > 0) return false;
+  if (grandTotal(order) === 0 || refundableAmount(history) > 0) return false;
   if (returns.every(({ exchangedFor }) => exchangedFor === undefined)) return true;
   const shares = lineShares(order);
-  return openParts(history).some(({ line }) => shares[line] !== 0);
+  return unshippedParts(history).some(({ line }) => shares[line] !== 0);
 }
 
 /** Returns the stock that the unshipped units need, at the locations where they are booked. */
-function openParts(history: OrderHistory) {
+function unshippedParts(history: OrderHistory) {
   const { order, cancellation } = history;
   const units = cancellation ? [] : orderUnits(history);
   return order.lines.flatMap(({ name, uses }, line) =>
@@ -38,17 +38,17 @@ function openParts(history: OrderHistory) {
 
 export function packingOrder(history: OrderHistory) {
   const { number, at, customer, lines } = history.order;
-  const units: readonly { readonly unfulfilled?: number }[] = shownUnits(history);
+  const units: readonly { readonly unfulfilled?: number }[] = lineUnitsForApi(history);
   return {
     number,
     at: new Date(at).toISOString(),
     customer,
-    metadata: shownMetadata(currentMetadata(history)),
+    metadata: metadataForApi(currentMetadata(history)),
     lines: lines.map(({ id, name, quantity }, line) => ({ id, name, quantity, ...units[line] })),
-    parts: openParts(history),
+    parts: unshippedParts(history),
     fullyRefunded: isFullyRefunded(history),
     fulfillment: fulfillmentOf(history),
-    fulfillments: shownFulfillments(history),
+    fulfillments: fulfillmentsForApi(history),
   };
 }
 

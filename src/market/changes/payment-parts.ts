@@ -3,7 +3,7 @@
  * Like line-shares.ts, this file must import no codec.
  */
 import type { Adjustment } from "../tables/order-details.ts";
-import { charged, lineAmounts, type PricedLines, spread, sum } from "./line-shares.ts";
+import { chargedAmount, lineAmounts, type PricedLines, splitByWeight, sum } from "./line-shares.ts";
 
 /** Taxes are the same if they agree in both fields. */
 export interface TaxName {
@@ -49,7 +49,7 @@ export interface PaymentPart {
 export function paymentParts(order: PricedLines): readonly PaymentPart[] {
   const adjustments = order.details?.adjustments ?? [];
   const chargedAs = (kind: Adjustment["kind"], of?: "shipping"): number =>
-    charged(adjustments.filter((each) => each.kind === kind && each.of === of));
+    chargedAmount(adjustments.filter((each) => each.kind === kind && each.of === of));
   const amounts = lineAmounts(order);
   const prices = order.lines.map(({ priceMinor, quantity }) => priceMinor * quantity);
   const lines = amounts.map(({ share, discounted }, i) =>
@@ -63,7 +63,7 @@ export function paymentParts(order: PricedLines): readonly PaymentPart[] {
   );
   const fees = newPart("fee", chargedAs("fee"), 0);
   const parts = [...lines, shipping, fees];
-  const unusedDiscount = sum(paidOf(parts)) - sum(prices) - charged(adjustments);
+  const unusedDiscount = sum(paidOf(parts)) - sum(prices) - chargedAmount(adjustments);
   deductDiscount(unusedDiscount, [[shipping], [fees], lines]);
 
   const includedWeights =
@@ -74,7 +74,10 @@ export function paymentParts(order: PricedLines): readonly PaymentPart[] {
   for (const group of groupTaxes(adjustments)) {
     const byPart = Map.groupBy(group, ({ line, of }) => (of === undefined ? line : lines.length));
     const isIncluded = group[0]?.included;
-    const shares = spread(amountOf(byPart.get(undefined) ?? []), isIncluded ? includedWeights : unlabelled);
+    const shares = splitByWeight(
+      amountOf(byPart.get(undefined) ?? []),
+      isIncluded ? includedWeights : unlabelled,
+    );
     if (!isIncluded) unlabelled = unlabelled.map((tax, i) => tax - (shares[i] ?? 0));
     for (const [i, { taxes }] of parts.entries())
       taxes.push((shares[i] ?? 0) + amountOf(byPart.get(i) ?? []));
@@ -92,7 +95,7 @@ export const paidOf = (parts: readonly PaymentPart[]): readonly number[] => part
 function deductDiscount(amount: number, groups: readonly (readonly PaymentPart[])[]): void {
   let left = amount;
   for (const parts of groups) {
-    const shares = spread(Math.min(left, sum(paidOf(parts))), paidOf(parts));
+    const shares = splitByWeight(Math.min(left, sum(paidOf(parts))), paidOf(parts));
     for (const [i, part] of parts.entries()) {
       part.paid -= shares[i] ?? 0;
       part.discount += shares[i] ?? 0;

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import type { Adjustment } from "../tables/order-details.ts";
-import { charged, type PricedLines, sum } from "./line-shares.ts";
+import { chargedAmount, type PricedLines, sum } from "./line-shares.ts";
 import { taxesOf, taxKey } from "./payment-parts.ts";
 import { type Breakdown, withBreakdowns } from "./refund-breakdown.ts";
 
@@ -125,15 +125,16 @@ function stepsOf(paid: number, wishes: readonly Wish[]): readonly Step[] {
 
 test("parts add up to their refund, no tax is refunded twice, and all refunds add up to the payment", () => {
   const check = (prices: number[], adjustments: Adjustment[], wishes: Wish[]): void => {
-    const paid = 2 * sum(prices) + charged(adjustments);
+    const paid = 2 * sum(prices) + chargedAmount(adjustments);
     fc.pre(
       paid >= 0 &&
-        charged(adjustments.filter(({ kind, of }) => kind === "shipping" || (of && kind !== "tax"))) >= 0,
+        chargedAmount(adjustments.filter(({ kind, of }) => kind === "shipping" || (of && kind !== "tax"))) >=
+          0,
     );
     const order = orderOf(prices, adjustments);
     const taxes = new Map(taxesOf(order).map((each) => [taxKey(each), each.amountMinor]));
     const others = ["discount", "shipping", "fee"].map((kind) =>
-      charged(adjustments.filter((each) => each.kind === kind)),
+      chargedAmount(adjustments.filter((each) => each.kind === kind)),
     );
     let parts = [2 * sum(prices), ...others];
     for (const { breakdown, refundMinor } of withBreakdowns(order, stepsOf(paid, wishes))) {

@@ -6,7 +6,7 @@
  * must import no codec.
  */
 import { present } from "../../lib/assert.ts";
-import { lineShares, type PricedLines, shareOfUnits, spread, sum } from "./line-shares.ts";
+import { lineShares, type PricedLines, shareOfUnits, splitByWeight, sum } from "./line-shares.ts";
 import type { RefundStep } from "./order-amounts.ts";
 import { type PaymentPart, paidOf, paymentParts, type Tax, taxesOf } from "./payment-parts.ts";
 
@@ -144,7 +144,7 @@ class Balance {
       const limits =
         typeof group === "string" ? unlimited(this.#parts.filter(({ kind }) => kind === group)) : group;
       const available = Array.from(limits, ([{ paid }, limit]) => Math.min(paid, limit));
-      const shares = spread(Math.min(left, sum(available)), available);
+      const shares = splitByWeight(Math.min(left, sum(available)), available);
       for (const [i, part] of [...limits.keys()].entries())
         if (shares[i]) portions.push(takeFraction(part, shares[i], part.paid));
       left -= sum(shares);

@@ -11,7 +11,7 @@ import type { OrderLine } from "../tables/order-line.ts";
 import type { ItemRow, OrderChanges, OrderRow, OrderState } from "../tables/rows.ts";
 import { decimal } from "../values/money.ts";
 import { linesJson } from "./lines-json.ts";
-import { shownHistory, shownUnits } from "./shown-order.ts";
+import { historyForApi, lineUnitsForApi } from "./shown-order.ts";
 
 type Purchase = Pick<OrderRow, "shape" | "lines" | "totalMinor" | "reference" | "customer" | "at">;
 
@@ -38,18 +38,18 @@ export interface Renderer {
 const plainText = /^[\x20\x21\x23-\x5b\x5d-\x7e]*$/;
 
 /** Quotes a text as a JSON string. Most texts need no escaping, and testing for that is faster than the serialiser. */
-function quoted(text: string): string {
+function quoteJson(text: string): string {
   return plainText.test(text) ? `"${text}"` : JSON.stringify(text);
 }
 
 /** The object's fields as JSON, each after a comma. */
-function furtherFields(fields: object): string {
+function trailingJsonFields(fields: object): string {
   const text = JSON.stringify(fields).slice(1, -1);
   return text === "" ? "" : `,${text}`;
 }
 
 /** Omits `countedSince`, which is internal. */
-export function shownTerms({ countedSince: _, ...terms }: StoredTerms = {}): object {
+export function termsForApi({ countedSince: _, ...terms }: StoredTerms = {}): object {
   const shown = Object.entries(terms).map(([name, value]) => [
     name,
     name.startsWith("available") ? new Date(value as number).toISOString() : value,
@@ -75,10 +75,10 @@ function itemDetails(item: ItemRow, audience: Audience): object {
   const shelf = (stock: ItemRow | Place): object =>
     showsShelf ? { committed: stock.committed ?? 0, onHand: onHand(stock) } : {};
   return {
-    ...shownTerms(withInheritedTerms(item, (use) => use.terms)),
+    ...termsForApi(withInheritedTerms(item, (use) => use.terms)),
     product: product?.name,
     options: product && Object.fromEntries(product.options.map(({ name, value }) => [name, value])),
-    productTerms: product?.terms && shownTerms(product.terms),
+    productTerms: product?.terms && termsForApi(product.terms),
     uses: visibleUses(uses, audience)?.map(({ id, name, units }) => ({ id, name, units })),
     ownQuantity: uses === undefined || hasNoStock ? undefined : ownQuantity(item),
     ...shelf(item),
@@ -102,7 +102,7 @@ export function createRenderer(currency: string, digits = currencyDecimals(curre
 }
 
 function audienceRenderer(currency: string, digits: number, audience: Audience): Omit<Renderer, "for"> {
-  const money = quoted(currency);
+  const money = quoteJson(currency);
   let lastAt = Number.NaN;
   let lastIso = "";
   // The last result is cached, because all changes of one log entry have the same time.
@@ -114,7 +114,7 @@ function audienceRenderer(currency: string, digits: number, audience: Audience):
     return lastIso;
   };
   const lineFacts = ({ name, quantity, priceMinor }: OrderLine): string =>
-    `,"name":${quoted(name)},"quantity":${quantity},"price":${decimal(priceMinor, digits)}`;
+    `,"name":${quoteJson(name)},"quantity":${quantity},"price":${decimal(priceMinor, digits)}`;
   const lines = linesJson((line) => [
     `{"id":${line.id}`,
     lineFacts(line),
@@ -122,24 +122,24 @@ function audienceRenderer(currency: string, digits: number, audience: Audience):
     line.from === undefined ? "" : `,"from":${JSON.stringify(line.from)}`,
     line.uses === undefined
       ? "}"
-      : `${furtherFields({ uses: visibleUses(line.uses, audience)?.map(({ hidden: _, covered: __, ...use }) => use) })}}`,
+      : `${trailingJsonFields({ uses: visibleUses(line.uses, audience)?.map(({ hidden: _, covered: __, ...use }) => use) })}}`,
   ]);
   const purchase = (order: Purchase, shownLines = lines(order.lines)): string => {
     const line = order.shape === "single" ? order.lines.at(-1) : undefined;
     const single = line === undefined ? "" : lineFacts(line);
-    const reference = order.reference === undefined ? "" : `,"reference":${quoted(order.reference)}`;
-    const customer = order.customer === undefined ? "" : `,"customer":${quoted(order.customer)}`;
+    const reference = order.reference === undefined ? "" : `,"reference":${quoteJson(order.reference)}`;
+    const customer = order.customer === undefined ? "" : `,"customer":${quoteJson(order.customer)}`;
     return `"lines":${shownLines}${single},"total":${decimal(order.totalMinor, digits)},"totalMinor":${order.totalMinor},"currency":${money}${reference}${customer},"at":"${iso(order.at)}"`;
   };
   const linesWith = (order: OrderRow, more: readonly object[]): string =>
-    `[${order.lines.map((line, i) => `${lines([line]).slice(1, -2)}${furtherFields(more[i] ?? {})}}`).join(",")}]`;
+    `[${order.lines.map((line, i) => `${lines([line]).slice(1, -2)}${trailingJsonFields(more[i] ?? {})}}`).join(",")}]`;
   const orderFacts = (order: OrderRow, changes: Partial<OrderChanges> | undefined): string => {
     if ((order.details ?? changes?.cancellation ?? changes?.returns ?? changes?.events) === undefined)
       return `"type":"${order.side}","status":"filled",${purchase(order)}}`;
     const history = { ...changes, order };
     const status = history.cancellation === undefined ? "filled" : "cancelled";
-    const shownLines = order.details?.shipping && linesWith(order, shownUnits(history));
-    return `"type":"${order.side}","status":"${status}",${purchase(order, shownLines)}${furtherFields(shownHistory(history))}}`;
+    const shownLines = order.details?.shipping && linesWith(order, lineUnitsForApi(history));
+    return `"type":"${order.side}","status":"${status}",${purchase(order, shownLines)}${trailingJsonFields(historyForApi(history))}}`;
   };
   return {
     currency,
@@ -152,16 +152,16 @@ function audienceRenderer(currency: string, digits: number, audience: Audience):
       `{"number":${state.order.number},"order_number":${state.order.number},${orderFacts(state.order, state)}`,
     purchase,
     item: (item) => {
-      const title = item.title === undefined ? "" : `,"title":${quoted(item.title)}`;
-      const topic = item.topic === undefined ? "" : `,"topic":${quoted(item.topic)}`;
-      const sku = item.sku === undefined ? "" : `,"sku":${quoted(item.sku)}`;
+      const title = item.title === undefined ? "" : `,"title":${quoteJson(item.title)}`;
+      const topic = item.topic === undefined ? "" : `,"topic":${quoteJson(item.topic)}`;
+      const sku = item.sku === undefined ? "" : `,"sku":${quoteJson(item.sku)}`;
       const figures =
         audience === "public-without-figures"
           ? ""
           : `,"volume":${item.volume},"unitsSold":${unitsSold(item)}`;
       const isPlain = (item.terms ?? item.links ?? item.places ?? item.committed) === undefined;
-      const more = isPlain ? "" : furtherFields(itemDetails(item, audience));
-      return `{"id":${item.id},"name":${quoted(item.name)}${title}${topic}${sku},"price":${decimal(item.priceMinor, digits)},"priceMinor":${item.priceMinor},"currency":${money}${more},"quantity":${item.quantity},"held":${item.held ?? 0}${figures}}`;
+      const more = isPlain ? "" : trailingJsonFields(itemDetails(item, audience));
+      return `{"id":${item.id},"name":${quoteJson(item.name)}${title}${topic}${sku},"price":${decimal(item.priceMinor, digits)},"priceMinor":${item.priceMinor},"currency":${money}${more},"quantity":${item.quantity},"held":${item.held ?? 0}${figures}}`;
     },
   };
 }

@@ -1,13 +1,13 @@
 /** Builds an order's optional JSON fields, which come from its details and later changes. Undefined fields are omitted. */
 import { eventsOfKind, type RecordedEvent } from "../tables/order-events.ts";
 import type { OrderHistory, ReturnRow } from "../tables/rows.ts";
-import { type Metadata, shownMetadata } from "../values/metadata.ts";
+import { type Metadata, metadataForApi } from "../values/metadata.ts";
 import { grandTotal, refundedTotal, refundSteps } from "./order-amounts.ts";
 import { countUnits, fulfillmentOf, orderUnits } from "./order-units.ts";
 import { withBreakdowns } from "./refund-breakdown.ts";
 
 const iso = (at: number): string => new Date(at).toISOString();
-const ifAny = <T>(all: readonly T[]): readonly T[] | undefined => (all.length === 0 ? undefined : all);
+const unlessEmpty = <T>(all: readonly T[]): readonly T[] | undefined => (all.length === 0 ? undefined : all);
 
 /** The order's metadata after its last change. */
 export const currentMetadata = (history: OrderHistory): Metadata | undefined =>
@@ -31,7 +31,7 @@ export function currentTracking({ events = [] }: Pick<OrderHistory, "events">): 
   return texts;
 }
 
-export function shownReturn({
+export function returnForApi({
   lines,
   restocked,
   refundMinor,
@@ -41,16 +41,16 @@ export function shownReturn({
   return { lines: units, restocked, location: lines[0]?.location, refundMinor, exchangedFor };
 }
 
-export function shownFulfillment({ id, lines, texts, location }: RecordedEvent<"order-fulfilled">): object {
+export function fulfillmentForApi({ id, lines, texts, location }: RecordedEvent<"order-fulfilled">): object {
   return { id, lines, location, tracking: texts?.tracking };
 }
 
-export function shownRefund({ refundMinor, texts, of, line }: RecordedEvent<"order-refunded">): object {
+export function refundForApi({ refundMinor, texts, of, line }: RecordedEvent<"order-refunded">): object {
   return { refundMinor, reference: texts?.reference, of, line };
 }
 
 /** The fields that refunds of all kinds have, grouped by kind. */
-function shownRefunds(history: OrderHistory) {
+function refundsForApi(history: OrderHistory) {
   const all = refundSteps(history);
   if (all.length === 0) return {};
   const steps = Map.groupBy(withBreakdowns(history.order, all), ({ kind }) => kind);
@@ -67,20 +67,20 @@ function shownRefunds(history: OrderHistory) {
   return { ofReturns, withoutGoods, ofCancellation: ofCancellation?.[0] };
 }
 
-export function shownFulfillments(history: OrderHistory): readonly object[] | undefined {
+export function fulfillmentsForApi(history: OrderHistory): readonly object[] | undefined {
   if (history.events === undefined) return undefined;
   const tracking = currentTracking(history);
   const undone = new Map(eventsOfKind(history, "fulfillment-cancelled").map(({ id, at }) => [id, iso(at)]));
-  return ifAny(eventsOfKind(history, "order-fulfilled"))?.map((event) => ({
+  return unlessEmpty(eventsOfKind(history, "order-fulfilled"))?.map((event) => ({
     at: iso(event.at),
-    ...shownFulfillment(event),
+    ...fulfillmentForApi(event),
     tracking: tracking.get(event.id),
     cancelledAt: undone.get(event.id),
   }));
 }
 
 /** Returns the optional JSON fields of each line. */
-export function shownUnits(history: OrderHistory): readonly object[] {
+export function lineUnitsForApi(history: OrderHistory): readonly object[] {
   const shipping = new Set(history.order.details?.shipping?.map(({ line }) => line));
   return orderUnits(history).map(({ unfulfilled, fulfilled }, line) =>
     shipping.has(line)
@@ -89,19 +89,19 @@ export function shownUnits(history: OrderHistory): readonly object[] {
   );
 }
 
-export function shownHistory(history: OrderHistory): object {
+export function historyForApi(history: OrderHistory): object {
   const { order, cancellation, returns = [] } = history;
   const cancelledAt = cancellation && iso(cancellation.at);
-  if (order.side === "sell") return { cancelledAt, metadata: shownMetadata(currentMetadata(history)) };
+  if (order.side === "sell") return { cancelledAt, metadata: metadataForApi(currentMetadata(history)) };
   const { adjustments, holdReference, exchange } = order.details ?? {};
   const grandTotalMinor = grandTotal(order);
-  const { ofReturns, withoutGoods, ofCancellation } = shownRefunds(history);
+  const { ofReturns, withoutGoods, ofCancellation } = refundsForApi(history);
 
   return {
     cancelledAt,
-    returns: ifAny(returns)?.map((row, i) => ({
+    returns: unlessEmpty(returns)?.map((row, i) => ({
       at: iso(row.at),
-      ...shownReturn(row),
+      ...returnForApi(row),
       ...ofReturns?.[i],
     })),
     adjustments,
@@ -111,15 +111,15 @@ export function shownHistory(history: OrderHistory): object {
     refundBreakdown: ofCancellation?.breakdown,
     refundReversedAt: ofCancellation?.reversedAt,
     refundedMinor: refundedTotal(history),
-    refunds: ifAny(eventsOfKind(history, "order-refunded"))?.map((event, i) => ({
+    refunds: unlessEmpty(eventsOfKind(history, "order-refunded"))?.map((event, i) => ({
       at: iso(event.at),
-      ...shownRefund(event),
+      ...refundForApi(event),
       ...withoutGoods?.[i],
     })),
-    metadata: shownMetadata(currentMetadata(history)),
+    metadata: metadataForApi(currentMetadata(history)),
     holdReference,
     exchange: exchange && { ...exchange, differenceMinor: grandTotalMinor - exchange.creditMinor },
     fulfillment: fulfillmentOf(history),
-    fulfillments: shownFulfillments(history),
+    fulfillments: fulfillmentsForApi(history),
   };
 }

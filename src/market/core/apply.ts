@@ -13,7 +13,7 @@ import type { Hash128 } from "../../lib/hash128.ts";
 import type { ItemId, OrderNumber } from "../../lib/units.ts";
 import { position } from "../../lib/units.ts";
 import type { Actor } from "../changes/actor.ts";
-import { acted } from "../changes/actor.ts";
+import { actorRecorded } from "../changes/actor.ts";
 import { personalRowAt, withoutCustomer } from "../changes/erased-rows.ts";
 import type { StockMovement } from "../items/item-stock.ts";
 import type { Market } from "../state/market.ts";
@@ -168,7 +168,7 @@ function recordActor(
 ): void {
   if (key !== undefined && (buyer ?? reference ?? carriedFrom) === undefined && repeatActor(transaction, key))
     return;
-  const change: Mutable<Omit<ValueOf<typeof acted>, "kind">> = { isBuyer: buyer !== undefined };
+  const change: Mutable<Omit<ValueOf<typeof actorRecorded>, "kind">> = { isBuyer: buyer !== undefined };
   if (key !== undefined) change.key = key;
   if (carriedFrom !== undefined) change.carriedFrom = carriedFrom;
   if (reference !== undefined) {
@@ -180,7 +180,7 @@ function recordActor(
       ...(customer !== undefined && { customer }),
     };
   }
-  recordChange(transaction, acted, change);
+  recordChange(transaction, actorRecorded, change);
 }
 
 /**
@@ -189,8 +189,8 @@ function recordActor(
  */
 function repeatActor({ market, at, journal }: Transaction, key: NonNullable<Actor["key"]>): boolean {
   const { entries = [] } = journal.at(-1) ?? {};
-  if (entries.length !== 1 || entries[0]?.kind !== acted.name) return false;
-  const last = entries[0] as ValueOf<typeof acted>;
+  if (entries.length !== 1 || entries[0]?.kind !== actorRecorded.name) return false;
+  const last = entries[0] as ValueOf<typeof actorRecorded>;
   const isSame =
     last.key?.id === key.id &&
     last.key.name === key.name &&

@@ -7,7 +7,7 @@ import { isBootstrapped } from "../state/market.ts";
 import { sessionOpened } from "../state/reply.ts";
 import { createItem } from "../stock/ledger.ts";
 import { createLocation } from "../stock/locations.ts";
-import { openProblem, openSequences } from "../tables/rows.ts";
+import { openSequences, openSequencesProblem } from "../tables/rows.ts";
 import { rulesVersion } from "../values/field-codecs.ts";
 import { smallWork } from "../values/work.ts";
 import { allItemsAffected, command, noItems, nothing } from "./command.ts";
@@ -18,7 +18,7 @@ import type { WriteSet } from "./write-set.ts";
 /** The estimated cost of creating one item: decoding its texts, checking its name, and hashing and storing its row. */
 const workPerItem = 5;
 
-const common = { since: 1, loads: nothing, replies: [], refusals: [], changes: [] } as const;
+const commandDefaults = { since: 1, loads: nothing, replies: [], refusals: [], changes: [] } as const;
 
 function addsItems(_: unknown, writeSet: WriteSet): void {
   allItemsAffected(_, writeSet);
@@ -28,7 +28,7 @@ function addsItems(_: unknown, writeSet: WriteSet): void {
 export function kernelCommands(features: readonly Feature[], latestRules: number) {
   /** The first command of every log. It occurs nowhere else. */
   const found = command({
-    ...common,
+    ...commandDefaults,
     kind: "found",
     code: 10,
     from: "leader",
@@ -61,7 +61,7 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
      * and then has no effect.
      */
     command({
-      ...common,
+      ...commandDefaults,
       kind: "found-items",
       code: 11,
       from: "leader",
@@ -79,7 +79,7 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
      * nothing.
      */
     command({
-      ...common,
+      ...commandDefaults,
       kind: "adopt-rules",
       code: 9,
       from: "leader",
@@ -98,7 +98,7 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       describe: ({ version }) => `adopt version ${version} of the rules`,
     }),
     command({
-      ...common,
+      ...commandDefaults,
       kind: "open-session",
       code: 4,
       from: "frontend",
@@ -114,12 +114,12 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
      * keeps those, because their clients were told "outcome unknown" and may retry.
      */
     command({
-      ...common,
+      ...commandDefaults,
       kind: "acknowledge",
       code: 5,
       from: "frontend",
       body: { session: varint<SessionId>(), below: varint(), open: openSequences },
-      problem: openProblem,
+      problem: openSequencesProblem,
       affects: noItems,
       work: smallWork,
       decide: acknowledge,
@@ -127,7 +127,7 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
     }),
     /** One second has passed on the leader's monotonic clock. */
     command({
-      ...common,
+      ...commandDefaults,
       kind: "tick",
       code: 6,
       from: "leader",

@@ -6,7 +6,7 @@ import { type Codec, list, type Member, record, union, varint } from "../../lib/
 import type { Hash128 } from "../../lib/hash128.ts";
 import { orderNumber, type Position, type Ticks } from "../../lib/units.ts";
 import type { Actor } from "../changes/actor.ts";
-import { acted, actor, actorCode, withActors } from "../changes/actor.ts";
+import { actor, actorCode, actorRecorded, withActors } from "../changes/actor.ts";
 import type { AnyChange, ChangeKind } from "../changes/change.ts";
 import { orderCancelled, orderPlaced } from "../changes/order-changes.ts";
 import { kernelRules, type RuleSet, ruleVersions } from "../rules.ts";
@@ -53,7 +53,7 @@ export interface Schema extends StateSchema {
 const byKind = ({ kind }: { readonly kind: string }): string => kind;
 
 /** Returns a function that finds a description by its name. */
-function finder<T extends { readonly name: string }>(described: readonly T[]): (name: string) => T {
+function createLookup<T extends { readonly name: string }>(described: readonly T[]): (name: string) => T {
   const byName = new Map(described.map((each) => [each.name, each]));
   return (name) => present(byName.get(name), name);
 }
@@ -114,7 +114,7 @@ function replyParts(
   gate: GateRules | undefined,
 ): Pick<Schema, "answer" | "answerHash" | "reply" | "kindOfReply" | "isTransient"> {
   const refusals = [...commands.flatMap((each) => each.refusals), ...(gate ? [gate.refusal] : [])];
-  const refusalNamed = finder(refusals);
+  const refusalNamed = createLookup(refusals);
   const describe = (refusal: AnyRefusal): string => {
     const detail = refusalNamed(refusal.reason).describe?.(refusal);
     return detail === undefined ? refusal.reason : `${refusal.reason}: ${detail}`;
@@ -133,7 +133,7 @@ function replyParts(
     describe: (each) => `answered before, at position ${each.answer.position}`,
   });
   const replies: readonly ReplyKind[] = [...decided, replayed, ...plainReplies];
-  const replyNamed = finder(replies);
+  const replyNamed = createLookup(replies);
   const kindOfReply = ({ kind }: AnyReply): ReplyKind => replyNamed(kind);
   const isTransient = (reply: AnyReply): boolean =>
     reply.kind === "refused" && refusalNamed((reply as Refused).refusal.reason).isTransient === true;
@@ -156,7 +156,7 @@ function changeParts(
     at: varint(),
     entries: listOf(recorded),
   });
-  const changeNamed = finder(changes);
+  const changeNamed = createLookup(changes);
   return {
     journalRow,
     journalHash: rowHash(6, journalRow),
@@ -223,7 +223,7 @@ export function assemble(features: readonly Feature[], policies: AnyPolicyTable)
     `a command: the code ${actorCode} is taken`,
   );
   const gate = features.find((feature) => feature.gate !== undefined)?.gate;
-  const commandNamed = finder(commands);
+  const commandNamed = createLookup(commands);
   const body = union(
     "a command",
     byKind,
@@ -243,7 +243,7 @@ export function assemble(features: readonly Feature[], policies: AnyPolicyTable)
     },
     tables,
     featureTables,
-    tableNamed: finder(tables),
+    tableNamed: createLookup(tables),
     commands,
     queries,
     command: withActors(union("a command", byKind, commands)),
@@ -266,7 +266,7 @@ export function assemble(features: readonly Feature[], policies: AnyPolicyTable)
         ...commands,
         ...features.flatMap(({ tick }) => tick ?? []),
         ...policies.onStockReleased,
-        { changes: [acted] },
+        { changes: [actorRecorded] },
       ].flatMap((each) => each.changes),
     ),
   };

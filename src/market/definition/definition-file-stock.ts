@@ -37,7 +37,8 @@ export class StockReader {
     });
     for (const fields of market.objects("products", ["name", ...saleTerms], itemsMax)) {
       const name = foldName(fields.newText("name"));
-      if (this.#products.has(name)) fields.add("name", "repeats the name of an earlier product; list each product once");
+      if (this.#products.has(name))
+        fields.add("name", "repeats the name of an earlier product; list each product once");
       this.#products.set(name, { terms: readTerms(fields), fields, variants: 0 });
     }
   }
@@ -63,7 +64,10 @@ export class StockReader {
   end(): void {
     for (const { fields, variants } of this.#products.values())
       if (variants === 0)
-        fields?.add("name", "is not the product of any item; correct the name, or set product on its variants");
+        fields?.add(
+          "name",
+          "is not the product of any item; correct the name, or set product on its variants",
+        );
   }
 
   #stocks(item: Fields): Pick<ItemDefinition, "quantity" | "stocks"> {
@@ -86,7 +90,8 @@ export class StockReader {
 
   #product(item: Fields): ProductRequest | undefined {
     if (!item.has("product")) {
-      if (item.has("options")) item.add("options", "are allowed only for a variant of a product; add the field product");
+      if (item.has("options"))
+        item.add("options", "are allowed only for a variant of a product; add the field product");
       return undefined;
     }
     const name = item.newText("product");
@@ -110,7 +115,8 @@ export class StockReader {
       const usesOthers = this.#items.get(foldName(name));
       if (usesOthers === undefined)
         fields.add("name", "does not name an earlier item; list each item before the items that use it");
-      if (usesOthers) fields.add("name", "uses other items itself, and uses cannot be nested; list those items instead");
+      if (usesOthers)
+        fields.add("name", "uses other items itself, and uses cannot be nested; list those items instead");
       if (units < 1 || units > quantityMax) fields.add("units", `must be from 1 to ${quantityMax}`);
       names.push(name);
       return { item: { kind: "name", name }, units } as const;

@@ -241,10 +241,7 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     { ...file, currency: "dollars" },
     "currency must be three letters A to Z, such as USD",
   ],
-  "a bound of nothing": [
-    { ...file, maxPerOrder: 0 },
-    "maxPerOrder must be an integer from 1 to 100000000",
-  ],
+  "a bound of nothing": [{ ...file, maxPerOrder: 0 }, "maxPerOrder must be an integer from 1 to 100000000"],
   "a stock beyond maxQuantity": [
     { ...file, maxQuantity: 9 },
     "items[0].quantity is more than maxQuantity, 9; lower the quantity or raise maxQuantity",

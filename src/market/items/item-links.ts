@@ -20,7 +20,8 @@ const options = checked(
     optionsPerItem,
     "a number of options",
   ),
-  (all) => (hasRepeatedName(all.map(({ name }) => name)) ? "a variant lists the same option twice" : undefined),
+  (all) =>
+    hasRepeatedName(all.map(({ name }) => name)) ? "a variant lists the same option twice" : undefined,
 );
 
 export const productName = itemText("a product");

@@ -20,7 +20,8 @@ export function itemReference(byId: number, bySku: number): Codec<ItemReference>
       else writer.string(item.kind === "sku" ? item.sku : item.name);
     },
     read(reader, flags = 0) {
-      if (flags & byId && flags & bySku) throw new DecodeError("an item reference cannot have both an id and a sku");
+      if (flags & byId && flags & bySku)
+        throw new DecodeError("an item reference cannot have both an id and a sku");
       if (flags & byId) return { kind: "id", id: reader.varint() as ItemId };
       if (flags & bySku) return { kind: "sku", sku: sku.read(reader) };
       return { kind: "name", name: itemName.read(reader) };

@@ -13,7 +13,7 @@ import {
   type NamedItem,
   setTexts,
 } from "./item-table.ts";
-import { blockItems } from "./text-block.ts";
+import { itemsPerBlock } from "./text-block.ts";
 
 type Texts = Partial<Pick<NamedItem, "title" | "topic">>;
 
@@ -86,7 +86,7 @@ const texts = fc.record(
 );
 const filters = fc
   .record(
-    { q: text(4), topic: fc.constantFrom("a", "AB", "茶", "b"), after: fc.nat(3 * blockItems) },
+    { q: text(4), topic: fc.constantFrom("a", "AB", "茶", "b"), after: fc.nat(3 * itemsPerBlock) },
     { requiredKeys: [] },
   )
   .chain((filter) => fc.record({ filter: fc.constant(filter), limit: fc.constantFrom(1, 5, 1_000) }))
@@ -102,7 +102,7 @@ function fill(table: ItemTable<NamedItem>, items: readonly { name: string; texts
 test("a search finds the same items as a simple reference implementation", () => {
   fc.assert(
     fc.property(
-      fc.array(item, { maxLength: 3 * blockItems, size: "max" }),
+      fc.array(item, { maxLength: 3 * itemsPerBlock, size: "max" }),
       fc.array(filters, { minLength: 1, maxLength: 20 }),
       (items, asked) => {
         const table = emptyItemTable<NamedItem>();
@@ -115,7 +115,7 @@ test("a search finds the same items as a simple reference implementation", () =>
 
 test("a paused search returns results that match the items at the time when it finishes", () => {
   const manyBlocks = 40;
-  const change = fc.record({ at: fc.nat(manyBlocks * blockItems - 1), texts });
+  const change = fc.record({ at: fc.nat(manyBlocks * itemsPerBlock - 1), texts });
   fc.assert(
     fc.property(
       fc.array(item, { minLength: 1, maxLength: 9 }),
@@ -123,7 +123,7 @@ test("a paused search returns results that match the items at the time when it f
       fc.array(fc.array(change, { maxLength: 4 }), { minLength: 3, maxLength: 8 }),
       (some, filter, pauses) => {
         const table = emptyItemTable<NamedItem>();
-        while (table.items.length < manyBlocks * blockItems) fill(table, some);
+        while (table.items.length < manyBlocks * itemsPerBlock) fill(table, some);
         const search = new ItemSearch(table, filter);
         for (const changes of pauses) {
           const found = search.run(() => true);

@@ -3,7 +3,7 @@ import { present } from "../../lib/assert.ts";
 import type { ItemId } from "../../lib/units.ts";
 import { type ItemTable, isHidden, isRetired, type NamedItem, variantsOf } from "./item-table.ts";
 import {
-  blockItems,
+  itemsPerBlock,
   makeTextBlock,
   matchingItems,
   type TextBlock,
@@ -72,10 +72,10 @@ export class ItemSearch<I extends NamedItem> {
     const query = this.#query;
     if (query === undefined) return [];
     const found: I[] = [];
-    const first = Math.floor(after / blockItems);
+    const first = Math.floor(after / itemsPerBlock);
     let searched = 0;
-    for (let i = 0; (first + i) * blockItems < items.length && found.length < limit; i++) {
-      const start = (first + i) * blockItems;
+    for (let i = 0; (first + i) * itemsPerBlock < items.length && found.length < limit; i++) {
+      const start = (first + i) * itemsPerBlock;
       let block = textBlocks[first + i];
       if (block === undefined || block !== this.#blocks[i]) {
         if (searched === blocksPerTimeCheck) {
@@ -83,7 +83,7 @@ export class ItemSearch<I extends NamedItem> {
           searched = 0;
         }
         searched++;
-        block ??= makeTextBlock(items.slice(start, start + blockItems));
+        block ??= makeTextBlock(items.slice(start, start + itemsPerBlock));
         textBlocks[first + i] = block;
         this.#blocks[i] = block;
         this.#matches[i] = matchingItems(block, query);

@@ -8,7 +8,7 @@ import type { ItemLinks } from "./item-links.ts";
 import type { ItemReference } from "./item-reference.ts";
 import type { StoredTerms } from "./item-terms.ts";
 import { NameIndex } from "./name-index.ts";
-import { blockItems, type TextBlock } from "./text-block.ts";
+import { itemsPerBlock, type TextBlock } from "./text-block.ts";
 
 /** The fields by which an item is found. */
 export interface NamedItem {
@@ -78,7 +78,7 @@ export function clearItemTable<I extends NamedItem>(table: ItemTable<I>, expecte
 }
 
 function invalidateTextBlock<I extends NamedItem>({ textBlocks }: ItemTable<I>, id: ItemId): void {
-  textBlocks[Math.floor((id - 1) / blockItems)] = undefined;
+  textBlocks[Math.floor((id - 1) / itemsPerBlock)] = undefined;
 }
 
 /** Add an item with the next id. The caller must ensure that its name is free. */

@@ -20,12 +20,12 @@ function hashOf(name: string): number {
   return hash;
 }
 
-const slotsAtFirst = 16;
+const initialSlotCount = 16;
 
 export class NameIndex<I extends Named> {
   readonly #items: readonly I[];
   /** Two numbers for each slot: an item's id, or 0, and the hash of its name. At most half of the slots are used. */
-  #slots = new Int32Array(2 * slotsAtFirst);
+  #slots = new Int32Array(2 * initialSlotCount);
   #size = 0;
   readonly #probesMax: number;
   /** The items that found no slot within `probesMax`, keyed by folded name. This keeps deliberate collisions cheap. */
@@ -82,7 +82,7 @@ export class NameIndex<I extends Named> {
 
   /** `expected` is the number of items that will be added. */
   clear(expected = 0): void {
-    let slots = slotsAtFirst;
+    let slots = initialSlotCount;
     while (slots < 2 * expected) slots *= 2;
     this.#slots = new Int32Array(2 * slots);
     this.#overflow.clear();

@@ -11,7 +11,7 @@
 import { searchForm } from "../values/search-text.ts";
 
 /** The number of items in a block. It equals the number of bits in the result of `matchingItems`. */
-export const blockItems = 32;
+export const itemsPerBlock = 32;
 
 /** The texts by which an item is found. */
 export interface SearchedTexts {
@@ -45,7 +45,7 @@ const separator = "\0";
 const lineBreak = "\n";
 /** Stands for a missing topic. */
 const noTopic = "\n";
-const separating = /[\0\n]/;
+const separatorPattern = /[\0\n]/;
 
 const signatureBitsPerCharacter = 4;
 const signatureBitsMin = 256;
@@ -77,7 +77,7 @@ function addToSignature(signature: Uint32Array, shift: number, text: string): vo
   }
 }
 
-/** Accepts up to `blockItems` items. */
+/** Accepts up to `itemsPerBlock` items. */
 export function makeTextBlock(items: readonly SearchedTexts[]): TextBlock {
   let texts = separator;
   let topics = separator;
@@ -118,7 +118,7 @@ export function textQuery(q: string | undefined, topic: string | undefined): Tex
   const part = q === undefined ? undefined : searchForm(q);
   const form = topic === undefined ? undefined : searchForm(topic);
   // An empty search form cannot match, because no item text consists only of white space or invisible characters.
-  if (part === "" || separating.test(part ?? "") || separating.test(form ?? "")) return undefined;
+  if (part === "" || separatorPattern.test(part ?? "") || separatorPattern.test(form ?? "")) return undefined;
   const line = form === undefined ? undefined : separator + form + separator;
   return {
     part,

@@ -21,7 +21,7 @@ export function plus(a: ExactSum, b: ExactSum): ExactSum {
 }
 
 /** Marks a sum that is written as digits. The value is free, because it would otherwise encode −0. */
-const digitsFollow = 1;
+const digitsMarker = 1;
 
 /**
  * A sum is encoded as twice the magnitude, plus 1 if the sum is negative. Sums that are too large for that are written
@@ -31,13 +31,13 @@ export const exactSum: Codec<ExactSum> = {
   write(writer, sum) {
     if (typeof sum === "number" && Math.abs(sum) < 2 ** 52) writer.varint(sum < 0 ? 1 - 2 * sum : 2 * sum);
     else {
-      writer.varint(digitsFollow);
+      writer.varint(digitsMarker);
       writer.string(`${sum}`);
     }
   },
   read(reader) {
     const code = reader.varint();
-    if (code !== digitsFollow) return (code & 1) === 0 ? code / 2 : (1 - code) / 2;
+    if (code !== digitsMarker) return (code & 1) === 0 ? code / 2 : (1 - code) / 2;
     const digits = reader.string();
     if (!/^-?\d+$/.test(digits)) throw new DecodeError("an encoded revenue sum is not an integer");
     return toExactSum(digits);

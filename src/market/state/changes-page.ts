@@ -6,7 +6,7 @@
 import { ByteWriter } from "../../lib/bytes.ts";
 import { equalHash, type Hash128 } from "../../lib/hash128.ts";
 import { type ItemId, type OrderNumber, type Position, position } from "../../lib/units.ts";
-import { acted } from "../changes/actor.ts";
+import { actorRecorded } from "../changes/actor.ts";
 import type { AnyChange, ChangeRow, JournalRow } from "../changes/change.ts";
 import { personalRow } from "../changes/erased-rows.ts";
 import { changesAsOf } from "../changes/order-changes.ts";
@@ -100,9 +100,9 @@ export function changesPage(
         ? row
         : withActor(
             row,
-            matching(row, (change) => schema.movements(change).some(({ id }) => id === item)),
+            filterRow(row, (change) => schema.movements(change).some(({ id }) => id === item)),
           );
-    const shown = (customer ?? key) === undefined ? ofItem : matching(ofItem, matches);
+    const shown = (customer ?? key) === undefined ? ofItem : filterRow(ofItem, matches);
     if (shown.changes.length > 0) {
       schema.changeRow.write(body, shown);
       rows++;
@@ -118,11 +118,11 @@ export function hasKey(schema: StateSchema, change: AnyChange, key: Hash128): bo
   return own !== undefined && equalHash(own, key);
 }
 
-function matching(row: ChangeRow, matches: (change: AnyChange) => boolean): ChangeRow {
+function filterRow(row: ChangeRow, matches: (change: AnyChange) => boolean): ChangeRow {
   return { ...row, changes: row.changes.filter(matches) };
 }
 
-const isActor = ({ kind }: AnyChange): boolean => kind === acted.name;
+const isActor = ({ kind }: AnyChange): boolean => kind === actorRecorded.name;
 
 /** A row that is filtered down to some of its changes keeps its actor. */
 function withActor(row: ChangeRow, part: ChangeRow): ChangeRow {

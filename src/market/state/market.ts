@@ -36,7 +36,7 @@ import type { StoredReply } from "./reply.ts";
 import type { SessionAnswers } from "./session-answers.ts";
 import { addAnswer, allAnswers, emptyAnswers } from "./session-answers.ts";
 import type { MarketState } from "./state.ts";
-import { heldProblem } from "./state-checks.ts";
+import { heldUnitsProblem } from "./state-checks.ts";
 import type { StateSchema } from "./state-schema.ts";
 
 /** Find the item that a command refers to, under the rules in force. */
@@ -267,7 +267,7 @@ export function marketState(market: Market): MarketState {
  */
 export function replaceMarket(market: Market, state: MarketState): Market {
   const { schema } = market;
-  const problem = heldProblem(schema, state);
+  const problem = heldUnitsProblem(schema, state);
   assert(problem === undefined, () => `${problem}`);
   clearItemTable(market, state.items.length);
   market.sessions.clear();

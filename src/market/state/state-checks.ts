@@ -28,13 +28,13 @@ export function stateProblem(schema: StateSchema, state: MarketState): string | 
     itemProblem(state.items, counters) ??
     (repeated && `a row of ${repeated.name} occurs twice`) ??
     schema.tables.map((table) => table.problem?.(rowsIn(state, table), counters, rules)).find(Boolean) ??
-    heldProblem(schema, state) ??
+    heldUnitsProblem(schema, state) ??
     answerProblem(state)
   );
 }
 
 /** At each location, an item's held units must equal the sum of its reservations. */
-export function heldProblem(schema: StateSchema, state: MarketState): string | undefined {
+export function heldUnitsProblem(schema: StateSchema, state: MarketState): string | undefined {
   const reserved = reservedUnits(schema, state);
   for (const item of state.items) {
     const { id, held = 0 } = item;

@@ -17,18 +17,23 @@ const line: OptionalCodec<number> = {
   },
 };
 
-export const ofItem = { id: existingItemId, name: itemName };
+export const itemRefusalFields = { id: existingItemId, name: itemName };
 /** `requested` is summed over all lines of the item. `available` is the most that would have been accepted. */
-export const ofUnits = { requested: varint(), available: varint() };
+export const quantityRefusalFields = { requested: varint(), available: varint() };
 
 /** Set if the limit belongs to the item's product. The units are then summed over all variants. */
-export const ofProduct = { product: optional(1, text("a product")) };
+export const productRefusalFields = { product: optional(1, text("a product")) };
 
 export const describeShortage = (short: { name: string; requested: number; available: number }): string =>
   `${short.requested} ${short.name} asked, ${short.available} available`;
 
 const shortage = laterRefusal(
-  refusal("insufficient-stock", 2, { line, ...ofItem, ...ofUnits }, describeShortage),
+  refusal(
+    "insufficient-stock",
+    2,
+    { line, ...itemRefusalFields, ...quantityRefusalFields },
+    describeShortage,
+  ),
   50,
   {
     /** Units that are reserved for others, and may come back. */
@@ -45,9 +50,14 @@ const shortage = laterRefusal(
 export const stockRefusals = [
   shortage,
   laterRefusal(
-    refusal("max-quantity-exceeded", 3, { line, ...ofItem, ...ofUnits }, describeShortage),
+    refusal(
+      "max-quantity-exceeded",
+      3,
+      { line, ...itemRefusalFields, ...quantityRefusalFields },
+      describeShortage,
+    ),
     59,
-    ofProduct,
+    productRefusalFields,
   ),
 ] as const;
 
@@ -59,7 +69,7 @@ export const unknownLocation = refusal(
 );
 
 /** The item is a bundle without its own stock, so units cannot be added or removed. */
-export const noOwnStock = refusal("no-own-stock", 52, { line, ...ofItem }, ({ name }) => name);
+export const noOwnStock = refusal("no-own-stock", 52, { line, ...itemRefusalFields }, ({ name }) => name);
 
 export const unknownItem = refusal("item-not-found", 1, { line, item: text("an item") }, ({ item }) => item);
 

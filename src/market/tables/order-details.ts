@@ -52,7 +52,7 @@ export const adjustments = list(
 );
 
 /** Returns the lowest rules version that supports all fields of these adjustments. */
-export const adjustmentsSince = (all: readonly Adjustment[] | undefined): number =>
+export const minRulesForAdjustments = (all: readonly Adjustment[] | undefined): number =>
   all?.some(({ of }) => of) ? correctionsSince : integritySince;
 
 const shippingLine = record("a line that ships", {
@@ -73,6 +73,7 @@ export const orderDetails = checked(
     /** The lines that need shipping. They are fixed when the order is placed, so that later item edits do not affect them. */
     shipping: optional(16, list(shippingLine, 1, linesPerOrder, "a number of lines")),
   }),
-  (details) => (Object.keys(details).length === 0 ? "an order's details must have at least one field" : undefined),
+  (details) =>
+    Object.keys(details).length === 0 ? "an order's details must have at least one field" : undefined,
 );
 export type OrderDetails = Described<typeof orderDetails>;

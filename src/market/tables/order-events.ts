@@ -75,15 +75,15 @@ export const eventFields = {
   tracked: { order, id: varint(), texts },
 };
 
-const when = { position: varint<Position>(), at: varint() };
+const positionAndTime = { position: varint<Position>(), at: varint() };
 
 const orderEvent = union("an order's event", ({ kind }) => kind, [
-  member("kind", "order-fulfilled", 1, { ...eventFields.fulfilled, ...when }),
-  member("kind", "fulfillment-cancelled", 2, { ...eventFields.undone, ...when }),
-  member("kind", "order-refunded", 3, { ...eventFields.refunded, ...when }),
-  member("kind", "order-changed", 4, { ...eventFields.changed, ...when }),
-  member("kind", "refund-reversed", 5, { ...eventFields.reversed, ...when }),
-  member("kind", "tracking-changed", 6, { ...eventFields.tracked, ...when }),
+  member("kind", "order-fulfilled", 1, { ...eventFields.fulfilled, ...positionAndTime }),
+  member("kind", "fulfillment-cancelled", 2, { ...eventFields.undone, ...positionAndTime }),
+  member("kind", "order-refunded", 3, { ...eventFields.refunded, ...positionAndTime }),
+  member("kind", "order-changed", 4, { ...eventFields.changed, ...positionAndTime }),
+  member("kind", "refund-reversed", 5, { ...eventFields.reversed, ...positionAndTime }),
+  member("kind", "tracking-changed", 6, { ...eventFields.tracked, ...positionAndTime }),
 ]);
 export type OrderEvent = Described<typeof orderEvent>;
 export const orderEvents = list(orderEvent, 1);

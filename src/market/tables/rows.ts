@@ -122,7 +122,7 @@ export const cancellationHash = rowHash(4, cancellationRow);
 const returnedLine = { line: lineIndex, id: existingItemId, quantity };
 
 /** Units that a return has put back. Those at a location that does not sell are `aside`. */
-const restocked = record("restocked units", {
+const restockedUnits = record("restocked units", {
   id: existingItemId,
   quantity: varint(),
   location: optional(1, locationName),
@@ -135,7 +135,7 @@ export const returnedFields = {
     record("a returned line", {
       ...returnedLine,
       /** If absent, the units went back to the line's own item at `default`, or were written off. */
-      moved: optional(1, list(restocked, 0, requestLimits.partsPerOrder, "a number of parts")),
+      moved: optional(1, list(restockedUnits, 0, requestLimits.partsPerOrder, "a number of parts")),
       /** Where the units went, if the request named a location. */
       location: optional(2, locationName),
       /** The units had been shipped. */
@@ -187,7 +187,7 @@ export type OrderHistory = Pick<OrderState, "order"> & Partial<OrderChanges>;
  * Marks in the encoding that returns follow. No cancellation can have this position, which belongs to the bootstrap
  * command.
  */
-const returnsFollow = 1;
+const returnsMarker = 1;
 
 /**
  * Encodes an order's later changes, after the order itself: its returns, if there are any, and the position and time of
@@ -196,12 +196,12 @@ const returnsFollow = 1;
 export const orderChanges = {
   write(writer: ByteWriter, { cancellation, returns, events }: OrderChanges): void {
     if (events !== undefined) {
-      writer.varint(returnsFollow);
+      writer.varint(returnsMarker);
       writer.u8(0);
       orderEvents.write(writer, events);
     }
     if (returns !== undefined) {
-      writer.varint(returnsFollow);
+      writer.varint(returnsMarker);
       returnRows.write(writer, returns);
     }
     writer.varint(cancellation?.position ?? 0);
@@ -209,9 +209,9 @@ export const orderChanges = {
   },
   read(reader: ByteReader, order: OrderNumber): OrderChanges {
     let at = reader.varint();
-    const events = at === returnsFollow && reader.skipIf(0) ? orderEvents.read(reader) : undefined;
+    const events = at === returnsMarker && reader.skipIf(0) ? orderEvents.read(reader) : undefined;
     if (events !== undefined) at = reader.varint();
-    const returns = at === returnsFollow ? returnRows.read(reader) : undefined;
+    const returns = at === returnsMarker ? returnRows.read(reader) : undefined;
     if (returns !== undefined) at = reader.varint();
     const cancellation = at === 0 ? undefined : { order, position: position(at), at: reader.varint() };
     const changes = returns === undefined ? { cancellation } : { cancellation, returns };
@@ -236,7 +236,7 @@ export const openSequencesMax = 65_536;
 /** The unacknowledged sequence numbers under `below`, in ascending order. */
 export const openSequences = list(varint(), 0, openSequencesMax, "a number of open sequences");
 
-export function openProblem({
+export function openSequencesProblem({
   below,
   open,
 }: {
@@ -270,7 +270,7 @@ export const sessionsTable = table({
       tick: varint<Ticks>(),
       open: openSequences,
     }),
-    openProblem,
+    openSequencesProblem,
   ),
   columns: { session: "session", below: "below", open: "open", tick: "tick" },
   problem(rows, counters, { sessionsMax }) {

@@ -10,7 +10,7 @@
 import { cleanName, tooManyCodePoints } from "./names.ts";
 
 /** Default_Ignorable_Code_Point as of Unicode 16, the blank Braille pattern, and the annotation characters. */
-const invisible = anyOf(
+const invisiblePattern = anyOf(
   "\\u00AD\\u034F\\u061C\\u115F\\u1160\\u17B4\\u17B5\\u180B-\\u180F\\u200B-\\u200F\\u202A-\\u202E\\u2060-\\u206F\\u2800\\u3164" +
     "\\uFE00-\\uFE0F\\uFEFF\\uFFA0\\uFFF0-\\uFFFB\\u{1BCA0}-\\u{1BCA3}\\u{1D173}-\\u{1D17A}\\u{E0000}-\\u{E0FFF}",
 );
@@ -19,13 +19,13 @@ const invisible = anyOf(
  * Latin, Greek, Cyrillic, Armenian, Hangul and kana, with their combining marks. Front-ends normalise all scripts, so
  * only characters that an invisible character separated remain to be composed here.
  */
-const stable = anyOf(
+const stableScriptsPattern = anyOf(
   "!-~\\u00A1-\\u0377\\u0384-\\u038A\\u038C\\u038E-\\u03A1\\u03A3-\\u052F\\u0531-\\u0556\\u0561-\\u0587\\u1100-\\u11FF" +
     "\\u1E00-\\u1EFF\\u3041-\\u3096\\u3099-\\u30FF\\uAC00-\\uD7A3",
 );
 
 /** Printable ASCII without spaces and capitals. Most customers match, and are their own key. */
-const plain = /^[!-@[-~]+$/;
+const plainAsciiPattern = /^[!-@[-~]+$/;
 const emailAddress = /^[^ @]+@[^ @]+\.[^ @]+$/;
 
 function anyOf(characters: string): RegExp {
@@ -40,10 +40,10 @@ const lowerCase = (text: string): string => text.replaceAll("İ", "i").toLowerCa
  * function is idempotent.
  */
 export function customerKey(customer: string): string {
-  if (plain.test(customer)) return customer;
-  const cleaned = cleanName(customer.replace(invisible, ""));
+  if (plainAsciiPattern.test(customer)) return customer;
+  const cleaned = cleanName(customer.replace(invisiblePattern, ""));
   const ignoresCase = emailAddress.test(cleaned);
-  const key = cleaned.replace(stable, (run) => {
+  const key = cleaned.replace(stableScriptsPattern, (run) => {
     const composed = run.normalize("NFC");
     return ignoresCase ? lowerCase(composed).normalize("NFC") : composed;
   });

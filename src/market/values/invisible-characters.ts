@@ -7,31 +7,31 @@
  * Node.
  */
 
-const invisible = /[\p{Default_Ignorable_Code_Point}\u2800\uFFF9-\uFFFB]/u;
+const invisiblePattern = /[\p{Default_Ignorable_Code_Point}\u2800\uFFF9-\uFFFB]/u;
 
 /** Signs that suppress a vowel. A joiner after one selects a ligature or separate letters. */
 const viramas =
   "\\u094D\\u09CD\\u0A4D\\u0ACD\\u0B4D\\u0BCD\\u0C4D\\u0CCD\\u0D3B\\u0D3C\\u0D4D\\u0DCA\\u1039\\u17D2\\u1B44\\u1BAA\\uA953\\uA9C0";
-const cursive =
+const cursiveScripts =
   "[\\p{L}&&[\\p{sc=Arab}\\p{sc=Syrc}\\p{sc=Nkoo}\\p{sc=Mand}\\p{sc=Mong}\\p{sc=Adlm}\\p{sc=Rohg}]]";
 /** Arabic and Syriac letters that never join the next letter. */
-const unjoined =
+const nonJoiningLetters =
   "\\u0621-\\u0625\\u0627\\u0629\\u062F-\\u0632\\u0648\\u0671-\\u0677\\u0688-\\u0699\\u06C0\\u06C3-\\u06CB\\u06CD\\u06CF" +
   "\\u06D2\\u06D3\\u06D5\\u06EE\\u06EF\\u0710\\u0715-\\u0719\\u071E\\u0728\\u072A\\u072C\\u072F\\u074D\\u0759-\\u075B" +
   "\\u076B\\u076C\\u0771\\u0773\\u0774\\u0778\\u0779\\u0870-\\u0882\\u088E\\u08AA-\\u08AE\\u08B1\\u08B2\\u08B9\\uFB50-\\uFEFC";
-const joining = `[${cursive}--[${unjoined}]]`;
+const joiningLetter = `[${cursiveScripts}--[${nonJoiningLetters}]]`;
 const emoji =
   "[\\p{Emoji}--[0-9#*]]\\p{Emoji_Modifier}?[\\uFE0E\\uFE0F]?(?:[\\u{E0020}-\\u{E007E}]+\\u{E007F})?";
 
-const needed = new RegExp(
+const requiredInvisiblePattern = new RegExp(
   [
     `(?<=[${viramas}])[\\u200C\\u200D]`,
     // Bengali ra before a ya-phalaa; Khmer letters before a register shifter.
     "(?<=\\u09B0)\\u200D(?=\\u09CD)|(?<=[\\u1780-\\u17A2])\\u200C(?=[\\u17C9\\u17CA])",
     // A non-joiner between two letters that would otherwise join; a joiner that gives a single letter its joined
     // form.
-    `(?<=${joining}\\p{Mn}*)\\u200C(?=\\p{Mn}*${cursive})`,
-    `(?<=${joining}\\p{Mn}*)\\u200D(?!\\p{Mn}*${cursive})|(?<!${joining}\\p{Mn}*)\\u200D(?=${cursive})`,
+    `(?<=${joiningLetter}\\p{Mn}*)\\u200C(?=\\p{Mn}*${cursiveScripts})`,
+    `(?<=${joiningLetter}\\p{Mn}*)\\u200D(?!\\p{Mn}*${cursiveScripts})|(?<!${joiningLetter}\\p{Mn}*)\\u200D(?=${cursiveScripts})`,
     "(?<=\\p{Ideographic})[\\uFE00-\\uFE02\\u{E0100}-\\u{E01EF}]|(?<=[\\p{sc=Mymr}\\p{sc=Phag}])\\uFE00",
     "(?<=\\p{sc=Mong})(?:[\\u180B-\\u180D\\u180F]|\\u180E(?=\\p{sc=Mong}))",
     `${emoji}(?:\\u200D${emoji})*|[0-9#*]\\uFE0F\\u20E3`,
@@ -80,8 +80,8 @@ function nameOf(code: number): string | undefined {
 
 /** The first invisible character that the text does not need, such as `U+200B ZERO WIDTH SPACE`. */
 export function invisibleCharacter(text: string): string | undefined {
-  if (!invisible.test(text)) return undefined;
-  const code = invisible.exec(text.replace(needed, ""))?.[0].codePointAt(0);
+  if (!invisiblePattern.test(text)) return undefined;
+  const code = invisiblePattern.exec(text.replace(requiredInvisiblePattern, ""))?.[0].codePointAt(0);
   if (code === undefined) return undefined;
   const name = nameOf(code);
   return `U+${code.toString(16).toUpperCase().padStart(4, "0")}${name === undefined ? "" : ` ${name}`}`;

@@ -70,5 +70,5 @@ export function inheritMetadata(inherited: Metadata = [], given?: Metadata): Met
   }, given);
 }
 
-export const shownMetadata = (pairs: Metadata | undefined): Record<string, string> | undefined =>
+export const metadataForApi = (pairs: Metadata | undefined): Record<string, string> | undefined =>
   pairs && Object.fromEntries(pairs.map(({ key, value }) => [key, value]));

@@ -40,8 +40,8 @@ const batch = record("a place in a batch", {
 export type BatchMember = Described<typeof batch>;
 
 /** Hashes under which rules version 1 may have stored the answer: of the key with and without quotation marks. */
-const earlier = list(hash, 0, 2, "a number of keys");
-const singleId = record("a request id", { kind: constant("client"), key: hash, earlier });
+const legacyKeyHashes = list(hash, 0, 2, "a number of keys");
+const singleId = record("a request id", { kind: constant("client"), key: hash, earlier: legacyKeyHashes });
 /**
  * Identifies a request that a client sent with an `Idempotency-Key`. `key` is the key's hash. The answer is stored
  * for 30 days of ticks. Each order of a batch carries the batch's key, its own place, and a hash of the whole
@@ -66,7 +66,12 @@ export const requestId: Codec<RequestId> = variants<RequestId>(
     [codes.session]: sequenceId,
     [codes.key]: keyId,
     [codes.single]: singleId,
-    [codes.inBatch]: record("a request id", { kind: constant("client"), key: hash, batch, earlier }),
+    [codes.inBatch]: record("a request id", {
+      kind: constant("client"),
+      key: hash,
+      batch,
+      earlier: legacyKeyHashes,
+    }),
   },
 );
 

@@ -8,8 +8,8 @@ import { cleanName } from "./names.ts";
  * Characters that a search ignores. They include the dot above a decomposed `İ`, so the search treats that letter as
  * `i`, like `ı`.
  */
-const ignored = /\p{Default_Ignorable_Code_Point}|(?<=I)\u0307/gu;
-const plain = /^[ -~]*$/;
+const ignoredCharacters = /\p{Default_Ignorable_Code_Point}|(?<=I)\u0307/gu;
+const plainAsciiPattern = /^[ -~]*$/;
 
 /**
  * Texts that differ only in case, white space or invisible characters have the same form. The text is converted to
@@ -18,6 +18,6 @@ const plain = /^[ -~]*$/;
  */
 export function searchForm(text: string): string {
   const clean = cleanName(text);
-  if (plain.test(clean)) return clean.toUpperCase();
-  return clean.toLowerCase().toUpperCase().replace(ignored, "").normalize("NFC");
+  if (plainAsciiPattern.test(clean)) return clean.toUpperCase();
+  return clean.toLowerCase().toUpperCase().replace(ignoredCharacters, "").normalize("NFC");
 }

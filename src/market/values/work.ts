@@ -35,7 +35,7 @@ export const unknownLinesWork = baseWork + 20;
 export const workPerPart = 2;
 
 /** Finding and changing an item's units takes one unit of work for this many of its locations. */
-export const placesPerWork = 10;
+export const locationsPerWorkUnit = 10;
 
 export function orderWork(order: {
   readonly lines: readonly unknown[];

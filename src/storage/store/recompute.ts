@@ -9,7 +9,7 @@ import { schema } from "../../app/schema.ts";
 import { formatHash, HashSum } from "../../lib/hash128.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
 import { remainingLines } from "../../market/changes/order-changes.ts";
-import { stillCommitted } from "../../market/changes/order-units.ts";
+import { remainingCommittedParts } from "../../market/changes/order-units.ts";
 import { onHand, stockAt } from "../../market/items/item-stock.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import type { MarketState } from "../../market/state/state.ts";
@@ -97,7 +97,7 @@ function addOrder(state: OrderState, traded: Totals, report: (problem: string) =
   traded.volume.add(order.lines);
   if (cancellation === undefined)
     (order.side === "buy" ? traded.bought : traded.sold).add(partsOf(remainingLines(order, state)));
-  if (cancellation === undefined) traded.committed.add(stillCommitted(state));
+  if (cancellation === undefined) traded.committed.add(remainingCommittedParts(state));
   const total = order.lines.reduce((sum, line) => sum + line.quantity * line.priceMinor, 0);
   if (total !== order.totalMinor) {
     report(`order ${order.number} has a total of ${order.totalMinor}, but its lines add up to ${total}`);

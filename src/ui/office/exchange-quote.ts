@@ -3,7 +3,13 @@
  * discount shrinks with the price but never grows, because it may have been a voucher. At equal prices nothing is owed.
  */
 import { present } from "../../lib/assert.ts";
-import { lineShares, type PricedLines, shareOfUnits, spread, sum } from "../../market/changes/line-shares.ts";
+import {
+  lineShares,
+  type PricedLines,
+  shareOfUnits,
+  splitByWeight,
+  sum,
+} from "../../market/changes/line-shares.ts";
 import { paymentParts, type Tax, taxesOf, taxKey } from "../../market/changes/payment-parts.ts";
 import { withBreakdowns } from "../../market/changes/refund-breakdown.ts";
 import {
@@ -50,7 +56,7 @@ export function valueReturnedLine(order: PricedLines, returned: ReturnedLine): V
   const surcharge = paidMinor - listPrice(returned);
   const discountMinor = Math.max(0, (breakdown.discountMinor && addedTax(breakdown.taxes)) - surcharge);
   const weights = breakdown.taxes.map((tax) => addedTax([tax]));
-  const added = spread(sum(weights) && surcharge + discountMinor, weights);
+  const added = splitByWeight(sum(weights) && surcharge + discountMinor, weights);
   const taxes = breakdown.taxes.map((tax, i) =>
     tax.included ? tax : { ...tax, amountMinor: added[i] ?? 0 },
   );
@@ -109,7 +115,7 @@ export function carryOverAdjustments(
     discounts: pairs.flatMap(({ lines: indexes, old }) => {
       const prices = lines.filter((_, i) => indexes.includes(i)).map(listPrice);
       const before = sum(old.map(({ discountMinor }) => discountMinor));
-      const amounts = spread(
+      const amounts = splitByWeight(
         Math.min(before, scaleAmount(before, sum(prices), sum(old.map(listPrice)))),
         prices,
       );

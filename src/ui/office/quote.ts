@@ -1,5 +1,5 @@
 /** Computes the amounts of an order that staff enter. Every tax gets its line, so that a later return refunds it exactly. */
-import { spread, sum } from "../../market/changes/line-shares.ts";
+import { splitByWeight, sum } from "../../market/changes/line-shares.ts";
 import { parseMinorUnits } from "../shared/format.ts";
 import type { Api } from "../shared/market-data.ts";
 import { amountOf, linesOf, type Values } from "./form-values.ts";
@@ -44,7 +44,7 @@ export function taxOn(
   amountFor: (valueMinor: number) => number,
 ): readonly Adjustment[] {
   const values = bases.map(({ valueMinor }) => valueMinor);
-  const amounts = spread(amountFor(sum(values)), sum(values) > 0 ? values : values.map(() => 1));
+  const amounts = splitByWeight(amountFor(sum(values)), sum(values) > 0 ? values : values.map(() => 1));
   const tax = { kind: "tax", ...(label && { label }), ...(included && { included }) } as const;
   return bases.map(({ target }, i) => ({ ...tax, ...target, amountMinor: amounts[i] ?? 0 }));
 }
@@ -137,7 +137,7 @@ export function adjustmentsOf(
   const shipping = amountOf("shipping", values.shipping || "0", decimals);
   const discount = amountOrRate("discount", values.discount || "0", decimals)(sum(prices));
   if (discount > sum(prices)) throw new Error("The discount is more than the items cost.");
-  const discounts = spread(discount, prices);
+  const discounts = splitByWeight(discount, prices);
   const bases = lines.map(
     ({ name }, line): TaxBase => ({
       name,

@@ -13,7 +13,7 @@ export const mutants: MutantTable = {
   "total-checked-first-location-taken": {
     rule: "the units that were checked are those that are taken",
     file: "features/orders/allocate.ts",
-    from: "const quantity = Math.min(missing, freeAt(demand, location));",
+    from: "const quantity = Math.min(missing, freeUnitsAt(demand, location));",
     to: "const quantity = missing;",
     without: assertions.stock,
   },
@@ -27,8 +27,8 @@ export const mutants: MutantTable = {
   "returned-to-the-default-location": {
     rule: "a return gives back what its line took, to where it was",
     file: "features/orders/returns.ts",
-    from: "takeBack(transaction, given, restock, target)",
-    to: "takeBack(transaction, given.from?.length ? { ...given, from: undefined } : given, restock, target)",
+    from: "moveReturnedUnits(transaction, given, restock, target)",
+    to: "moveReturnedUnits(transaction, given.from?.length ? { ...given, from: undefined } : given, restock, target)",
   },
   "transfer-stops-half-way": {
     rule: "a transfer moves all of its lines, or none",

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { shownMetadata } from "../../../market/values/metadata.ts";
+import { metadataForApi } from "../../../market/values/metadata.ts";
 import { type Reader, readValue } from "../../http/schemas/reader.ts";
 import { adjustmentsField, metadataField } from "./detail-fields.ts";
 
 test("metadata is sorted by key, and unusual keys are preserved", () => {
   const read = readValue(metadataField, JSON.parse('{"b":"1\\n2","__proto__":"x","a":null}'));
   assert.ok("value" in read);
-  assert.equal(JSON.stringify(shownMetadata(read.value)), '{"__proto__":"x","b":"1\\n2"}');
+  assert.equal(JSON.stringify(metadataForApi(read.value)), '{"__proto__":"x","b":"1\\n2"}');
 });
 
 test("wrong metadata and adjustments are refused with the reason", () => {

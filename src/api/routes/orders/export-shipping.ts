@@ -2,7 +2,7 @@
 import type { PackingOrder } from "../../../market/changes/packing-order.ts";
 import { currentMetadata } from "../../../market/changes/shown-order.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { shownMetadata } from "../../../market/values/metadata.ts";
+import { metadataForApi } from "../../../market/values/metadata.ts";
 import type { TableReads } from "../../http/exports/table-reads.ts";
 import { byteOrderMark, csvLine } from "../../spreadsheets/cells/csv-table.ts";
 import { openOrders, Picker } from "./open-orders.ts";
@@ -28,7 +28,7 @@ const headings = [
 async function metadataKeys(reads: TableReads, conditions: OrderConditions): Promise<readonly string[]> {
   const counts = new Map<string, number>();
   for await (const states of openOrders(reads, conditions))
-    for (const key of states.flatMap((state) => Object.keys(shownMetadata(currentMetadata(state)) ?? {})))
+    for (const key of states.flatMap((state) => Object.keys(metadataForApi(currentMetadata(state)) ?? {})))
       if (counts.has(key) || counts.size < metadataKeysMax.counted)
         counts.set(key, (counts.get(key) ?? 0) + 1);
   const frequent = [...counts].sort((a, b) => b[1] - a[1]).slice(0, metadataKeysMax.columns);

@@ -2,7 +2,7 @@
  * Computes how many seconds a waiting buyer should pause before polling again. A long pause is allowed only behind a
  * barrier, which guarantees that the buyer is not admitted meanwhile.
  */
-import { barredFrom, barredUntil, shortPauseMax } from "../../../features/waiting-room/barriers.ts";
+import { barredUntil, lowestBlockedRank, shortPauseMax } from "../../../features/waiting-room/barriers.ts";
 import type { SaleView } from "../../../features/waiting-room/queries.ts";
 
 /** A short pause grows by one second for each group of this many buyers ahead. A crowd with few free units polls less often. */
@@ -40,7 +40,7 @@ export function pauseInQueue(
   place: number,
 ): number {
   const { usual, crowded, perUnit } = placesPerSecond;
-  const isCrowded = Number.isFinite(barredFrom(view.sale, view.ticks));
+  const isCrowded = Number.isFinite(lowestBlockedRank(view.sale, view.ticks));
   const speed = isCrowded ? Math.min(usual, Math.max(crowded, perUnit * view.available)) : usual;
   return pauseOf(view, ageMs, jitter, rank, place / speed);
 }

@@ -3,13 +3,17 @@
  * remembers who is still there. Losing it loses no place, because places are in the tickets.
  */
 import { randomInt } from "node:crypto";
-import { arrivalAt, arrivalFrom, rankOf } from "../../../features/waiting-room/admission.ts";
+import { arrivalAt, firstArrivalFromRank, rankOf } from "../../../features/waiting-room/admission.ts";
 import { shortPauseMax } from "../../../features/waiting-room/barriers.ts";
 import { type Census, waitingAhead } from "../../../features/waiting-room/census.ts";
 import { isIssued } from "../../../features/waiting-room/presale.ts";
 import type { SaleView } from "../../../features/waiting-room/queries.ts";
 import { statusOf } from "../../../features/waiting-room/replies.ts";
-import { missedBelow, standingOf, thresholdOf } from "../../../features/waiting-room/tables.ts";
+import {
+  admissionStatusOf,
+  missedRankThreshold,
+  thresholdOf,
+} from "../../../features/waiting-room/tables.ts";
 import { equalHash } from "../../../lib/hash128.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { pauseBeforeOpening, pauseInQueue } from "./pauses.ts";
@@ -82,7 +86,11 @@ export class Room {
   /** Counts the buyers who are present, and forgets those who have left. */
   takeCensus(nowMs: number): Census {
     const { sale, ticks } = this.view;
-    return this.#present.takeCensus(nowMs - this.#commonDelayMs, missedBelow(sale, ticks), thresholdOf(sale));
+    return this.#present.takeCensus(
+      nowMs - this.#commonDelayMs,
+      missedRankThreshold(sale, ticks),
+      thresholdOf(sale),
+    );
   }
 
   /**
@@ -99,9 +107,11 @@ export class Room {
     const hasPlace = ticket !== undefined && !isEarly && !isIssued(sale, ticket);
     const had = hasPlace && equalHash(ticket.sale, sale.nonce) ? ticket.arrival : undefined;
     const hasMissed =
-      had !== undefined && standingOf(sale, rankOf({ arrival: had, lot }), ticks) === "missed";
+      had !== undefined && admissionStatusOf(sale, rankOf({ arrival: had, lot }), ticks) === "missed";
     const arrival =
-      had === undefined || hasMissed ? Math.max(arrivalAt(time, sale.opensAt), arrivalFrom(threshold)) : had;
+      had === undefined || hasMissed
+        ? Math.max(arrivalAt(time, sale.opensAt), firstArrivalFromRank(threshold))
+        : had;
     const rank = rankOf({ arrival, lot });
     const state = statusOf(sale, time);
     const issued =
@@ -122,7 +132,7 @@ export class Room {
       this.#remember(lot, place, this.#pausing(rank, retryIn, nowMs), nowMs);
       return { ticket: issued, status: "waiting", retryIn, sale: state, available, held, opensIn };
     }
-    const standing = standingOf(sale, rank, ticks);
+    const standing = admissionStatusOf(sale, rank, ticks);
     if (typeof standing !== "number") {
       const status = isSoldOut ? "sold-out" : hasMissed ? "missed" : "waiting";
       const retryIn = pauseInQueue(this.view, ageMs, jitter, rank, place);

@@ -7,7 +7,7 @@ import { apply, proposedWithTick, schema } from "../../../app/schema.ts";
 import { lotBits } from "../../../features/orders/admission.ts";
 import { rankOf } from "../../../features/waiting-room/admission.ts";
 import { takeCensus } from "../../../features/waiting-room/census.ts";
-import { findSale, standingOf, thresholdOf } from "../../../features/waiting-room/tables.ts";
+import { admissionStatusOf, findSale, thresholdOf } from "../../../features/waiting-room/tables.ts";
 import { present } from "../../../lib/assert.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
@@ -62,7 +62,7 @@ function queueFor(units: number, buyers: number, unitsPerBuyer: number | undefin
     }) as const;
   return {
     market,
-    standing: (buyer: number) => standingOf(sale(), rankOf(ticketOf(buyer)), market.ticks),
+    standing: (buyer: number) => admissionStatusOf(sale(), rankOf(ticketOf(buyer)), market.ticks),
     /** Returns how many buyers have been admitted so far. */
     wait(seconds: number): number {
       for (let i = 0; i < seconds; i++) {
