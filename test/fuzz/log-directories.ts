@@ -184,7 +184,7 @@ async function survive(disk: Disk, given: readonly Damage[]): Promise<boolean> {
   const asFound = files.image();
   const opened = await unlessRefused(() => open(files));
   if (opened === undefined) {
-    assert.deepEqual(files.image(), asFound, "what is damaged is not touched");
+    assert.deepEqual(files.image(), asFound, "a damaged log must be left unchanged");
     await unlessRefused(() => nextIncarnation(new LogDirectory(dir, files)));
     return false;
   }
@@ -196,7 +196,7 @@ async function survive(disk: Disk, given: readonly Damage[]): Promise<boolean> {
     `no state of the log ends with ${recovered.lastIndex} in ${voteOf(recovered)}`,
   );
   const told = recovered.cut !== undefined || given.some(({ kind }) => !noticed.includes(kind));
-  assert.ok(told || state === disk.states.at(-1), "what is missing is told");
+  assert.ok(told || state === disk.states.at(-1), "lost writes must be reported");
   await goOn(files, wal, recovered);
   await unlessRefused(() => nextIncarnation(new LogDirectory(dir, files)));
   return true;

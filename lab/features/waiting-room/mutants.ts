@@ -77,7 +77,7 @@ export const mutants: MutantTable = requiringScarceGoods({
   "dead-front-end-awaited": {
     rule: "a sale goes on without the reports of a front-end that has died",
     file: "features/waiting-room/pace.ts",
-    from: "ticks - watch.reportedSince <= reportLifetimeTicks(sale) && ",
+    from: "ticks - watch.reportedSince <= reportLifetimeTicks(sale) &&",
     to: "",
   },
   "pause-by-a-barrier-behind": {

@@ -16,10 +16,13 @@ export const accessSubcommands = {
     flags: {
       data,
       json,
-      "requests-per-buyer": limit("N", "requests a second that a front-end takes from one buyer"),
-      "requests-per-address": limit("N", "the same for the strangers at one address"),
+      "requests-per-buyer": limit("N", "requests per second that a front-end accepts from one buyer"),
+      "requests-per-address": limit(
+        "N",
+        "requests per second that a front-end accepts from strangers at one address",
+      ),
       "units-per-buyer": limit("N", "units that a buyer can hold at once"),
-      "seconds-per-item": limit("SECONDS", "for how long a buyer can keep an item by holding it anew"),
+      "seconds-per-item": limit("SECONDS", "how long a buyer can keep an item through repeated holds"),
       "sales-figures": choice(["shown", "hidden"], "whether strangers and buyers see how much was sold"),
     },
     notes: [
@@ -33,7 +36,7 @@ export const accessSubcommands = {
     flags: { data, json, scope: texts(scopes.join("|"), "for `add`: what the key may do") },
     notes: [
       "`add NAME --scope checkout` prints the key's secret. It is not shown again.",
-      "`resume ID` accepts a key again that was restored from a backup.",
+      "`resume ID` reactivates a key that a restore has suspended.",
     ],
   },
 } satisfies Record<string, Subcommand>;

@@ -41,7 +41,7 @@ const stocks = checked(
   perLocation(record("a change of stock", { ...stockChangeFields, supplied: signed(2) })),
   (all) =>
     hasRepeatedName([defaultLocation, ...all.map(({ location }) => location)])
-      ? "a location that is changed twice"
+      ? "an import row changes the same location twice"
       : undefined,
 );
 
@@ -64,9 +64,9 @@ export const importRow: Codec<ImportRow> = checked(
   union("a row of an import", ({ kind }) => kind, members),
   (row) =>
     row.kind === "edit-item" && (row.delta === undefined) !== (row.supplied === undefined)
-      ? "a row of an import with only one of delta and supplied"
+      ? "an import row must have both delta and supplied, or neither"
       : row.kind === "edit-item" && row.moved !== undefined && (row.delta ?? 1) > 0
-        ? "a row of an import that moves units without lowering their stock"
+        ? "an import row moves units without lowering their stock"
         : undefined,
 );
 

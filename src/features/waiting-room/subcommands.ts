@@ -27,7 +27,7 @@ export const saleSubcommands = {
       "units-per-buyer": integer(
         "N",
         [1, saleLimits.unitsPerBuyerMax],
-        "for `create`: how many units one admission can take; so many are kept for each admitted buyer",
+        "for `create`: how many units one admission can take; this many are reserved for each admitted buyer",
       ),
       pacing: choice(
         pacings,

@@ -83,7 +83,7 @@ class Problems {
 
   range(path: string, value: number, low: number, high: number): void {
     if (!Number.isSafeInteger(value) || value < low || value > high) {
-      this.add(path, `must be a whole number from ${low} to ${high}`);
+      this.add(path, `must be an integer from ${low} to ${high}`);
     }
   }
 }
@@ -116,7 +116,7 @@ function checkItem(problems: Problems, path: string, item: ItemDefinition): void
     );
   const locations = item.stocks?.map(({ location }) => location);
   if (locations !== undefined && hasRepeatedName([defaultLocation, ...locations]))
-    problems.add(`${path}.locations`, "has a location twice; add its quantities up");
+    problems.add(`${path}.locations`, "lists a location twice; merge the two entries");
 }
 
 function checkItems(problems: Problems, definition: MarketDefinition): void {
@@ -132,7 +132,10 @@ function checkItems(problems: Problems, definition: MarketDefinition): void {
     const path = `items[${i}]`;
     checkItem(problems, path, item);
     if (item.quantity > most)
-      problems.add(`${path}.quantity`, `is more than maxQuantity, ${most}; lower the one or raise the other`);
+      problems.add(
+        `${path}.quantity`,
+        `is more than maxQuantity, ${most}; lower the quantity or raise maxQuantity`,
+      );
     const folded = foldName(item.name);
     const first = firstPaths.get(folded);
     if (first === undefined) firstPaths.set(folded, path);
@@ -140,7 +143,7 @@ function checkItems(problems: Problems, definition: MarketDefinition): void {
     if (item.sku === undefined) continue;
     const owner = skus.get(item.sku);
     if (owner === undefined) skus.set(item.sku, path);
-    else problems.add(`${path}.sku`, `is the sku of ${owner} too; each item has its own`);
+    else problems.add(`${path}.sku`, `is the sku of ${owner} too; give each item its own sku`);
   }
 }
 
@@ -161,7 +164,7 @@ function checkLimits(problems: Problems, definition: MarketDefinition): void {
   problems.range("restock.to", restock.to, 1, maxQuantity ?? requestLimits.stockMax);
   problems.range("restock.when", restock.when, 0, requestLimits.stockMax);
   if (restock.when >= restock.to)
-    problems.add("restock.when", "must be less than restock.to, or nothing is ever filled up");
+    problems.add("restock.when", "must be less than restock.to, or nothing is ever restocked");
 }
 
 /** All problems of a definition; empty if it is valid. */

@@ -144,7 +144,7 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     },
     "items[0].name has the invisible character U+200B ZERO WIDTH SPACE; delete it",
     "items[0].title has the invisible character U+FEFF ZERO WIDTH NO-BREAK SPACE; delete it",
-    "items[1].name cannot be used in a URL; choose a name with another character",
+    "items[1].name cannot stand in a URL; choose a name with another character",
   ],
   "a name that differs in white space only": [
     { ...file, items: [rose, { ...rose, name: " Rose" }] },

@@ -15,7 +15,9 @@ const bestSellersMax = 10;
 
 /** The first quarter-hour of each period, followed by the quarter-hour after the last period. */
 export const periodBounds = checked(list(varint(), 1, periodsMax + 1, "a number of bounds"), (bounds) =>
-  bounds.every((bound, i) => bound > (bounds[i - 1] ?? -1)) ? undefined : "bounds that do not ascend",
+  bounds.every((bound, i) => bound > (bounds[i - 1] ?? -1))
+    ? undefined
+    : "a report's period boundaries must be in ascending order",
 );
 export type PeriodBounds = Described<typeof periodBounds>;
 

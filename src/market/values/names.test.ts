@@ -26,7 +26,7 @@ test("a clean name does not change", () => {
 });
 
 test("a name that cannot be a URL path segment is refused, but a name that merely contains one is accepted", () => {
-  for (const name of [".", ".."]) assert.match(newNameProblem(name) ?? "", /cannot be used in a URL/);
+  for (const name of [".", ".."]) assert.match(newNameProblem(name) ?? "", /cannot stand in a URL/);
   for (const name of ["...", ".a", "a/../b"]) assert.equal(newNameProblem(name), undefined);
 });
 

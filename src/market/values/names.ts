@@ -78,7 +78,7 @@ export function newTextProblem(text: string): string | undefined {
 
 /** Additional check for a new item's name. */
 export function newNameProblem(name: string): string | undefined {
-  if (name === "." || name === "..") return "cannot be used in a URL; choose a name with another character";
+  if (name === "." || name === "..") return "cannot stand in a URL; choose a name with another character";
   return newTextProblem(name);
 }
 
