@@ -32,8 +32,9 @@ async function shop(number) {
   if (number % 5 === 1) return (await buyer.releaseHold(basket.hold.id)).kind;
   const { hold } = await client.holdById(basket.hold.id);
   if (hold?.customer !== customer || hold.totalMinor !== quantity * before.priceMinor) return "refused";
-  const bought = await client.confirmHold(hold.id);
-  if (bought.kind === "refused") return "refused";
+  const { id, totalMinor, version } = hold;
+  const settled = await client.settlePayment(id, { reference: `payment-${number}`, totalMinor, version });
+  if (settled.outcome === "refund") return "refused";
   sold += quantity;
   return "bought";
 }

@@ -23,7 +23,9 @@ test("the guide leads to a closed market with a paid order", async (t) => {
   const [token = "", key] = (said.stdout + (await terminal.run(keys))).match(/bzk_[\w-]{20,}/g) ?? [];
   const send = async (command = "", id = "") =>
     JSON.parse(await terminal.run(`KEY=${key} HOLD=${id}\n${command.replace("http://127.0.0.1:8000", url)}`));
-  assert.equal((await send(confirm, (await send(hold)).data.id)).data.number, 0);
+  const { id } = (await send(hold)).data;
+  assert.equal((await send(confirm, id)).data.number, 0);
+  assert.equal((await send(confirm, id)).data.number, 0, "a repeated payment gets the same order");
   assert.equal((await send(stranger)).error.code, 401);
   const from = new Date(Date.now() - 86_400_000).toISOString().slice(0, 10);
   const { total } = dataOf(await call(`${url}/reports/sales?from=${from}`, { token }));

@@ -63,20 +63,14 @@ function linkPackage(folder: string): void {
 
 /** What may happen to a hold while its buyer pays, as statements of server.mjs, and what the buyer must get then. */
 const duringPayment = [
-  ["another server confirms", "await client.confirmHold(id, { reference })", "the goods"],
-  [
-    "the key confirms with another body",
-    `await client.confirmHold(id, { reference: "another" }, "confirm-" + id)`,
-    "the goods",
-  ],
-  ["the key is used for something else", `await client.extendHold(id, 700, "confirm-" + id)`, "the goods"],
+  ["another server settles it", "await client.settlePayment(id, { reference, totalMinor, version })", "the goods"],
   [
     "the buyer changes the basket",
     `await client.changeHold(id, { lines: [{ name: "Assam", quantity: 10 }] })`,
     "the money",
   ],
-  ["the hold is released", "await client.releaseHold(id)", "the money"],
-  ["the hold expires", `while ((await client.holdById(id)).hold.status === "active");`, "the money"],
+  ["the hold is released", "await client.releaseHold(id)", "the goods"],
+  ["the hold expires", `while ((await client.holdById(id)).hold.status === "active");`, "the goods"],
 ] as const;
 
 /** What a dishonest page may send to the shop's server, as changes of checkout.mjs, and the answer. */
@@ -193,8 +187,8 @@ test("the programs for a sale do what their page says, and every unit and change
     const customer = `ada-${++buyers}`;
     const server = example("server.mjs")
       .text.replace(
-        '=> ({ reference: "payment-17", totalMinor: cents });',
-        `=> { const reference = "payment-17"; ${meanwhile}; return { reference, totalMinor: cents }; };`,
+        '=> ({ reference: "payment-17", totalMinor, version });',
+        `=> { const reference = "payment-17"; ${meanwhile}; return { reference, totalMinor, version }; };`,
       )
       .replace("(id) => undefined;", `(id) => ${earlier};`);
     const program = example("checkout.mjs")
@@ -218,19 +212,23 @@ test("the programs for a sale do what their page says, and every unit and change
       assert.deepEqual([said, orders.length], expected);
     });
   }
-  const paid = (totalMinor: number): string => `(${JSON.stringify({ reference: "payment-17", totalMinor })})`;
+  const paid = (totalMinor: number): string => `(${JSON.stringify({ reference: "payment-17", totalMinor, version: 1 })})`;
   await t.test("server.mjs refunds an earlier charge for a basket that has grown since", async () => {
-    assert.deepEqual(await checkOut('console.log("charged")', "", "", paid(650)), {
+    assert.deepEqual(await checkOut('console.log("charged")', "basket.hold.totalMinor", "650", paid(650)), {
       said: "650 cents returned\nthe basket is gone\n",
       orders: [],
     });
   });
-  await t.test("server.mjs refunds an earlier charge for a hold that has ended since", async () => {
+  await t.test("server.mjs settles an earlier charge for a hold that has ended since", async () => {
     const released = "(await buyer.releaseHold(basket.hold.id)).hold.id";
-    assert.deepEqual(await checkOut('console.log("charged")', "basket.hold.id", released, paid(2430)), {
-      said: "2430 cents returned\nthe basket is gone\n",
-      orders: [],
-    });
+    const { said, orders } = await checkOut('console.log("charged")', "basket.hold.id", released, paid(2430));
+    assert.deepEqual([said, orders.length], [`order ${orders[0]?.number} for 2430 cents\n`, 1]);
+  });
+  await t.test("server.mjs refunds a second payment, and keeps the order of the first", async () => {
+    const first = 'await client.settlePayment(id, { reference: "first", totalMinor, version })';
+    const { said, orders } = await checkOut(first, "", "");
+    assert.match(said, /^2430 cents returned/);
+    assert.partialDeepStrictEqual(orders, [{ reference: "first", status: "filled" }]);
   });
   for (const [what, from, to, answer] of dishonest) {
     await t.test(`server.mjs neither charges nor confirms for ${what}`, async () => {
