@@ -233,7 +233,7 @@ const diskSpace: Check = ({ cluster: { disks = [] } }) =>
     severity: "warning",
     title: `The disk of ${hostText(disk)} is running out of space`,
     meaning: `It has ${diskText(disk)}. A full disk stops orders.`,
-    remedy: { advice: "Enlarge the disk, or free some space (docs/operations.md)." },
+    remedy: { advice: "Enlarge the disk, or free some space (docs/troubleshooting.md)." },
   }));
 
 const fileSystem: Check = ({ fileSystemProblem }) => {
