@@ -43,7 +43,7 @@ export interface components {
             readonly options?: {
                 readonly [key: string]: string;
             };
-            /** @description Those that the product's variants share. The item's own fields show the stricter of both. */
+            /** @description The terms that the product's variants share. The item's own fields show the stricter of both. */
             readonly productTerms?: {
                 /** @description A retired item cannot be ordered, and is missing from lists. */
                 readonly retired?: boolean;
@@ -65,7 +65,7 @@ export interface components {
                 readonly name: string;
                 readonly units: number;
             }[];
-            /** @description Of an item with `uses` that also has a stock of its own: its free units. */
+            /** @description The free units of the item's own stock, if it also has `uses`. */
             readonly ownQuantity?: number;
             /** @description Absent if the item was never anywhere but at `default`. */
             readonly locations?: readonly components["schemas"]["LocationStock"][];
@@ -137,7 +137,7 @@ export interface components {
             readonly coversBundles?: boolean | null;
             /** @description `true`: units that are sold from now on count as `committed` until they are shipped. `null` removes it. */
             readonly requiresShipping?: boolean | null;
-            /** @description What one unit is, such as `g`. Quantities are whole numbers: sell 300 g, not 0.3 kg. `null` removes it. */
+            /** @description What one unit is, such as `g`. Quantities are integers: sell 300 g, not 0.3 kg. `null` removes it. */
             readonly unit?: string | null;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
@@ -160,11 +160,11 @@ export interface components {
             readonly sku?: string;
             /** @description Unique, and not all digits. Orders keep the name that they were placed under. */
             readonly name?: string;
-            /** @description Of a stocktake: the units that were counted, with held and committed ones. Leave out sold units that are not committed. */
+            /** @description For a stocktake: the units that were counted, with held and committed ones. Leave out sold units that are not committed. */
             readonly onHand?: number;
-            /** @description Of a stocktake: what the market had at the location when you began: `quantity` + `held` + `committed`, with `ownQuantity` if it has `uses`. If that has changed since, the count is refused. */
+            /** @description For a stocktake: what the market had at the location when you began: `quantity` + `held` + `committed`, with `ownQuantity` if it has `uses`. If that has changed since, the count is refused. */
             readonly expected?: number;
-            /** @description Of `delta` or of a stocktake. By default `default`. */
+            /** @description The location of `delta` or of a stocktake. By default `default`. */
             readonly location?: string;
             /** @description The product of which it is a variant (docs/stock.md). `null` removes it. */
             readonly product?: string | null;
@@ -207,7 +207,7 @@ export interface components {
             readonly coversBundles?: boolean | null;
             /** @description `true`: units that are sold from now on count as `committed` until they are shipped. `null` removes it. */
             readonly requiresShipping?: boolean | null;
-            /** @description What one unit is, such as `g`. Quantities are whole numbers: sell 300 g, not 0.3 kg. `null` removes it. */
+            /** @description What one unit is, such as `g`. Quantities are integers: sell 300 g, not 0.3 kg. `null` removes it. */
             readonly unit?: string | null;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
@@ -283,7 +283,7 @@ export interface components {
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
-            /** @description From the queue of a sale. */
+            /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
             /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
             readonly from?: readonly string[];
@@ -320,7 +320,7 @@ export interface components {
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
-            /** @description From the queue of a sale. */
+            /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
             /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
             readonly from?: readonly string[];
@@ -355,7 +355,7 @@ export interface components {
             readonly lines: readonly components["schemas"]["LineToBuy"][];
             /** @enum {string} */
             readonly type?: "buy";
-            /** @description From the queue of a sale. */
+            /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
             /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
             readonly from?: readonly string[];
@@ -450,7 +450,7 @@ export interface components {
          */
         readonly NewReturn: {
             readonly lines: readonly {
-                /** @description Its place in the order, from 0. */
+                /** @description The line's index in the order, from 0. */
                 readonly line: number;
                 readonly quantity: number;
                 /** @description Whether the units were shipped. Required if the line has both kinds. */
@@ -512,7 +512,7 @@ export interface components {
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
-            /** @description From the queue of a sale. */
+            /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
             /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
             readonly from?: readonly string[];
@@ -535,7 +535,7 @@ export interface components {
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
-            /** @description From the queue of a sale. */
+            /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
             /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
             readonly from?: readonly string[];
@@ -556,7 +556,7 @@ export interface components {
             readonly lines: readonly components["schemas"]["LineToBuy"][];
             /** @enum {string} */
             readonly type?: "buy";
-            /** @description From the queue of a sale. */
+            /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
             /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
             readonly from?: readonly string[];
@@ -636,13 +636,13 @@ export interface components {
             /** @description Rows whose quantity was ignored. `setStock=true` uses them. */
             readonly keptStocks: number;
             readonly problemCount: number;
-            /** @description Rows that are no items, such as those with only a picture. Warnings say why. */
+            /** @description Rows that are not items, such as those with only a picture. Warnings say why. */
             readonly skipped: number;
             readonly addedLocations: readonly {
                 readonly name: string;
                 readonly sells: boolean;
             }[];
-            /** @description Of a dry run; otherwise a file with problems is refused. */
+            /** @description The problems that a dry run found. Otherwise a file with problems is refused. */
             readonly problems: readonly components["schemas"]["FileProblem"][];
             readonly changes: readonly {
                 readonly line: number;
@@ -670,7 +670,7 @@ export interface components {
             readonly sheet?: string;
         };
         readonly StockMovement: {
-            /** @description The item's. */
+            /** @description The item's id. */
             readonly id: number;
             /** @description The change of the units that can be bought. */
             readonly quantity: number;
@@ -746,7 +746,7 @@ export interface components {
         };
         readonly Product: {
             readonly name: string;
-            /** @description Their number. */
+            /** @description The number of variants. */
             readonly variants: number;
             /** @description A retired item cannot be ordered, and is missing from lists. */
             readonly retired?: boolean;
@@ -964,7 +964,7 @@ export interface components {
             readonly createdAt: string;
             readonly customer?: string;
             readonly reference?: string;
-            /** @description Among the entries that wait for the same stock. 1 is the first. */
+            /** @description The place among the entries that wait for the same stock. 1 is the first. */
             readonly place?: number;
         };
         /**
@@ -980,7 +980,7 @@ export interface components {
             readonly quantity?: number;
             /** @description Needed unless a buyer calls. */
             readonly customer?: string;
-            /** @description The offer gets it. */
+            /** @description The offer gets this reference. */
             readonly reference?: string;
             /** @description For how many seconds the offer lasts. Only for keys. */
             readonly expiresIn?: number;
@@ -1169,7 +1169,7 @@ export interface components {
         readonly NewFulfillment: {
             /** @description By default all units that are still to ship. */
             readonly lines?: readonly {
-                /** @description Its place in the order, from 0. */
+                /** @description The line's index in the order, from 0. */
                 readonly line: number;
                 readonly quantity: number;
             }[];
@@ -1238,7 +1238,7 @@ export interface components {
          */
         readonly NewExchange: {
             readonly return: readonly {
-                /** @description Its place in the order, from 0. */
+                /** @description The line's index in the order, from 0. */
                 readonly line: number;
                 readonly quantity: number;
                 /** @description Whether the units were shipped. Required if the line has both kinds. */
@@ -1259,7 +1259,7 @@ export interface components {
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
-            /** @description From the queue of a sale. */
+            /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
             /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
             readonly from?: readonly string[];
@@ -1347,9 +1347,9 @@ export interface components {
                 /** @description Where the units come from. Absent: from `default`. Empty: the item has no stock of its own. */
                 readonly from?: readonly components["schemas"]["LineSource"][];
             }[];
-            /** @description Of a line that ships: the units still to ship. */
+            /** @description For a line that requires shipping: the units still to ship. */
             readonly unfulfilled?: number;
-            /** @description Of a line that ships: the units that were shipped and not returned. */
+            /** @description For a line that requires shipping: the units that were shipped and not returned. */
             readonly fulfilled?: number;
         };
         readonly Adjustment: {
@@ -1397,7 +1397,7 @@ export interface components {
             readonly at: string;
             readonly id: number;
             readonly lines: readonly {
-                /** @description Its place in the order, from 0. */
+                /** @description The line's index in the order, from 0. */
                 readonly line: number;
                 readonly quantity: number;
             }[];
@@ -1410,7 +1410,7 @@ export interface components {
             /** Format: date-time */
             readonly at: string;
             readonly lines: readonly {
-                /** @description Its place in the order, from 0. */
+                /** @description The line's index in the order, from 0. */
                 readonly line: number;
                 readonly quantity: number;
                 /** @description Only if the units had been shipped. */

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { parseLine } from "../../lab/check/parse-line.ts";
 import { readValue } from "../../src/api/http/schemas/reader.ts";
-import { freshness, queryReader, readSegment } from "../../src/api/http/schemas/url.ts";
+import { freshnessParameters, queryReader, readSegment } from "../../src/api/http/schemas/url.ts";
 import { IdempotencyKeys } from "../../src/api/http/writes/idempotency-keys.ts";
 import { jsonSchema } from "../../src/api/openapi/json-schema.ts";
 import { changeBody, itemBody } from "../../src/api/routes/items/item-body.ts";
@@ -134,7 +134,7 @@ const samples = ["topic=a&limit=3", "atLeast=7&consistency=stale", "after=aTE", 
 );
 const issued = Buffer.from(`${keys.issue(1 as never, 5)}`);
 
-const readQuery = queryReader({ ...itemFilters, ...freshness });
+const readQuery = queryReader({ ...itemFilters, ...freshnessParameters });
 
 function readUrl(bytes: Uint8Array): boolean {
   const given = Buffer.from(bytes).toString("latin1");

@@ -29,7 +29,7 @@ import {
 } from "./schemas/reader.ts";
 import { type PathParameter, queryReader, readSegment } from "./schemas/url.ts";
 import type { ChangeContext } from "./writes/change-context.ts";
-import { type Answering, readChangeBody, submitChange } from "./writes/submit-change.ts";
+import { type AnswerOptions, readChangeBody, submitChange } from "./writes/submit-change.ts";
 
 type Method = "GET" | "POST" | "PATCH" | "DELETE";
 
@@ -44,7 +44,7 @@ export interface Call<Parameter = unknown, Query = unknown, Body = unknown, Via 
   readonly body: Body;
 }
 
-interface Description {
+interface RouteDescription {
   readonly summary: string;
   readonly allow: Allow;
   /** The minimum version of the rules that the route needs. Submitted commands are checked even without this field. */
@@ -80,7 +80,7 @@ interface Request<Parameter, Query, Body, Direct> {
 }
 
 /** A route with its handler. `Part` is the state that the route's feature keeps in each front-end. */
-export interface Route<Part = unknown> extends Description, Request<unknown, Entries, unknown, boolean> {
+export interface Route<Part = unknown> extends RouteDescription, Request<unknown, Entries, unknown, boolean> {
   readonly method: Method;
   /** A path has at most one parameter, as in `/orders/:number/cancel`. `{items}` stands for the market's word for its items. */
   readonly path: string;
@@ -117,7 +117,7 @@ export function route<
   Part = unknown,
 >(
   name: `${Method} /${string}`,
-  description: Description &
+  description: RouteDescription &
     Request<Parameter, Query, Body, Direct> & {
       handle(
         call: Call<Parameter, ValuesOf<Query>, Body, Direct extends true ? HttpContext : NodeHttpContext>,
@@ -178,13 +178,13 @@ export function outcomesOf({ context, route: { changes, path } }: AnyCall): Chan
   return countsOf(context.metrics, present(changes, `the changes of ${path}`).counter);
 }
 
-interface Submitting extends Answering {
+interface SubmitOptions extends AnswerOptions {
   /** Why the stock changes, for the feed. */
   readonly note?: string | undefined;
 }
 
 /** Submits the command, and answers the request with the market's reply. */
-export function submit(call: AnyCall, command: NewCommand, options: Submitting = {}): void {
+export function submit(call: AnyCall, command: NewCommand, options: SubmitOptions = {}): void {
   const { context, http } = call;
   const by = actorOf(context, http, options.note);
   if (by !== undefined) Object.assign(command, { by });

@@ -40,7 +40,7 @@ const headers = {
     "The key with which the request can be repeated. After a 200 (for a batch: without a 503 or 504 among its orders), a key that Bazaar issued expires within a second, sometimes at once. Your own key stays valid.",
   "Idempotent-Replayed":
     "`true`: this is the stored answer to an earlier attempt, of the client or of the front-end.",
-  "X-Request-Id": "The request's own, also with an error. With `--access-log`, a new one if it had none.",
+  "X-Request-Id": "The request's own id, also in an error. With `--access-log`, a new one if it had none.",
 } as const;
 
 function headersOf({ changes, query, hasPosition }: Route<never>): readonly (keyof typeof headers)[] {
@@ -198,7 +198,7 @@ function changeSchema(apis: readonly FeatureApi[]): Reader {
       "StockMovement",
       reply(
         {
-          id: describe("The item's.", integer),
+          id: describe("The item's id.", integer),
           quantity: describe("The change of the units that can be bought.", integer),
         },
         {

@@ -37,7 +37,7 @@ export async function findDecimalMark(
       }
       ambiguous ??= {
         line,
-        problem: `${JSON.stringify(cell)} may be ${cell.replace(/[.,]/, "")} or ${cell.replace(",", ".")}, and the other numbers of the file do not tell. Say whether its decimal mark is a comma or a point.`,
+        problem: `${JSON.stringify(cell)} may be ${cell.replace(/[.,]/, "")} or ${cell.replace(",", ".")}, and the file's other numbers do not show which. Say whether its decimal mark is a comma or a point.`,
       };
       if (place !== columns.get("price")) continue;
       priceMarks.add(/[.,]/.exec(cell)?.[0]);

@@ -32,7 +32,7 @@ export async function findTable(
   if (bytes.length === 0) return { problem: "The file is empty." };
   if (isWorkbook(bytes)) return await findSheet(bytes, options, pause);
   if (options.sheet !== undefined)
-    return { problem: "The file is no workbook, so it has no sheets. Leave out --sheet." };
+    return { problem: "The file is not a workbook, so it has no sheets. Leave out --sheet." };
   const encoding = await detectEncoding(bytes, options.encoding, pause);
   return "problem" in encoding ? encoding : tableIn(bytes, encoding, options);
 }

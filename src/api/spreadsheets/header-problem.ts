@@ -23,7 +23,7 @@ export function headerProblem(
     return {
       line,
       problem:
-        'An export is read as edits of what can be bought, but this one has a count of the shelf. Delete the column "as exported", and import it with --set-stock.',
+        'An exported file is read as edits of the available quantities, but this file has a count of the shelf. Delete the column "as exported", and import it with --set-stock.',
     };
   if (stores.length > requestLimits.locationsMax)
     return {

@@ -126,7 +126,7 @@ const refusals: readonly (readonly [file: string | Uint8Array, cause: RegExp])[]
   ["name,location,price\nA,x,1\nA,y,2\n", /^3: Line 2 .* differs in the price/],
   ["name,sku,location\nA,1,x\nA,1,y\nB,1,z\n", /^4: Line 2 .* differs in the name/],
   ["name,price\n", /There are no rows/],
-  ["name,quantity\nA,2.5\n", /is not a whole number/],
+  ["name,quantity\nA,2.5\n", /is not an integer/],
   ["name,quantity,as exported\nA,-5,\n", /is negative/],
   ["name,price\n,5\n", /^2: The row has neither a name nor a sku/],
   ["name,quantity\nA,2\nB,3\nTotal,5\n", /^4: "Total" is the sum/],

@@ -145,7 +145,7 @@ const cases: Readonly<Record<string, Case>> = {
       "eu,A,1,4.0000",
       "us,A,0,9",
     ],
-    rows: ['3: The quantity "2.5000" at "eu" is not a whole number.', "[A] 3 eu:4 us:0"],
+    rows: ['3: The quantity "2.5000" at "eu" is not an integer.', "[A] 3 eu:4 us:0"],
     warnings: [/^5: .* out of stock/],
   },
   Square: {

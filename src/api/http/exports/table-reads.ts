@@ -27,7 +27,7 @@ export interface Period {
 
 export type OrderSelection = Omit<Extract<ListQuery, { kind: "orders" }>, "kind" | "limit" | "withinMs">;
 
-export const isIn = ({ since = 0, until = Number.POSITIVE_INFINITY }: Period, at: number): boolean =>
+export const isInPeriod = ({ since = 0, until = Number.POSITIVE_INFINITY }: Period, at: number): boolean =>
   at >= since && at < until;
 
 /** Thrown when no replica or catalog answers in time. */
@@ -228,7 +228,7 @@ export class TableReads {
       const query = { kind: "changes", after, limit: exportLimits.rowsPerPage } as const;
       const { rows, next } = await this.#list({ ...query, withinMs: orderTimes.readDeadlineMs });
       if (next === undefined) throw new TableUnavailable();
-      yield readChanges(rows).filter(({ at, position }) => position <= this.#at && isIn(period, at));
+      yield readChanges(rows).filter(({ at, position }) => position <= this.#at && isInPeriod(period, at));
       after = next;
     }
   }

@@ -107,11 +107,11 @@ export function listBody<Row>(
 
 /** Sends the error for a read that no process answered in time. */
 export function failRead(http: NodeHttpContext, consistency: Consistency): void {
-  failWith(http, readProblem(consistency));
+  failReadWith(http, readProblem(consistency));
 }
 
 /** Fails a read with the given error. Use it for reads that the client cannot retry with a weaker consistency. */
-export function failWith(http: NodeHttpContext, unavailable: Problem): void {
+export function failReadWith(http: NodeHttpContext, unavailable: Problem): void {
   http.metrics.reads.unavailable++;
   respondProblem(http, unavailable, orderTierTiming(http));
 }

@@ -77,7 +77,11 @@ export interface Peer {
 /** The caller of a request that the gate has not checked yet. It has no permissions. */
 export const uncheckedCaller: Caller = {
   actor: undefined,
-  lacks: () => ({ status: 401, reason: "unauthorized", message: "The request was not checked." }),
+  lacks: () => ({
+    status: 401,
+    reason: "unauthorized",
+    message: "The request's credentials have not been checked, so it has no permissions.",
+  }),
 };
 
 export interface Gate {

@@ -5,12 +5,15 @@ import { type Problem, problem } from "./problem.ts";
 
 /** The error for a buyer who names another customer. */
 export function otherCustomer(http: HttpContext, customer: string | undefined): Problem | undefined {
-  if (customer === undefined || isOwn(http, { customer })) return undefined;
-  return problem("forbidden", "A buyer's customer is the sub of their token. Leave customer out.");
+  if (customer === undefined || isVisibleToCaller(http, { customer })) return undefined;
+  return problem(
+    "forbidden",
+    "A buyer can act only as the customer in their token's sub claim. Leave out the customer field.",
+  );
 }
 
 /** A buyer sees only the rows of exactly their own name. Other callers see all. */
-export function isOwn(
+export function isVisibleToCaller(
   { caller: { actor } }: HttpContext,
   { customer }: { readonly customer?: string },
 ): boolean {

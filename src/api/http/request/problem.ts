@@ -36,7 +36,7 @@ export const commonKinds = {
   "idempotency-key-expired": {
     status: 422,
     meaning:
-      "The key, which Bazaar issued, is too old. Nobody knows any more whether its request took effect.",
+      "The key, which Bazaar issued, is too old. It is no longer known whether its request took effect.",
   },
   "too-many-requests": {
     status: 429,
@@ -166,7 +166,7 @@ export const changeFailed = problem(
   "internal",
   "The front-end failed; see its log. The request may have been executed. Retry with this reply's Idempotency-Key to find out.",
 );
-export const starting = problem(
+export const stillStartingProblem = problem(
   "unavailable",
   "The front-end is starting. Nothing happened; try again shortly.",
 );
@@ -174,7 +174,7 @@ export const tooManyLists = problem(
   "unavailable",
   "Too many lists are being requested, and orders have priority. Try again shortly, with one request at a time.",
 );
-export const olderReplicas = problem(
+export const replicasTooOld = problem(
   "unavailable",
   "The market does not support this request yet. It will when all of its order replicas run this version. Try again then.",
 );
@@ -199,7 +199,7 @@ export function positionNotReached(position: number): Problem {
 export function positionLost(position: number): Problem {
   return problem(
     "position-lost",
-    `Position ${position} is lost: the market was restored from an earlier backup. What was read or ordered then may be gone; leave atLeast out to see what there is.`,
+    `Position ${position} is lost: the market was restored from an earlier backup. Changes made after that backup may be gone; leave atLeast out to read the current state.`,
   );
 }
 
@@ -216,7 +216,7 @@ export function changesLost(position: number, next: number): Problem {
 export function orderLost(order: number): Problem {
   return problem(
     "position-lost",
-    `There is no order ${order} any more: the market was restored from an earlier backup, and its number will be another order's. Leave after out to see the newest orders.`,
+    `There is no order ${order} any more: the market was restored from an earlier backup, and its number will be reused. Leave out the after parameter to see the newest orders.`,
   );
 }
 
@@ -239,7 +239,7 @@ export function unsupported(
   what = "this request",
 ): Problem | undefined {
   if (hasRules(rules, version)) return undefined;
-  if (rules === undefined) return starting;
+  if (rules === undefined) return stillStartingProblem;
   const message = `The market does not support ${what} yet. It will when all of its processes run this version. Nothing happened; try again then.`;
   return problem("unavailable", message);
 }

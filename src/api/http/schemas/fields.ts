@@ -85,7 +85,7 @@ export function integerIn(minimum: number, maximum = Number.MAX_SAFE_INTEGER): R
     if (typeof value === "number" && Number.isInteger(value) && value >= minimum && value <= maximum)
       return value;
     const [low, high] = [minimum, maximum].map((limit) => limit.toLocaleString("en-US"));
-    return mustBe(`a whole number from ${low} to ${high}`, value);
+    return mustBe(`an integer from ${low} to ${high}`, value);
   });
 }
 

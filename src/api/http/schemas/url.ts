@@ -61,7 +61,7 @@ export function readSegment(text: string): string | Problem {
   return (text.includes("%") ? decodeComponent(text) : text) ?? malformedEscape("path", text);
 }
 
-/** Reads what follows the question mark. All parameters are optional; those made by `repeated` may be given several times. */
+/** Reads what follows the question mark. All parameters are optional; those made by `repeatedParameter` may be given several times. */
 export function queryReader<E extends Entries>(
   entries: E,
 ): (text: string) => { readonly value: ValuesOf<E> } | Problem {
@@ -98,8 +98,10 @@ export const parameter = <T>(
 ): v.ExactOptionalSchema<Reader<T>, undefined> => optional(describe(description, schema));
 
 /** Declares a query parameter that may be repeated. `schema` validates the list of all its values. */
-export const repeated = <T>(description: string, schema: Reader<T>): ReturnType<typeof parameter<T>> =>
-  Object.assign(parameter(description, schema), { isRepeated: true });
+export const repeatedParameter = <T>(
+  description: string,
+  schema: Reader<T>,
+): ReturnType<typeof parameter<T>> => Object.assign(parameter(description, schema), { isRepeated: true });
 
 export const allDigits = /^[0-9]+$/;
 
@@ -118,13 +120,13 @@ export function digits(minimum: number, maximum = Number.MAX_SAFE_INTEGER): Read
     const text = String(value);
     const number = parseDigits(text);
     if (number !== undefined && number >= minimum && number <= maximum) return number;
-    const written = allDigits.test(text) && Number(text) <= maximum ? ", without zeros before it" : "";
-    return mustBe(`a whole number from ${minimum} to ${maximum}${written}`, value);
+    const written = allDigits.test(text) && Number(text) <= maximum ? ", without leading zeros" : "";
+    return mustBe(`an integer from ${minimum} to ${maximum}${written}`, value);
   });
 }
 
 /** `true` or `false` in a query. */
-export const toggle = field({ type: "boolean" }, (value) =>
+export const queryBoolean = field({ type: "boolean" }, (value) =>
   value === "true" || value === "false" ? value === "true" : mustBe("true or false", value),
 );
 
@@ -136,7 +138,7 @@ export const limit = parameter(
 );
 
 /** The parameters by which a reader says how fresh the answer must be. */
-export const freshness = {
+export const freshnessParameters = {
   consistency: parameter(
     "`stale`: the last known value, with its Age. Works even if no majority of replicas is available. Without it the read is linearizable.",
     field({ type: "string", enum: ["stale"] }, (value) =>

@@ -8,7 +8,14 @@ import type { RequestId } from "../../../market/values/request-id.ts";
 import { batchKeysSince } from "../../../market/versions.ts";
 import { hasRules } from "../request/has-rules.ts";
 import { type HttpContext, header } from "../request/http-context.ts";
-import { malformed, noLeader, type Problem, problem, starting, tooManyRequests } from "../request/problem.ts";
+import {
+  malformed,
+  noLeader,
+  type Problem,
+  problem,
+  stillStartingProblem,
+  tooManyRequests,
+} from "../request/problem.ts";
 import type { OpenSession } from "../services/sessions.ts";
 import type { ChangeContext } from "./change-context.ts";
 import { buyerKeyId, chosenKeyIds, sessionRequestId } from "./idempotency-keys.ts";
@@ -34,7 +41,7 @@ export interface RequestIdentity {
 /** Whether a request is single or a batch. A single order is not the same as a batch of one. */
 export type RequestShape = "single" | { readonly count: number; readonly content: Hash128 };
 
-const count = (shape: RequestShape): number => (shape === "single" ? 1 : shape.count);
+const commandCountOf = (shape: RequestShape): number => (shape === "single" ? 1 : shape.count);
 
 export const keyReused = problem(
   "idempotency-key-reused",
@@ -78,7 +85,7 @@ export function identifyRequest(
   nowMs: number,
   shape: RequestShape,
 ): RequestIdentity | Problem {
-  const admission = context.replicas.admission(nowMs, count(shape));
+  const admission = context.replicas.admission(nowMs, commandCountOf(shape));
   const isFull = admission === "full" || (shape !== "single" && context.batchWindow.full);
   const refused = isFull ? tooManyRequests : admission === "leaderless" ? noLeader : undefined;
   const text = header(http.request, "idempotency-key");
@@ -96,8 +103,8 @@ export function identifyRequest(
 function newIdentity(context: ChangeContext, shape: RequestShape): RequestIdentity | Problem {
   const { sessionKeeper, idempotencyKeys } = context;
   const { session } = sessionKeeper;
-  if (session === undefined) return starting;
-  const firstSequence = session.allocate(count(shape));
+  if (session === undefined) return stillStartingProblem;
+  const firstSequence = session.allocate(commandCountOf(shape));
   const id = (index: number) => sessionRequestId(session.id, firstSequence + index);
   let key: string;
   if (shape === "single") key = idempotencyKeys.issue(session.id, firstSequence);

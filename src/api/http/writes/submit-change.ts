@@ -42,7 +42,7 @@ export function readChangeBody(
   readJson(http, handle, { empty });
 }
 
-export interface Answering {
+export interface AnswerOptions {
   /** Delays the HTTP reply by this long after the market has answered. */
   readonly delayMs?: number;
   /** Added to the `data` of a successful reply. */
@@ -58,7 +58,7 @@ export function submitChange(
   http: HttpContext,
   counts: ChangeCounts,
   createCommand: CreateCommand,
-  answering: Answering = {},
+  answering: AnswerOptions = {},
 ): void {
   const { delayMs = 0, showsCurrentOrder } = answering;
   const nowMs = context.now();
@@ -97,7 +97,7 @@ export function answerChange(
   identity: RequestIdentity,
   result: ChangeResult,
   orderMs: number,
-  { replyFields, renderer }: Answering = {},
+  { replyFields, renderer }: AnswerOptions = {},
 ): void {
   const status = result.kind === "problem" ? result.problem.status : 200;
   const headers = changeHeaders(identity, status, result.position, result.replayed);

@@ -125,10 +125,11 @@ export class Credentials {
     const expiresMs = Number(claims.exp) * 1_000;
     if (expiresMs > Date.now() + tokenLifetimeMsMax)
       return "A buyer's token must expire within a day; exp is in Unix seconds.";
-    const buyer = readValue(text, claims.sub, "The sub of a buyer's token");
+    const buyer = readValue(text, claims.sub, "The sub claim of a buyer's token");
     if ("status" in buyer) return `${buyer.message}.`;
     // Customers are stored in NFC, so another form would name somebody else's orders.
-    if (buyer.value !== claims.sub) return "The sub of a buyer's token must be in Unicode's normal form C.";
+    if (buyer.value !== claims.sub)
+      return "The sub claim of a buyer's token must be in Unicode's normal form C.";
     return this.#remember(authorization, { ...actorOf(key), buyer: buyer.value }, expiresMs);
   }
 
@@ -142,4 +143,4 @@ export class Credentials {
 }
 
 /** An unknown key and a wrong secret get the same message. */
-export const unknownKey = "The key is not one of this market's. `bazaar key list` shows them.";
+export const unknownKey = "This market does not know this key. `bazaar key list` shows its keys.";

@@ -37,11 +37,11 @@ describe("the gate", { concurrency: true }, () => {
       [await buyerOf(key, "ann", { exp: Date.now() }), /within a day; exp is in Unix seconds/],
       [bearer(unsigned), /not signed with HS256/],
       [await buyerOf({ ...key, secret: reader.secret }, "ann"), /not signed with the secret/],
-      [await buyerOf({ ...key, id: 999 }, "ann"), /not this cluster's/],
+      [await buyerOf({ ...key, id: 999 }, "ann"), /cluster does not accept the token/],
       [await buyerOf(reader, "ann"), /scope checkout/],
       [await buyerOf(key, "x".repeat(129)), /sub .* is longer than 128/],
       [await buyerOf(key, "Zoe\u0308"), /normal form C/],
-      [bearer(`${key.secret}x`), /not one of this market's/],
+      [bearer(`${key.secret}x`), /market does not know this key/],
     ] as const;
     await Promise.all(
       cases.map(async ([headers, message]) => {

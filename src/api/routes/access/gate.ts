@@ -19,7 +19,7 @@ const reportEveryMs = 10_000;
 
 const accessUnknown = problem(
   "unavailable",
-  "This front-end cannot reach a leader, so it cannot know who may make this call. Nothing happened; try again shortly.",
+  "This front-end cannot reach a leader, so it cannot check the caller's permission. Nothing happened; try again shortly.",
 );
 
 type Verdict = Caller | Problem;

@@ -11,7 +11,7 @@ const tokenMissing = problem(
 );
 const keyMissing = problem(
   "unauthorized",
-  "This call needs a key, or a buyer's token where buyers may make it. Send it as Authorization: Bearer <secret>.",
+  "This call needs a key, or a buyer's token if the call is open to buyers. Send it as Authorization: Bearer <secret>.",
 );
 const adminMissing = problem(
   "unauthorized",
@@ -19,7 +19,7 @@ const adminMissing = problem(
 );
 export const tokenWrong = problem(
   "invalid-token",
-  "The token is not this cluster's. Send a key's secret, a buyer's token with the key's id as kid, or what BAZAAR_TOKEN was set to.",
+  "This cluster does not accept the token. Send a key's secret, a buyer's token with the key's id as kid, or the value of BAZAAR_TOKEN.",
 );
 const signerInvalid = problem(
   "invalid-token",
@@ -27,7 +27,7 @@ const signerInvalid = problem(
 );
 const notForBuyers = problem(
   "forbidden",
-  "A buyer may not make this call. The shop's server makes it, with its key.",
+  "A buyer may not make this call. Make it from the shop's server, with the shop's key.",
 );
 
 export function strangerPermissionProblem(

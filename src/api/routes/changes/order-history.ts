@@ -10,9 +10,9 @@ import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { protocolSince } from "../../../protocol/service.ts";
 import { renderChanges } from "../../http/pages/render-change-page.ts";
-import { failWith, uncachedHeaders, whenCurrent } from "../../http/reads/read-services.ts";
+import { failReadWith, uncachedHeaders, whenCurrent } from "../../http/reads/read-services.ts";
 import { reject, respondData, respondProblem, withPosition } from "../../http/request/http-context.ts";
-import { olderReplicas, orderNotFound, problem } from "../../http/request/problem.ts";
+import { orderNotFound, problem, replicasTooOld } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 
 /** The kinds of change that the history shows. Side effects, such as an ended hold or a waiting-list offer, are left out. */
@@ -27,14 +27,14 @@ const historyKinds: ReadonlySet<string> = new Set([
 const historyUnavailable = problem("unavailable", "No replica could answer in time. Try again shortly.");
 
 export function readOrderHistory({ context, http, parameter: order }: Call<OrderNumber>): void {
-  if (!context.replicas.understand(protocolSince.reports)) return reject(http, olderReplicas);
+  if (!context.replicas.understand(protocolSince.reports)) return reject(http, replicasTooOld);
   const shown: string[] = [];
   const readPage = (freshness: Freshness, after: number, deadlineMs: number): void => {
     const withinMs = orderTimes.readDeadlineMs;
     const query = { kind: "changes", order, after, limit: requestLimits.pageMax, withinMs } as const;
     context.replicas.askList(query, freshness, deadlineMs, (found) => {
       const page = found.kind === "rows" ? renderPage(context.renderer, order, found.rows) : undefined;
-      if (found.kind === "failed" || page === undefined) return failWith(http, historyUnavailable);
+      if (found.kind === "failed" || page === undefined) return failReadWith(http, historyUnavailable);
       shown.push(...page);
       const { next, position } = found;
       if (next !== undefined && next < position) return readPage(freshness, next, deadlineMs);
@@ -46,7 +46,7 @@ export function readOrderHistory({ context, http, parameter: order }: Call<Order
   };
   return whenCurrent(context, context.lease, (freshness) =>
     freshness === undefined
-      ? failWith(http, historyUnavailable)
+      ? failReadWith(http, historyUnavailable)
       : readPage(freshness, 0, context.now() + orderTimes.readDeadlineMs),
   );
 }

@@ -36,7 +36,7 @@ interface Request {
   readonly after: number;
 }
 
-interface Found {
+interface CustomerRecords {
   readonly orders: ReadonlySet<OrderNumber>;
   /** The found orders that still have units to ship. */
   readonly unshipped: readonly OrderNumber[];
@@ -51,12 +51,12 @@ interface Found {
 const cursor = field({ type: "string", pattern: allDigits.source }, (value) =>
   typeof value === "string" && allDigits.test(value) && Number.isSafeInteger(Number(value))
     ? Number(value)
-    : mustBe("the next of an earlier reply", value),
+    : mustBe("the value of the next field in an earlier reply", value),
 );
 
 const notAdmitted = problem(
   "unauthorized",
-  "The caller has lost the right to this call while it was under way. Nothing happened.",
+  "The caller's permission was revoked while the request was in progress. Nothing happened.",
 );
 
 const request = object("this request", { customer: text, after: optional(cursor) });
@@ -90,7 +90,10 @@ export const api = featureApi({
   changes: {
     "customer-erased": {
       orders: describe("The numbers of the orders that no longer name their customer.", array(integer)),
-      changes: describe("The positions of the changes of holds that no longer do.", array(integer)),
+      changes: describe(
+        "The positions of the changes of holds that no longer name their customer.",
+        array(integer),
+      ),
     },
   },
 });
@@ -143,7 +146,7 @@ async function search(
   services: ReadServices,
   { customer, after }: Request,
   isErased: (row: PersonalRow) => boolean,
-): Promise<Found> {
+): Promise<CustomerRecords> {
   const reads = await TableReads.open(services);
   const orders = new Set<OrderNumber>();
   const changes = new Set<Position>();

@@ -55,7 +55,7 @@ test("an erasure points out the customer's orders that are still to ship", async
 test("a malformed erasure request is refused with the reason", async () => {
   for (const [body, message] of [
     [{}, /customer must be a text/],
-    [{ customer: "Ann", after: 5 }, /after must be the next of an earlier reply; got 5/],
+    [{ customer: "Ann", after: 5 }, /after must be the value of the next field in an earlier reply; got 5/],
   ] as const) {
     const answer = await world.post("/customers/forget", body);
     assert.deepEqual(fateOf(answer), [400, "malformed"]);

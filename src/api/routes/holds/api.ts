@@ -18,30 +18,30 @@ import {
   withPosition,
 } from "../../http/request/http-context.ts";
 import type { ChangeCounter } from "../../http/request/metrics.ts";
-import { isOwn, otherCustomer } from "../../http/request/own-customer.ts";
+import { isVisibleToCaller, otherCustomer } from "../../http/request/own-customer.ts";
 import type { Call, Route } from "../../http/route.ts";
 import { route, submit } from "../../http/route.ts";
 import { object, optional, type ValuesOf } from "../../http/schemas/reader.ts";
 import { data, integer, named, page, reply } from "../../http/schemas/replies.ts";
-import { freshness } from "../../http/schemas/url.ts";
+import { freshnessParameters } from "../../http/schemas/url.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
 import { randomId } from "../../http/writes/random-id.ts";
-import { ofUnits } from "../items/refusals.ts";
+import { quantityFacts } from "../items/refusals.ts";
 import { orderCounter } from "../orders/api.ts";
-import { restock, writeOffUnless } from "../orders/restock.ts";
+import { restock, writeOffUnlessRestocked } from "../orders/restock.ts";
 import { placedOrder } from "../orders/schemas.ts";
 import { invalidTicket, withAdmission } from "../waiting-room/ticket.ts";
 import { addedUnitsLimit, holdLimits, type Limits, longestHold, secondsWithoutToken } from "./limits.ts";
 import { findRecordedHold } from "./recorded-hold.ts";
-import { withTexts } from "./replayed-hold.ts";
+import { completeReplayedHold } from "./replayed-hold.ts";
 import {
   bulkRelease,
   confirmation,
   holdChange,
   holdFilters,
   holdInPath,
+  holdReply,
   newHold,
-  shownHold,
 } from "./schemas.ts";
 import { settleHold } from "./settle-hold.ts";
 
@@ -58,7 +58,7 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
     answer({ row, position, aged }) {
       const show = (found: HoldRow | undefined): void => {
         const headers = withPosition(uncachedHeaders(context, http, aged), position);
-        if (found === undefined || !isOwn(http, found))
+        if (found === undefined || !isVisibleToCaller(http, found))
           respondProblem(http, explainRefusal(context, { reason: "hold-not-found" }), headers);
         else respondData(http, renderHold(found, context.renderer.for(audienceOf(http.caller))), headers);
       };
@@ -111,7 +111,7 @@ const routes: readonly Route<Limits>[] = [
     allow: { ...openly("checkout"), buyers: true },
     isDirect: true,
     body: newHold,
-    reply: data(shownHold),
+    reply: data(holdReply),
     errors: [invalidTicket],
     changes: { commands: ["hold"], counter },
     handle(call, limits: Limits) {
@@ -137,7 +137,7 @@ const routes: readonly Route<Limits>[] = [
     allow: { ...operators("read", "checkout"), buyers: true },
     since: stockSince,
     query: holdFilters,
-    reply: page(shownHold),
+    reply: page(holdReply),
     handle: listHolds,
   }),
   route("POST /holds/release", {
@@ -150,7 +150,7 @@ const routes: readonly Route<Limits>[] = [
     changes: { commands: ["release-holds"], counter },
     handle(call) {
       const { note, restock: isRestocked, ...filter } = call.body;
-      submit(call, { kind: "release-holds", ...filter, ...writeOffUnless(isRestocked) }, { note });
+      submit(call, { kind: "release-holds", ...filter, ...writeOffUnlessRestocked(isRestocked) }, { note });
     },
   }),
   route("GET /holds/:id", {
@@ -158,8 +158,8 @@ const routes: readonly Route<Limits>[] = [
     allow: { ...openly("read", "checkout"), buyers: true },
     since: 4,
     parameter: holdInPath,
-    query: freshness,
-    reply: data(shownHold),
+    query: freshnessParameters,
+    reply: data(holdReply),
     errors: ["hold-not-found"],
     handle: lookUpHold,
   }),
@@ -169,7 +169,7 @@ const routes: readonly Route<Limits>[] = [
     allow: { ...openly("checkout"), buyers: true },
     parameter: holdInPath,
     body: holdChange,
-    reply: data(shownHold),
+    reply: data(holdReply),
     errors: [invalidTicket],
     changes: { commands: ["extend-hold", "change-hold", "annotate-hold"], counter },
     handle(call, limits: Limits) {
@@ -203,13 +203,13 @@ const routes: readonly Route<Limits>[] = [
     allow: { ...openly("checkout"), buyers: true },
     parameter: holdInPath,
     body: object("a release", { restock }),
-    reply: data(shownHold),
+    reply: data(holdReply),
     changes: { commands: ["release-hold"], counter },
     handle(call) {
       const { http, body, parameter: hold } = call;
       const refused = body.restock === false ? http.caller.lacks(operators("checkout")) : undefined;
       if (refused !== undefined) return reject(http, refused);
-      return submit(call, { kind: "release-hold", hold, ...writeOffUnless(body.restock) });
+      return submit(call, { kind: "release-hold", hold, ...writeOffUnlessRestocked(body.restock) });
     },
   }),
   route("POST /holds/:id/confirm", {
@@ -240,13 +240,13 @@ const routes: readonly Route<Limits>[] = [
   }),
 ];
 
-const ended = { status: 409, isFinal: true } as const;
+const endedHoldRefusal = { status: 409, isFinal: true } as const;
 
 export const api = featureApi({
   start: holdLimits,
   routes,
   replies: {
-    hold: { show: ({ hold }, { renderer }) => renderHold(hold, renderer), complete: withTexts },
+    hold: { show: ({ hold }, { renderer }) => renderHold(hold, renderer), complete: completeReplayedHold },
     "holds-released": { show: ({ released, remaining }) => JSON.stringify({ released, remaining }) },
   },
   refusals: {
@@ -256,18 +256,18 @@ export const api = featureApi({
       message: "There is no such hold. It never existed, or it ended a while ago.",
     },
     "hold-expired": {
-      ...ended,
+      ...endedHoldRefusal,
       meaning: "The hold has expired, and nothing was ordered.",
       message:
         "This hold has expired: its units are back in stock, and nothing was ordered. Make a new hold.",
     },
     "hold-released": {
-      ...ended,
+      ...endedHoldRefusal,
       meaning: "The hold was released, and nothing was ordered.",
       message: "This hold was released: its units are back in stock, and nothing was ordered.",
     },
     "hold-confirmed": {
-      ...ended,
+      ...endedHoldRefusal,
       meaning: "The hold has already become this `order`.",
       facts: { order: integer },
       message: ({ order }) => `This hold was confirmed before, as order ${order}. Nothing was ordered again.`,
@@ -297,12 +297,12 @@ export const api = featureApi({
       facts: { secondsLeft: integer },
       values: ({ ticks }) => ({ secondsLeft: ticks }),
       message: ({ ticks }) =>
-        `You can hold further units for ${ticks} seconds, and the shop has made this hold last longer. Put them into a new hold.`,
+        `You can hold additional units for only ${ticks} seconds, but the shop has extended this hold beyond that. Put the additional units into a new hold.`,
     },
     "hold-too-large": {
       status: 409,
       meaning: "A hold cannot have so many units.",
-      facts: ofUnits,
+      facts: quantityFacts,
       message: ({ requested, available }) =>
         `A hold can have ${available} units at most in this market, not ${requested}.`,
     },
@@ -313,9 +313,9 @@ export const api = featureApi({
     },
   },
   changes: {
-    "hold-made": { hold: shownHold },
-    "hold-changed": { hold: shownHold },
-    "hold-extended": { hold: shownHold },
-    "hold-ended": { hold: shownHold },
+    "hold-made": { hold: holdReply },
+    "hold-changed": { hold: holdReply },
+    "hold-extended": { hold: holdReply },
+    "hold-ended": { hold: holdReply },
   },
 });

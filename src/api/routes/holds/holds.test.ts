@@ -103,7 +103,7 @@ describe("a hold", () => {
     const { length } = world.market.orders;
     const refused = [
       [{ ...fish, type: "sell" }, 400, /reserves units for a buyer/],
-      [{ ...fish, expiresIn: 0 }, 400, /expiresIn must be a whole number from 1 to 1,209,600/],
+      [{ ...fish, expiresIn: 0 }, 400, /expiresIn must be an integer from 1 to 1,209,600/],
       [{ ...fish, expires: 9 }, 400, /not a field of a hold.*expiresIn/],
       [{ name: "FishCo", quantity: 1_000_000 }, 409, /in stock/],
       [{ name: "NoSuchCo", quantity: 1 }, 404, /no item/],

@@ -25,13 +25,13 @@ export function holdLimits({ config }: RouteContext): Limits {
   return { ticksMax: longestHold, unitsMax: unitsPerHold ?? holdRequestLimits.unitsMax };
 }
 
-const beyondADay = malformed(
-  `expiresIn must be a whole number from 1 to ${ticksByDefault.toLocaleString("en-US")}; the operator can allow up to 14 days with --longest-hold`,
+const holdLongerThanADay = malformed(
+  `expiresIn must be an integer from 1 to ${ticksByDefault.toLocaleString("en-US")}; the operator can allow up to 14 days with --longest-hold`,
 );
 
 /** The longest hold that this client may have, in seconds. A wrong token is an error, and is not treated as a missing token. */
 export function longestHold({ context, http }: AnyCall, limits: Limits, requested = 0): number | Problem {
-  if (requested > ticksByDefault && limits.ticksMax <= ticksByDefault) return beyondADay;
+  if (requested > ticksByDefault && limits.ticksMax <= ticksByDefault) return holdLongerThanADay;
   const knowsLong = requested > ticksByDefault || hasRules(context.replicas.rules, salesSince);
   const ticksMax = knowsLong ? limits.ticksMax : Math.min(limits.ticksMax, ticksByDefault);
   const refused = http.caller.lacks(operators("checkout"));

@@ -3,14 +3,14 @@ import { refusedPaymentsMax } from "../../../features/holds/payment-outcomes.ts"
 import { featureApi } from "../../http/feature-api.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import { integer, string } from "../../http/schemas/replies.ts";
-import { shownHold } from "./schemas.ts";
+import { holdReply } from "./schemas.ts";
 
 const cause = describe(
   "`contents-changed`, `hold-changed`, `paid-twice`, or the reason of the error that a new order would have got, such as `insufficient-stock`.",
   string,
 );
 
-const reference = describe("That of the payment. Empty if its customer was erased.", string);
+const reference = describe("The payment's reference. Empty if its customer was erased.", string);
 
 export const api = featureApi({
   routes: [],
@@ -36,18 +36,18 @@ export const api = featureApi({
     "too-many-payments": {
       status: 409,
       meaning: `The hold has refused ${refusedPaymentsMax} payments, and cannot record another refund.`,
-      message: `This payment cannot buy the hold, which has refused ${refusedPaymentsMax} others and cannot record more. Nothing was decided. Find out where these payments come from before you refund it.`,
+      message: `This payment cannot become an order, and the hold has already recorded its maximum of ${refusedPaymentsMax} refused payments. Nothing was decided. Find out where these payments come from before you refund it.`,
     },
     "hold-unloaded": {
       status: 503,
       meaning: "The hold has just moved to the disk. Repeat the request.",
       message:
-        "The market moved this hold to its disk while the request was under way. Nothing happened; send it again.",
+        "The market moved this hold from memory to disk while the request was under way. Nothing happened; send it again.",
     },
   },
   changes: {
-    "hold-retaken": { hold: shownHold },
-    "refund-due": { hold: shownHold, cause },
-    "payment-refused": { hold: shownHold, cause, reference },
+    "hold-retaken": { hold: holdReply },
+    "refund-due": { hold: holdReply, cause },
+    "payment-refused": { hold: holdReply, cause, reference },
   },
 });

@@ -15,7 +15,7 @@ import { tryReadRows } from "../../http/reads/decoding.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
 
 /** `freshness` must include the repeated request. Calls `then` exactly once; with `undefined` if no replica answers. */
-export function withTexts<Reply extends { readonly hold: HoldRow }>(
+export function completeReplayedHold<Reply extends { readonly hold: HoldRow }>(
   reply: Reply,
   { replicas, now }: ChangeContext,
   freshness: Freshness,

@@ -35,7 +35,7 @@ export const holdInPath: PathParameter<Hash128> = {
     const value = parseHash(given);
     if (value !== undefined) return { value };
     return malformed(
-      `a hold's id is 32 digits from 0 to f, as they came with the hold; got ${describeValue(given)}`,
+      `a hold's id must be the 32 hexadecimal digits that were returned with the hold; got ${describeValue(given)}`,
     );
   },
 };
@@ -76,14 +76,14 @@ export const holdChange = publishAs(
       if (metadata !== undefined)
         return (seconds ?? body.lines ?? body.version ?? body.ticket) === undefined
           ? { metadata }
-          : invalid("a change of metadata has no other field; send two requests");
+          : invalid("metadata cannot be changed together with other fields; send two requests");
       if (body.lines === undefined) {
         if (seconds === undefined) return missingField("expiresIn", expiresIn);
         const extra = (["version", "ticket"] as const).find((name) => body[name] !== undefined);
         return extra === undefined ? { seconds } : invalid(`${extra} goes with lines; leave it out`);
       }
       if (seconds !== undefined)
-        return invalid("a change has either lines or expiresIn, not both; send two requests");
+        return invalid("a change can have either lines or expiresIn, not both; send two requests");
       const lines = readLines({}, body.lines, "buy");
       return lines instanceof Invalid ? lines : { ...body, lines };
     },
@@ -166,7 +166,7 @@ export const bulkRelease = annotate(
   },
 );
 
-export const shownHold = named(
+export const holdReply = named(
   "Hold",
   reply(
     {

@@ -30,11 +30,14 @@ const summary = named(
       keptStocks: describe("Rows whose quantity was ignored. `setStock=true` uses them.", integer),
       problemCount: integer,
       skipped: describe(
-        "Rows that are no items, such as those with only a picture. Warnings say why.",
+        "Rows that are not items, such as those with only a picture. Warnings say why.",
         integer,
       ),
       addedLocations: array(reply({ name: string, sells: boolean })),
-      problems: describe("Of a dry run; otherwise a file with problems is refused.", array(lineProblem)),
+      problems: describe(
+        "The problems that a dry run found. Otherwise a file with problems is refused.",
+        array(lineProblem),
+      ),
       changes: array(
         reply({
           line: integer,

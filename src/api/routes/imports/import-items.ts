@@ -34,7 +34,7 @@ import { anyText, text, word } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { describe, field, Invalid } from "../../http/schemas/reader.ts";
 import { array, integer, named, reply, string } from "../../http/schemas/replies.ts";
-import { parameter, repeated, toggle } from "../../http/schemas/url.ts";
+import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
 import type { ReadResult } from "../../http/services/replica-client.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import { readNamedColumns } from "../../spreadsheets/columns/named-columns.ts";
@@ -51,8 +51,8 @@ import type { FindItems, FindRelatives, FindSources } from "./source-lookup.ts";
 import { setStockProblem } from "./stock-warnings.ts";
 
 export const importOptions = {
-  dryRun: parameter("Only say what would happen, and list every problem.", toggle),
-  setStock: parameter("Quantities replace the stock of existing items.", toggle),
+  dryRun: parameter("Only say what would happen, and list every problem.", queryBoolean),
+  setStock: parameter("Quantities replace the stock of existing items.", queryBoolean),
   similar: parameter(
     "For rows that look like existing items with corrected titles: `warn` adds them with a warning, `ask` refuses the file, and `same` or `new` says what they are. Default: `warn`, unless the market runs with `--import-similar ask`.",
     word(...similarRows),
@@ -61,14 +61,14 @@ export const importOptions = {
     "What separates the decimals of numbers, if the file does not tell.",
     word("comma", "point"),
   ),
-  column: repeated(
+  column: repeatedParameter(
     "`NAME=HEADING`, such as `price=Regular price`: which column of the file is the name, sku, price, quantity and so on. `NAME=` says that the file has none. Repeat it for each column.",
     field({ type: "array", items: { type: "string", pattern: "=" } }, (values) => {
       const columns = readNamedColumns(values as string[]);
       return typeof columns === "string" ? new Invalid(() => columns) : columns;
     }),
   ),
-  location: parameter("Where the units are of rows that do not say it. Default: `default`.", text),
+  location: parameter("The location for rows that do not name one. Default: `default`.", text),
   sheet: parameter("Which sheet of a workbook has the items, if several may.", anyText),
   note: parameter("Why the stock changes. The feed shows it.", text),
   encoding: parameter("The file's encoding, such as `windows-1250`, if it cannot be recognised.", anyText),
@@ -79,7 +79,7 @@ type ImportOptions = ValuesOf<typeof importOptions>;
 export const lineProblem = named("FileProblem", reply({ problem: string }, { line: integer }));
 
 const headings = describe(
-  "The file's headings, if another choice of columns may mend the problem.",
+  "The file's headings, if another choice of columns may fix the problem.",
   array(string),
 );
 
@@ -90,7 +90,7 @@ export const fileRefused: ErrorKind = {
   facts: { problemCount: integer, problems: array(reply({ problem: string }, { line: integer, headings })) },
 };
 
-const afterFailure = "Import the file again with dryRun=true to see what is still to be changed.";
+const adviceAfterFailure = "Import the file again with dryRun=true to see what is still to be changed.";
 
 export class ItemImports {
   readonly #context: RouteContext;
@@ -110,7 +110,7 @@ export class ItemImports {
     return this.#slot.run(http, () => {
       http.request.socket.setTimeout(importLimits.replyMs);
       return this.#import(http, options).catch((error: unknown) =>
-        answerFailure(call, error, "import", afterFailure),
+        answerFailure(call, error, "import", adviceAfterFailure),
       );
     });
   }
@@ -141,7 +141,7 @@ export class ItemImports {
     const locations = at === undefined ? undefined : await this.#locations(at);
     if (at === undefined || locations === undefined) return respondProblem(http, readTimedOut);
     if (options.location !== undefined && locations.find(options.location) === undefined)
-      return respondProblem(http, refusedFile([{ problem: locations.missing(options.location) }], 1));
+      return respondProblem(http, fileRefusalOf([{ problem: locations.missing(options.location) }], 1));
     const { rules } = this.#context.replicas;
     const hasIntegrityRules = hasRules(rules, integritySince);
     const reading = {
@@ -155,9 +155,9 @@ export class ItemImports {
       ...others,
     };
     const file = await openItemFile(bytes, reading, () => setImmediate());
-    if ("problem" in file) return respondProblem(http, refusedFile([file], 1));
+    if ("problem" in file) return respondProblem(http, fileRefusalOf([file], 1));
     const wrong = setStock ? setStockProblem(file) : undefined;
-    if (wrong !== undefined) return respondProblem(http, refusedFile([wrong], 1));
+    if (wrong !== undefined) return respondProblem(http, fileRefusalOf([wrong], 1));
     const comparison = {
       setStock,
       similar,
@@ -186,7 +186,7 @@ export class ItemImports {
     let position: Position | undefined;
     let isInterrupted = false;
     if (!dryRun && plan.problemCount > 0)
-      return respondProblem(http, refusedFile(plan.problems, plan.problemCount));
+      return respondProblem(http, fileRefusalOf(plan.problems, plan.problemCount));
     if (plan.problemCount === 0 && plan.parts.length > 0 && (hasIntegrityRules || !dryRun)) {
       const result = await submitImport(
         this.#context,
@@ -278,7 +278,7 @@ function halfOf(keys: Keys, half: number): Keys {
   );
 }
 
-export function refusedFile(problems: readonly FileProblem[], problemCount: number): Problem {
+export function fileRefusalOf(problems: readonly FileProblem[], problemCount: number): Problem {
   const [first] = problems;
   const where = first?.line === undefined ? "" : `Line ${first.line}: `;
   const more = problemCount > 1 ? ` There are ${problemCount - 1} more problems.` : "";

@@ -61,7 +61,7 @@ export class ImportLinks {
       if (pool.hasUses || (id !== undefined && this.#users.has(id)))
         return `${quoted(pool.name)} cannot be used, because it uses items itself. Use those instead.`;
       if (user !== undefined && this.#used.has(user))
-        return "The item cannot use others, because an earlier row uses it. Let that row use them instead.";
+        return "This item cannot use other items, because an earlier row uses it and uses cannot be nested. Let that row use those items directly.";
       if (id !== undefined) this.#used.add(id);
       resolved.push({
         item: id === undefined ? { kind: "name", name: pool.name } : { kind: "id", id },
@@ -83,7 +83,7 @@ export class ImportLinks {
       return `The product ${quoted(request.name)} has more than ${requestLimits.variantsPerProduct} variants. Split it.`;
     const { terms } = product.first;
     if (request.terms !== undefined && JSON.stringify(request.terms) !== JSON.stringify(terms))
-      return `The product ${quoted(request.name)} has other terms in its first row. Give them there, or alike in all rows.`;
+      return `The product ${quoted(request.name)} has other terms in its first row. Give the terms only in the first row, or identically in all rows.`;
     return terms === undefined ? request : { ...request, terms };
   }
 

@@ -144,7 +144,7 @@ export class ImportPlan {
       if (!(await this.#compareRows(rows, find))) return false;
       rows = [];
       if (this.added <= this.#itemsMax) continue;
-      const problem = `The file adds more than ${this.#itemsMax} items, and a market cannot have as many. The rest was not read.`;
+      const problem = `The file adds more than ${this.#itemsMax} items, which is more than a market can have. The rest was not read.`;
       this.#report({ problem });
       return true;
     }

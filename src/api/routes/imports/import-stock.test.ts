@@ -181,14 +181,14 @@ test("invalid products and uses are refused with their line number", async (t) =
   const cases: readonly (readonly [rows: string, cause: RegExp])[] = [
     ["A,1,,,,Nothing=1", /Line 2: The row uses "Nothing", but neither/],
     ["A,1,,,,B=1\nB,1,,,,FishCo=1", /Line 2: "B" cannot be used/],
-    ["A,1,,,,FishCo=1\nFishCo,,,,,B=1\nB,1,,,,", /Line 3: The item cannot use others/],
+    ["A,1,,,,FishCo=1\nFishCo,,,,,B=1\nB,1,,,,", /Line 3: This item cannot use other items/],
     ["FishCo,,,,,fishco=1", /Line 2: "FishCo" cannot be used/],
     ["A,1,,,,FishCo=0", /Line 2: The use of "FishCo" needs/],
     ["A,1,,,,FishCo=1; fishco=2", /Line 2: The row uses an item twice/],
     ["A,1,,size=1,,", /Line 2: .* but no product/],
     ["A,1,P,size=1; Size=2,,", /Line 2: The row has an option twice/],
     ["A,1,P,size=1; red,,", /Line 2: The option "red" needs a name and a value/],
-    ["A,1,P,,max per order=1.5,", /Line 2: .* is no term of a product/],
+    ["A,1,P,,max per order=1.5,", /Line 2: .* is not a product term/],
     ["A,1,P,,,\nB,1,P,,retired=yes,", /Line 3: The product "P" has other terms/],
   ];
   for (const [rows, cause] of cases)

@@ -10,7 +10,7 @@ import type { Hash128 } from "../../../lib/hash128.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
 import type { RequestId } from "../../../market/values/request-id.ts";
-import { noLeader, type Problem, problem, starting } from "../../http/request/problem.ts";
+import { noLeader, type Problem, problem, stillStartingProblem } from "../../http/request/problem.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
 import { sessionRequestId } from "../../http/writes/idempotency-keys.ts";
@@ -23,7 +23,7 @@ const notImported = problem(
 );
 const unknownOutcome = problem(
   "outcome-unknown",
-  "No answer came in time, so the file may have been imported. Import it again: what is there already is not changed.",
+  "No answer came in time, so the file may have been imported. It is safe to import it again: rows that were already imported change nothing.",
 );
 
 /** Converts the market's refusal to an error. The market runs its own checks, and may have changed since the comparison. */
@@ -65,7 +65,7 @@ export async function submitImport(
   isDryRun = false,
 ): Promise<Position | Problem> {
   if (context.replicas.admission(context.now(), 1) !== "open") return noLeader.withoutKey;
-  if (context.sessionKeeper.session === undefined) return starting;
+  if (context.sessionKeeper.session === undefined) return stillStartingProblem;
   const about = { import: newId(), ...(by && { by }), ...(isDryRun && { isDryRun }) };
   for (const [part, rows] of parts.entries()) {
     const reply = await submitIdentified(context, (id) => ({

@@ -179,7 +179,7 @@ export function unreadOptionsNote(
     (edit.priceMinor ?? edit.delta ?? edit.stocks) === undefined
   )
     return undefined;
-  return `The row changes the item of its name, whatever it has under ${listHeadings(unread)}. If such a column tells variants apart, name it "Variant". You can also say ${columnFlag("options")}.`;
+  return `The row changes the item with the same name, whatever it has under ${listHeadings(unread)}. If such a column tells variants apart, name it "Variant". You can also say ${columnFlag("options")}.`;
 }
 
 export const formerSkuQuestion = ({ name }: ItemRow): string =>

@@ -31,7 +31,7 @@ function readTerm(
       const limit = Number(cell);
       return limit >= 1 && limit <= requestLimits.stockMax
         ? { value: limit }
-        : `${cell} is no limit on units.`;
+        : `${cell} is not a valid limit on units.`;
     }
     case "availableFrom":
     case "availableUntil": {

@@ -99,7 +99,7 @@ function readProductTerms(pairs: readonly Pair[]): ItemTerms | undefined | strin
   for (const { name, value } of pairs) {
     const column = termColumns.find((one) => one === findColumnByName(name));
     if (column === undefined || column === "unit" || (column.startsWith("max") && !/^\d+$/.test(value)))
-      return `${quoted(`${name}=${value}`)} is no term of a product. Write them as in "max per customer=1; retired=no".`;
+      return `${quoted(`${name}=${value}`)} is not a product term. Write terms as in "max per customer=1; retired=no".`;
     terms[column] = value;
   }
   const row = { line: 0, terms };

@@ -291,7 +291,7 @@ export class SourceMatcher {
     const names = [...(mayBePlain ? [plain.name] : []), row.coded?.name ?? coded.name];
     const name = names.find(isFree) ?? coded.name;
     if (name !== plain.name && name !== row.name)
-      this.#file.notes.add(row.line, "The name is that of another item, so a code is added to it.");
+      this.#file.notes.add(row.line, "Another item has this name, so a code is added to it.");
     this.#addedNames.add(nameKey(name));
     return name;
   }
@@ -300,7 +300,7 @@ export class SourceMatcher {
   #withoutTakenSku(row: ItemFileRow, item: ItemRow | undefined, found: Candidates): ItemFileRow {
     const { sku, ...others } = row;
     if (sku === undefined || item?.sku !== undefined || !found.items.withSku(sku)) return row;
-    this.#file.notes.add(row.line, "The sku is that of another item, so this item gets none.");
+    this.#file.notes.add(row.line, "Another item has this sku, so this item gets none.");
     return others;
   }
 }

@@ -110,7 +110,7 @@ export function compareStocks(
     if (item.links?.hasNoStock)
       return `${quoted(item.name)} has no stock of its own. Empty its quantity, and change that of the items that it uses.`;
     if (place.quantity + delta < 0)
-      return `Of ${about} there are only ${place.quantity} units, of which ${-delta} cannot be removed.`;
+      return `There are only ${place.quantity} units of ${about}, so ${-delta} cannot be removed.`;
     changes.push({ location, delta, supplied: place.supplied });
     if (!aside?.has(location)) added += delta;
   }
@@ -118,7 +118,7 @@ export function compareStocks(
     note ??=
       "The count raises the stock. If parcels have left since the count, their units would be sold again.";
   if (added > 0 && !isCount && setStock && item.committed)
-    return `Of ${quoted(item.name)}, ${item.committed} units are sold and not yet shipped, and an export's quantity leaves them out. If you counted the shelf, delete the column "as exported", and replace "quantity" in the headings by "on hand". To add units, import without --set-stock.`;
+    return `For ${quoted(item.name)}, ${item.committed} units are sold and not yet shipped, and an export's quantity leaves them out. If you counted the shelf, delete the column "as exported", and replace "quantity" in the headings by "on hand". To add units, import without --set-stock.`;
   if (added > 0 && !isCount && item.committed !== undefined)
     note ??=
       "The quantity of an export is what can be bought. It must leave out the committed units on the shelf.";
@@ -161,9 +161,9 @@ function countedStocks(
       note: 'The item also keeps its units at "default", for which the file has no quantity.',
     };
   if (committed > 0)
-    return `Of ${quoted(item.name)}, ${committed} units are committed at "default", and the stores' quantities would count them again. Import the file when these orders are shipped.`;
+    return `For ${quoted(item.name)}, ${committed} units are committed at "default", and the stores' quantities would count them again. Import the file when these orders are shipped.`;
   if (held > 0)
-    return `Of ${quoted(item.name)}, ${held} units are held at "default", and the stores' quantities would count them again. Import the file when these holds have ended, or release them first.`;
+    return `For ${quoted(item.name)}, ${held} units are held at "default", and the stores' quantities would count them again. Import the file when these holds have ended, or release them first.`;
   return {
     stocks: [{ location: defaultLocation, quantity: 0 }, ...stocks],
     note: `The stores' quantities replace the units that the item had at "default".`,
@@ -181,15 +181,15 @@ function countedChange(
   const { held, committed = 0, location } = place;
   const reserved = onHand(place) - place.quantity;
   if (meaning === "exported" && reserved > 0 && quantity > place.quantity)
-    return `Of ${about}, ${reserved} units are held or sold and not yet shipped, and an export's quantity leaves them out. If your ${quantity} include them, replace "quantity" in the heading by "on hand", and otherwise by "available".`;
+    return `For ${about}, ${reserved} units are held or sold and not yet shipped, and an export's quantity leaves them out. If your ${quantity} include them, replace "quantity" in the heading by "on hand", and otherwise by "available".`;
   if (meaning !== "onHand") return quantity - place.quantity;
   // Orders that both the shop and the market know must not be deducted twice.
   const deducted = row.committed?.find((at) => nameKey(at.location) === nameKey(location))?.quantity ?? 0;
   const counted = quantity + Math.min(deducted, committed);
   if (counted < held && held <= reserved)
-    return `Of ${about}, ${held} units are held for customers, so there cannot be only ${counted}. Count again, or release holds first.`;
+    return `For ${about}, ${held} units are held for customers, so there cannot be only ${counted}. Count again, or release holds first.`;
   if (counted < reserved)
-    return `Of ${about}, ${reserved} units are held or sold and not yet shipped, so there cannot be only ${counted}. Count these too, or record the parcels that have left.`;
+    return `For ${about}, ${reserved} units are held or sold and not yet shipped, so there cannot be only ${counted}. Count these too, or record the parcels that have left.`;
   return counted - onHand(place);
 }
 
@@ -210,7 +210,7 @@ function editedChange(
   const since = place.supplied - before.supplied;
   if (difference === 0 || since === difference) return 0;
   if (since === 0) return difference;
-  return `The stock of ${about} was changed since this file was exported, besides by orders (by ${since}). Export again, and repeat the edit.`;
+  return `The stock of ${about} was changed since this file was exported, apart from orders (by ${since}). Export again, and repeat the edit.`;
 }
 
 /** Turns units that an edit removes at `default` and adds at stores into a move. An import may have any number of moves. */

@@ -15,7 +15,7 @@ import { text, word } from "../../http/schemas/fields.ts";
 import { describe, optional, readValue } from "../../http/schemas/reader.ts";
 import { boolean, data, page, string } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
-import { allDigits, freshness, parameter, parseDigits } from "../../http/schemas/url.ts";
+import { allDigits, freshnessParameters, parameter, parseDigits } from "../../http/schemas/url.ts";
 import { exportItems } from "./export-items.ts";
 import { changeBody, itemBody } from "./item-body.ts";
 import { addItem, changeItem } from "./item-changes.ts";
@@ -71,7 +71,7 @@ const counter = {
 const listRoute = route("GET /{items}", {
   summary: "List items, ascending by id.",
   allow: visitors,
-  query: { ...itemFilters, ...freshness },
+  query: { ...itemFilters, ...freshnessParameters },
   reply: page(itemReply),
   handle: listItems,
 });
@@ -96,7 +96,7 @@ export const api = featureApi({
       summary: "Look an item up by its name, or by its id if it is all digits.",
       allow: visitors,
       parameter: itemInPath,
-      query: freshness,
+      query: freshnessParameters,
       reply: data(itemReply),
       errors: ["item-not-found"],
       handle: lookUpItem,

@@ -54,7 +54,7 @@ const termFields = {
     flag,
   ),
   unit: removableField(
-    "What one unit is, such as `g`. Quantities are whole numbers: sell 300 g, not 0.3 kg.",
+    "What one unit is, such as `g`. Quantities are integers: sell 300 g, not 0.3 kg.",
     newText,
   ),
 };
@@ -168,17 +168,17 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & WithNote> {
     name: optional(describe(nameDescription, newName)),
     onHand: optional(
       describe(
-        "Of a stocktake: the units that were counted, with held and committed ones. Leave out sold units that are not committed.",
+        "For a stocktake: the units that were counted, with held and committed ones. Leave out sold units that are not committed.",
         integerIn(0, stockMax),
       ),
     ),
     expected: optional(
       describe(
-        "Of a stocktake: what the market had at the location when you began: `quantity` + `held` + `committed`, with `ownQuantity` if it has `uses`. If that has changed since, the count is refused.",
+        "For a stocktake: what the market had at the location when you began: `quantity` + `held` + `committed`, with `ownQuantity` if it has `uses`. If that has changed since, the count is refused.",
         integerIn(0),
       ),
     ),
-    location: optional(describe("Of `delta` or of a stocktake. By default `default`.", text)),
+    location: optional(describe("The location of `delta` or of a stocktake. By default `default`.", text)),
     product: removableField("The product of which it is a variant (docs/stock.md).", newText),
     options: optional(options),
     uses: removableField("Each unit that is sold also takes these units of other items.", uses),
@@ -186,7 +186,7 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & WithNote> {
   };
   const read = (body: ValuesOf<typeof fields>): ItemChange | Invalid => {
     if (isEmpty(body))
-      return invalid(`nothing is to change; give at least one of ${Object.keys(fields).join(", ")}`);
+      return invalid(`the request changes nothing; give at least one of ${Object.keys(fields).join(", ")}`);
     const split = splitTerms(body);
     if (split instanceof Invalid) return split;
     const {
@@ -203,7 +203,7 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & WithNote> {
     const links = readLinks(body);
     if (links instanceof Invalid) return links;
     if (location !== undefined && (delta ?? onHand ?? expected) === undefined)
-      return invalid("location says where the stock changes; add delta, or onHand and expected");
+      return invalid("location applies only to a change of stock; add delta, or onHand and expected");
     const later = { ...links, ...(location !== undefined && { location }) };
     const amounts = {
       ...(priceMinor !== undefined && { priceMinor }),
@@ -223,7 +223,7 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & WithNote> {
         ? { kind: "change-item", ...amounts, ...texts }
         : edit;
     if (delta !== undefined)
-      return invalid("a change has either delta or onHand, not both; leave one of them out");
+      return invalid("a change can have either delta or onHand, not both; leave one of them out");
     if (onHand === undefined) return missingField("onHand", fields.onHand);
     return expected === undefined
       ? missingField("expected", fields.expected)

@@ -42,7 +42,7 @@ type ItemsQuery = Pick<ItemRead, "query" | "limit" | "cacheable">;
 
 const figuresHidden = problem(
   "forbidden",
-  "This market hides its sales figures, so sort=sales needs a key. Choose another order.",
+  "This market hides its sales figures, so sort=sales needs a key. Choose another sort order.",
 );
 
 export function listItems({ context, http, query: filters, consistency }: Call<undefined, Filters>): void {
@@ -71,7 +71,10 @@ function readList(filters: Filters, { replicas: { rules } }: RouteContext): Item
   const { sku, sort, maxQuantity, retired } = filters;
   if (sku !== undefined) {
     const other = Object.keys(itemFilters).find((name) => name !== "sku" && name in filters);
-    if (other !== undefined) return malformed(`sku names one item; leave ${other} out`);
+    if (other !== undefined)
+      return malformed(
+        `sku selects a single item and cannot be combined with other filters; leave ${other} out`,
+      );
     return unsupported(rules, 2, "skus") ?? { query: { kind: "sku", sku }, limit: 1, cacheable: undefined };
   }
   const early = filters.product === undefined ? undefined : unsupported(rules, stockSince, "products");
@@ -122,14 +125,14 @@ function rankedList(filters: Filters): ItemsQuery | Problem {
   };
 }
 
-const foreignCursor = (cursor: string): Problem =>
+const invalidCursor = (cursor: string): Problem =>
   malformed(
-    `after must be the next of an earlier page of the same list, as it was given; got ${describeValue(cursor)}`,
+    `after must be the unchanged next cursor from an earlier page of the same list; got ${describeValue(cursor)}`,
   );
 
 export function readCursor(cursor: string): number | Problem {
   const [, id] = /^i([0-9]{1,9})$/.exec(Buffer.from(cursor, "base64url").toString("latin1")) ?? [];
-  return id !== undefined && writeCursor(Number(id)) === cursor ? Number(id) : foreignCursor(cursor);
+  return id !== undefined && writeCursor(Number(id)) === cursor ? Number(id) : invalidCursor(cursor);
 }
 
 /** The cursor after an item of a ranked list. Opaque to clients. */
@@ -149,5 +152,5 @@ function readRankCursor(cursor: string, sort: ItemOrder): ItemRank | Problem {
   } catch {
     // This service did not issue the cursor.
   }
-  return foreignCursor(cursor);
+  return invalidCursor(cursor);
 }

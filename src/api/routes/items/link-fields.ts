@@ -107,7 +107,7 @@ export function readLinks({
   uses: used,
 }: LinkFields): Pick<ItemEdit, "product" | "uses"> | Invalid {
   if (chosen !== undefined && typeof name !== "string")
-    return invalid("options tell the variants of a product apart; add product");
+    return invalid("options apply only to the variants of a product; add product");
   return {
     ...(name !== undefined && {
       product: name === null ? null : { name, ...(chosen && { options: chosen }) },
@@ -130,7 +130,7 @@ export function readStocks({
   uses: used,
 }: StockFields): Pick<ItemDefinition, "quantity" | "stocks" | "hasNoStock"> | Invalid {
   if (quantity !== undefined && locations !== undefined)
-    return invalid("an item has either quantity or locations, not both; leave one of them out");
+    return invalid("an item can have either quantity or locations, not both; leave one of them out");
   if (quantity !== undefined) return definedStocks([{ name: location ?? defaultLocation, quantity }]);
   if (location !== undefined || (locations ?? used) === undefined)
     return missingField("quantity", integerIn(0, stockMax));

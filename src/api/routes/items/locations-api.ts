@@ -38,7 +38,9 @@ const transferBody = annotate(
       ...noteField,
     }),
     (body) =>
-      hasRepeatedName([body.from, body.to]) ? invalid("from and to are the same location; name two") : body,
+      hasRepeatedName([body.from, body.to])
+        ? invalid("from and to are the same location; name two different locations")
+        : body,
   ),
   { title: "NewTransfer", examples: [{ from: "default", to: "north", lines: [{ id: 1, quantity: 1 }] }] },
 );

@@ -23,13 +23,16 @@ import type { PathParameter } from "../../http/schemas/url.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
 import { saleTermFields, splitTerms } from "./item-body.ts";
 import { quote } from "./refusals.ts";
-import { shownSaleTerms } from "./schemas.ts";
+import { saleTermsReplyFields } from "./schemas.ts";
 
-const shown = named(
+const productReply = named(
   "Product",
   reply(
-    { name: string, variants: describe("Their number.", integer) },
-    { ...shownSaleTerms, formerName: describe("Only in the reply and the change of a rename.", string) },
+    { name: string, variants: describe("The number of variants.", integer) },
+    {
+      ...saleTermsReplyFields,
+      formerName: describe("Only in the reply and the change of a rename.", string),
+    },
   ),
 );
 
@@ -46,7 +49,9 @@ const changeFields = {
 const changeBody = annotate(
   convert(object("a change of a product", changeFields), (body) => {
     if (Object.keys(body).length === 0)
-      return invalid(`nothing is to change; give at least one of ${Object.keys(changeFields).join(", ")}`);
+      return invalid(
+        `the request changes nothing; give at least one of ${Object.keys(changeFields).join(", ")}`,
+      );
     const { name, ...terms } = body;
     const split = splitTerms(terms);
     return split instanceof Invalid ? split : { terms: split.terms, ...(name !== undefined && { name }) };
@@ -63,7 +68,7 @@ export const api = featureApi({
       since: stockSince,
       parameter: productInPath,
       query: {},
-      reply: data(shown),
+      reply: data(productReply),
       errors: ["product-not-found"],
       handle({ context, http, parameter: product }) {
         const mayHide = hasRules(context.replicas.rules, integritySince);
@@ -82,7 +87,7 @@ export const api = featureApi({
       since: stockSince,
       parameter: productInPath,
       body: changeBody,
-      reply: data(shown),
+      reply: data(productReply),
       changes: {
         commands: ["edit-product"],
         counter: { name: "bazaar_product_changes_total", help: "Answered changes of products by outcome." },
@@ -107,5 +112,5 @@ export const api = featureApi({
         `No item has the product ${quote(product)}. Give its variants that product first.`,
     },
   },
-  changes: { "product-changed": { product: shown } },
+  changes: { "product-changed": { product: productReply } },
 });

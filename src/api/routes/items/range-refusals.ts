@@ -17,7 +17,7 @@ const safeIntegerText = formatCount(Number.MAX_SAFE_INTEGER);
 const messages: Readonly<Record<Range, string>> = {
   total: `The total would be more than ${safeIntegerText} of the currency's smallest unit. Split the order into smaller ones.`,
   volume: `The item's volume would be more than ${safeIntegerText} units. Retire the item, and go on with a new one.`,
-  supply: `The units that were ever supplied of the item would be more than ${safeIntegerText}. Retire the item, and go on with a new one.`,
+  supply: `The total number of units ever supplied for the item would be more than ${safeIntegerText}. Retire the item, and go on with a new one.`,
   quantity: `The item's stock would be more than the market allows: its maxQuantity, or else ${formatCount(stockMax)} units. Give it fewer units.`,
   items: `A market has at most ${formatCount(itemsMax)} items, retired ones included. Rename a retired item and use it again, or begin a new market.`,
   locations: `A market has at most ${locationsMax} locations. Use one that exists.`,
@@ -34,5 +34,5 @@ const messages: Readonly<Record<Range, string>> = {
 
 export function rangeMessage(what: Range): string {
   // A replica of a newer version may know other ranges.
-  return messages[what] ?? `${what} would leave its range.`;
+  return messages[what] ?? `${what} would be out of range.`;
 }

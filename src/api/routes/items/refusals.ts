@@ -10,10 +10,10 @@ import { rangeMessage } from "./range-refusals.ts";
 
 /** A change of an item has no `line`. */
 export const itemFacts = { name: string, line: optional(integer) };
-export const ofUnits = { requested: integer, available: integer };
+export const quantityFacts = { requested: integer, available: integer };
 
 export const productFacts = {
-  product: optional(describe("If the limit is that of the item's product.", string)),
+  product: optional(describe("Present if the limit belongs to the item's product.", string)),
 };
 
 export const quote = (name: string): string => JSON.stringify(name);
@@ -53,7 +53,7 @@ export const itemRefusals: Views["refusals"] = {
       "There are too few units of `name`. `available` says how many there are, `held` how many may come back, and `usedBy` which of the line's items uses it.",
     facts: {
       ...itemFacts,
-      ...ofUnits,
+      ...quantityFacts,
       held: optional(describe("Units that are held for others, and may come back.", integer)),
       usedBy: optional(describe("The line's item, if `name` is one that it uses.", string)),
     },
@@ -77,12 +77,12 @@ export const itemRefusals: Views["refusals"] = {
     status: 422,
     meaning: "`uses` names an item twice.",
     facts: { name: string },
-    message: ({ name }) => `uses has ${quote(name)} twice. Add its units up in one entry.`,
+    message: ({ name }) => `The field uses lists ${quote(name)} twice. Add its units up in one entry.`,
   },
   "max-quantity-exceeded": {
     status: 409,
     meaning: "The item would have more units than the market's rules allow.",
-    facts: { ...itemFacts, ...ofUnits, ...productFacts },
+    facts: { ...itemFacts, ...quantityFacts, ...productFacts },
     message: ({ name, product = name, requested, available }) =>
       `${requested} of ${quote(product)} are more than the market's rules allow at present: ${available} at most.`,
   },
@@ -92,8 +92,8 @@ export const itemRefusals: Views["refusals"] = {
     facts: { name: string, onHand: integer, location: optional(string) },
     message: ({ name, onHand, location }) =>
       location !== undefined
-        ? `The location ${quote(location)} has ${onHand} of ${quote(name)}, other than expected. A stocktake counts one location: name it with location. If this is the one, something was bought, sold, held or shipped since; count again.`
-        : `The market has ${onHand} of ${quote(name)} now, other than expected: something was bought, sold, held or shipped since. Count again, or correct your count by the difference.`,
+        ? `The location ${quote(location)} has ${onHand} of ${quote(name)}, which is not the expected quantity. A stocktake counts one location: name it with location. If this is the one, something was bought, sold, held or shipped since; count again.`
+        : `The market has ${onHand} of ${quote(name)} now, which is not the expected quantity: something was bought, sold, held or shipped since. Count again, or correct your count by the difference.`,
   },
   "out-of-range": {
     status: 422,
@@ -111,6 +111,6 @@ export const itemRefusals: Views["refusals"] = {
     meaning: "Another item has this sku.",
     facts: { sku: string },
     message: ({ sku }) =>
-      `Another item has the sku ${quote(sku)}. Choose another, or change that item's first.`,
+      `Another item has the sku ${quote(sku)}. Choose another sku, or change that item's sku first.`,
   },
 };

@@ -12,7 +12,7 @@ import {
   timestamp,
 } from "../../http/schemas/replies.ts";
 
-export const shownSaleTerms = {
+export const saleTermsReplyFields = {
   retired: describe("A retired item cannot be ordered, and is missing from lists.", boolean),
   maxPerOrder: integer,
   maxPerCustomer: integer,
@@ -66,20 +66,17 @@ export const itemReply = named(
       title: string,
       topic: string,
       sku: describe("The seller's own identifier for the item, such as a barcode.", string),
-      ...shownSaleTerms,
+      ...saleTermsReplyFields,
       ...shelfFields,
       unit: describe("What one unit is, such as `g`.", string),
       product: string,
       options: rawJsonSchema({ type: "object", additionalProperties: string }),
       productTerms: describe(
-        "Those that the product's variants share. The item's own fields show the stricter of both.",
-        reply({}, shownSaleTerms),
+        "The terms that the product's variants share. The item's own fields show the stricter of both.",
+        reply({}, saleTermsReplyFields),
       ),
       uses: array(reply({ id: integer, name: string, units: integer })),
-      ownQuantity: describe(
-        "Of an item with `uses` that also has a stock of its own: its free units.",
-        integer,
-      ),
+      ownQuantity: describe("The free units of the item's own stock, if it also has `uses`.", integer),
       locations: describe("Absent if the item was never anywhere but at `default`.", array(stockReply)),
     },
   ),

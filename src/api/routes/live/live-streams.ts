@@ -38,7 +38,7 @@ const limitReachedProblem = (what: string): Problem => ({
 const stoppingProblem = problem("unavailable", "The front-end is stopping. Try again shortly.");
 const stockUnavailable = problem(
   "unavailable",
-  "No replica could tell the stock in time. Try again shortly.",
+  "No replica could report the stock in time. Try again shortly.",
 );
 
 function notFound({ kind, name }: WatchTarget): Problem {

@@ -13,7 +13,7 @@ import { mediaTypes, noteField, route, submit } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { object } from "../../http/schemas/reader.ts";
 import { anyError, array, data, page, rawJsonSchema } from "../../http/schemas/replies.ts";
-import { freshness, parameter } from "../../http/schemas/url.ts";
+import { freshnessParameters, parameter } from "../../http/schemas/url.ts";
 import { invalidTicket, withAdmission } from "../waiting-room/ticket.ts";
 import { exportOptions, exportOrders, exportRefusal } from "./export-orders.ts";
 import { failedOrderEvents } from "./failed-order-events.ts";
@@ -23,7 +23,7 @@ import { lookUpOrder } from "./order-reads.ts";
 import { placeBatch } from "./place-batch.ts";
 import { ordersProblem, orderTraits } from "./place-order.ts";
 import { orderRefusals } from "./refusals.ts";
-import { restock, writeOffUnless } from "./restock.ts";
+import { restock, writeOffUnlessRestocked } from "./restock.ts";
 import { eventSchemas, orderInPath, orderReply, placedOrder, secret } from "./schemas.ts";
 
 export const orderCounter: ChangeCounter = {
@@ -115,7 +115,7 @@ export const api = featureApi({
           "The secret that came with the order. It can also be sent in the header Order-Secret.",
           secret,
         ),
-        ...freshness,
+        ...freshnessParameters,
       },
       reply: data(orderReply),
       errors: ["forbidden", "order-not-found"],
@@ -134,7 +134,7 @@ export const api = featureApi({
       handle: (call) =>
         submit(
           call,
-          { kind: "cancel", order: call.parameter, ...writeOffUnless(call.body.restock) },
+          { kind: "cancel", order: call.parameter, ...writeOffUnlessRestocked(call.body.restock) },
           { note: call.body.note },
         ),
     }),

@@ -6,7 +6,7 @@ import type { ExportOptions, ExportTable } from "../../http/exports/export-table
 import { malformed, type Problem, unsupported } from "../../http/request/problem.ts";
 import { word } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
-import { parameter, toggle } from "../../http/schemas/url.ts";
+import { parameter, queryBoolean } from "../../http/schemas/url.ts";
 import { exportPayments } from "./export-payments.ts";
 import { exportShipping } from "./export-shipping.ts";
 import { orderConditions, orderSelection, unsupportedConditions } from "./order-conditions.ts";
@@ -16,7 +16,7 @@ export const exportOptions = {
   ...orderConditions,
   payments: parameter(
     "With `format=csv`: a row for each payment and refund, with discounts, shipping and tax. `since` and `until` then apply to the time of each row.",
-    toggle,
+    queryBoolean,
   ),
   breakdown: parameter(
     "With `payments=true`: `parts` also splits each refund into goods, discount, shipping, fee and tax. `taxes` gives a row for each tax of each payment and refund.",
@@ -24,11 +24,11 @@ export const exportOptions = {
   ),
   shipping: parameter(
     "With `format=csv`: a row for each line that is still to ship, with metadata as columns and without amounts. The scope `fulfill` suffices.",
-    toggle,
+    queryBoolean,
   ),
   revenue: parameter(
     "With `format=csv`: add a last column whose sum is the revenue of `GET /reports/sales`.",
-    toggle,
+    queryBoolean,
   ),
 };
 
@@ -42,10 +42,12 @@ export function exportRefusal(
     return malformed("breakdown applies to payments and refunds; add payments=true");
   if (shipping && (format !== "csv" || payments || revenue || conditions.fulfillment))
     return malformed(
-      "shipping=true is a table of its own; ask for it with format=csv and without payments, revenue or fulfillment",
+      "shipping=true selects a separate export; request it with format=csv and without payments, revenue or fulfillment",
     );
   if (payments && (format !== "csv" || revenue))
-    return malformed("payments=true is a table of its own; ask for it with format=csv and without revenue");
+    return malformed(
+      "payments=true selects a separate export; request it with format=csv and without revenue",
+    );
   return (
     unsupportedConditions(conditions, rules) ?? (shipping ? unsupported(rules, integritySince) : undefined)
   );

@@ -6,7 +6,7 @@ import { type Breakdown, withBreakdowns } from "../../../market/changes/refund-b
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { decimal } from "../../../market/values/money.ts";
-import { isIn, type Period, type TableReads } from "../../http/exports/table-reads.ts";
+import { isInPeriod, type Period, type TableReads } from "../../http/exports/table-reads.ts";
 import { type OrderConditions, orderSelection } from "./order-conditions.ts";
 import { neutralizeFormula } from "./orders-csv.ts";
 
@@ -138,7 +138,7 @@ export async function* exportPayments(
     yield orders
       .flatMap((state) =>
         [...paymentsOf(state)]
-          .filter(({ at }) => isIn(conditions, at))
+          .filter(({ at }) => isInPeriod(conditions, at))
           .flatMap((payment) => rows(state, payment)),
       )
       .join("");

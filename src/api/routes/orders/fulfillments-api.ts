@@ -7,7 +7,7 @@ import { type AnyCall, noteField, route, submit } from "../../http/route.ts";
 import { integerIn, text } from "../../http/schemas/fields.ts";
 import { annotate, describe, object, optional } from "../../http/schemas/reader.ts";
 import { integer, nullable, string } from "../../http/schemas/replies.ts";
-import { ofUnits } from "../items/refusals.ts";
+import { quantityFacts } from "../items/refusals.ts";
 import { counter, orderRouteOptions } from "./amendments-api.ts";
 import { distinctLines, lineUnits } from "./return-fields.ts";
 
@@ -98,7 +98,7 @@ export const api = featureApi({
     "not-at-location": {
       status: 409,
       meaning: "The location has fewer units on hand than the parcel takes.",
-      facts: { name: string, location: string, ...ofUnits },
+      facts: { name: string, location: string, ...quantityFacts },
       message: ({ name, location, requested, available }) =>
         `The parcel takes ${requested} of ${describeValue(name)} from ${describeValue(location)}, which has only ${available} on hand. Name the location from which it leaves, or first record the delivery or transfer that brought the units there.`,
     },
@@ -111,7 +111,7 @@ export const api = featureApi({
       status: 409,
       meaning: "In a table of parcels: the order's earlier tracking texts were erased with its customer.",
       message:
-        "The order's tracking texts were erased with its customer, so this parcel may be recorded already. If it is not, mark it as fulfilled by itself.",
+        "The order's tracking texts were erased with its customer, so this parcel may be recorded already. If it is not, mark it as fulfilled manually.",
     },
     "nothing-to-fulfill": {
       status: 409,
@@ -122,7 +122,7 @@ export const api = featureApi({
     "fulfillment-too-large": {
       status: 409,
       meaning: "The line has fewer units to ship. `available` says how many.",
-      facts: { line: integer, ...ofUnits },
+      facts: { line: integer, ...quantityFacts },
       message: ({ line, requested, available }) =>
         `Only ${available} units of line ${line} are still to ship, not ${requested}.`,
     },
@@ -137,7 +137,7 @@ export const api = featureApi({
       meaning: "Units of this fulfillment were returned, so it cannot be undone.",
       isFinal: true,
       message:
-        "Units of this fulfillment were returned, so it cannot be undone. Take the others back by a return.",
+        "Units of this fulfillment were returned, so it cannot be undone. Record a return for the remaining units instead.",
     },
     "order-fulfilled": {
       status: 409,

@@ -97,17 +97,19 @@ function readLine(line: Line, side: Side, path: () => string): LineRequest | Inv
 
 function readSingle(body: Line, side: Side): readonly LineRequest[] | Invalid {
   if (body.name !== undefined && body.sku !== undefined)
-    return invalid("an order has either name or sku, not both; leave one of them out");
+    return invalid("an order can have either name or sku, not both; leave one of them out");
   const line = readLine(body, side, () => "");
   return line instanceof Invalid ? line : [line];
 }
 
 export function readLines(body: Line, lines: readonly Line[], side: Side): readonly LineRequest[] | Invalid {
   if ((body.name ?? body.sku ?? body.quantity) !== undefined)
-    return invalid("an order has either an item and its quantity or lines, not both; leave one of them out");
+    return invalid(
+      "an order can have either an item and its quantity or lines, not both; leave one of them out",
+    );
   const limit = Object.values(limitNames).find((name) => body[name] !== undefined);
   if (limit !== undefined)
-    return invalid(`${limit} cannot stand beside lines; put it into the line that it is for`);
+    return invalid(`${limit} cannot be combined with lines; put it into the line that it is for`);
   const read: LineRequest[] = [];
   for (const [i, given] of lines.entries()) {
     const names =

@@ -7,7 +7,7 @@ import type { OrderSelection } from "../../http/exports/table-reads.ts";
 import { malformed, type Problem, unsupported } from "../../http/request/problem.ts";
 import { text, word } from "../../http/schemas/fields.ts";
 import { field, mustBe, type ValuesOf } from "../../http/schemas/reader.ts";
-import { digits, parameter, toggle } from "../../http/schemas/url.ts";
+import { digits, parameter, queryBoolean } from "../../http/schemas/url.ts";
 
 const anyState = `(${fulfillmentStates.join("|")})`;
 
@@ -24,7 +24,7 @@ export const orderConditions = {
   uses: parameter("Only orders that took units of this item, directly or through a bundle.", text),
   shippingMissed: parameter(
     "With `uses`: only orders with units that were sold while the item did not require shipping, and are neither cancelled nor returned.",
-    toggle,
+    queryBoolean,
   ),
   customer: parameter("Only this customer's.", text),
   reference: parameter("Only under this reference, the order's own or that of its hold.", text),
@@ -90,7 +90,6 @@ export function unsupportedConditions(
 ): Problem | undefined {
   const { time, search, uses } = orderSelection(conditions);
   if (uses !== undefined) return unsupported(rules, correctionsSince, "this filter");
-  if (conditions.shippingMissed)
-    return malformed("shippingMissed=true is about one item; name it with uses=");
+  if (conditions.shippingMissed) return malformed("shippingMissed=true requires an item; name it with uses=");
   return (search ?? time) && unsupported(rules, search === undefined ? 4 : integritySince, "this filter");
 }

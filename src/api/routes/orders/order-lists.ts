@@ -38,12 +38,12 @@ import { orderLost } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import type { ListRenderer } from "../../http/route-context.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
-import { freshness, limit } from "../../http/schemas/url.ts";
+import { freshnessParameters, limit } from "../../http/schemas/url.ts";
 import type { HeldLease } from "../../http/services/read-positions.ts";
 import type { ListQuery, ReadResult } from "../../http/services/replica-client.ts";
 import { orderConditions, orderSelection, unsupportedConditions } from "./order-conditions.ts";
 
-export const orderFilters = { ...orderConditions, limit, ...freshness };
+export const orderFilters = { ...orderConditions, limit, ...freshnessParameters };
 
 interface OrdersRead {
   readonly filter: Extract<ListQuery, { kind: "orders" }>;

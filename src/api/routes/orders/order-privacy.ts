@@ -19,10 +19,12 @@ import type { RouteContext } from "../../http/route-context.ts";
 
 const wrongSecret = problem(
   "forbidden",
-  "The secret is not this order's. Send the one that came with the order, or none to see it without customer and reference.",
+  "The secret does not match this order. Send the secret that came with the order, or omit it to see the order without customer and reference.",
 );
 
-const malformedSecret = malformed("an order's secret is 32 digits from 0 to f, as they came with the order");
+const malformedSecret = malformed(
+  "an order's secret must be the 32 hexadecimal digits that were returned with the order",
+);
 
 /**
  * Removes the customer's texts from an order, and all adjustment labels except those of taxes, because they may be

@@ -5,7 +5,7 @@ import { readOrders } from "../../http/reads/decoding.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
 import { audienceOf } from "../../http/request/caller.ts";
 import { reject, respondData, respondProblem, withPosition } from "../../http/request/http-context.ts";
-import { isOwn } from "../../http/request/own-customer.ts";
+import { isVisibleToCaller } from "../../http/request/own-customer.ts";
 import { orderNotFound } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import { maySeeCustomer, redactForStrangers } from "./order-privacy.ts";
@@ -28,7 +28,7 @@ export function lookUpOrder({
     inOldState: ({ cancellation }) => (cancellation === undefined ? "aged" : "final"),
     answer({ row: state, position: at, aged }) {
       const headers = uncachedHeaders(context, http, aged);
-      if (state === undefined || !isOwn(http, state.order))
+      if (state === undefined || !isVisibleToCaller(http, state.order))
         return respondProblem(http, orderNotFound(number), withPosition(headers, at));
       const { position } = state.cancellation ?? state.order;
       const visible = seesCustomer ? state : redactForStrangers(state);

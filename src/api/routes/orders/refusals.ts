@@ -5,7 +5,7 @@ import { commonKinds, orderNotFound } from "../../http/request/problem.ts";
 import { optional } from "../../http/schemas/reader.ts";
 import { integer, string, timestamp } from "../../http/schemas/replies.ts";
 import type { Views } from "../../http/writes/change-context.ts";
-import { itemFacts, ofUnits, productFacts, quote } from "../items/refusals.ts";
+import { itemFacts, productFacts, quantityFacts, quote } from "../items/refusals.ts";
 
 const formatIsoTime = (ms: number | undefined): string | undefined =>
   ms === undefined ? undefined : new Date(ms).toISOString();
@@ -43,13 +43,12 @@ export const orderRefusals: Views["refusals"] = {
     status: 422,
     meaning: "The item is limited for each customer: add `customer`.",
     facts: itemFacts,
-    message: ({ name }) =>
-      `${quote(name)} is limited for each customer. Say for whom the order is: add customer.`,
+    message: ({ name }) => `${quote(name)} has a limit per customer. Add the customer field to the order.`,
   },
   "customer-limit": {
     status: 409,
     meaning: "The customer has as many units as are allowed.",
-    facts: { ...itemFacts, ...ofUnits, ...productFacts },
+    facts: { ...itemFacts, ...quantityFacts, ...productFacts },
     message: ({ name, product = name, requested, available }) =>
       `This customer can have ${available} more of ${quote(product)}, not ${requested}.`,
   },

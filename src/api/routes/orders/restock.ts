@@ -7,5 +7,5 @@ export const restock = optional(
 );
 
 /** Builds the command's write-off field. It is absent by default, so that older rules understand the command. */
-export const writeOffUnless = (isRestocked = true): { readonly writeOff?: true } =>
+export const writeOffUnlessRestocked = (isRestocked = true): { readonly writeOff?: true } =>
   isRestocked ? {} : { writeOff: true };

@@ -19,7 +19,7 @@ import { restock } from "./restock.ts";
 const { linesPerOrder } = requestLimits;
 
 export const lineUnits = {
-  line: describe("Its place in the order, from 0.", integerIn(0, linesPerOrder - 1)),
+  line: describe("The line's index in the order, from 0.", integerIn(0, linesPerOrder - 1)),
   quantity,
 };
 
@@ -59,7 +59,7 @@ export function readReturn(
   { restock: isRestocked = true, location, refundMinor }: ValuesOf<typeof returnFields>,
 ): ReturnRequest | Invalid {
   if (!isRestocked && location !== undefined)
-    return invalid("units that are written off go to no location; leave out restock or location");
+    return invalid("units that are written off cannot have a location; leave out restock or location");
   const states = lines.map(({ fulfilled }) =>
     fulfilled === undefined ? "any" : fulfilled ? "fulfilled" : "unfulfilled",
   );

@@ -5,7 +5,7 @@ import { operators } from "../../http/request/caller.ts";
 import { noteField, route, submit } from "../../http/route.ts";
 import { annotate, convert, Invalid, object } from "../../http/schemas/reader.ts";
 import { data, integer, reply } from "../../http/schemas/replies.ts";
-import { ofUnits } from "../items/refusals.ts";
+import { quantityFacts } from "../items/refusals.ts";
 import { readReturn, returnedLines, returnFields, writeOffWithLocation } from "./return-fields.ts";
 import { orderInPath, orderReply, returnDestinationFields, returnedUnits } from "./schemas.ts";
 
@@ -58,7 +58,7 @@ export const api = featureApi({
     "return-too-large": {
       status: 409,
       meaning: "The buyer has fewer units of this line. `available` says how many.",
-      facts: { line: integer, ...ofUnits },
+      facts: { line: integer, ...quantityFacts },
       message: ({ line, requested, available }) =>
         `Only ${available} units of line ${line} can still be returned, not ${requested}.`,
     },

@@ -27,7 +27,7 @@ export const orderInPath: PathParameter<OrderNumber> = {
   schema: string,
   read(given) {
     if (!allDigits.test(given))
-      return malformed(`an order's number must be a whole number; got ${describeValue(given)}`);
+      return malformed(`an order's number must be an integer; got ${describeValue(given)}`);
     const number = parseDigits(given);
     return number === undefined
       ? problem("order-not-found", `There is no order ${describeValue(given)}.`)
@@ -55,8 +55,11 @@ const line = named(
     {
       from: sourceLocations,
       uses,
-      unfulfilled: describe("Of a line that ships: the units still to ship.", integer),
-      fulfilled: describe("Of a line that ships: the units that were shipped and not returned.", integer),
+      unfulfilled: describe("For a line that requires shipping: the units still to ship.", integer),
+      fulfilled: describe(
+        "For a line that requires shipping: the units that were shipped and not returned.",
+        integer,
+      ),
     },
   ),
 );
@@ -86,7 +89,7 @@ const orderFacts = {
   ...purchaseFacts,
 };
 
-const lineUnits = { line: describe("Its place in the order, from 0.", integer), quantity: integer };
+const lineUnits = { line: describe("The line's index in the order, from 0.", integer), quantity: integer };
 
 export const returnedUnits = {
   lines: array(reply(lineUnits, { fulfilled: describe("Only if the units had been shipped.", boolean) })),

@@ -34,7 +34,7 @@ import {
   string,
   timestamp,
 } from "../../http/schemas/replies.ts";
-import { digits, limit, parameter, toggle } from "../../http/schemas/url.ts";
+import { digits, limit, parameter, queryBoolean } from "../../http/schemas/url.ts";
 import { fileRefused } from "../imports/import-items.ts";
 import { ImportSlot } from "../imports/import-slot.ts";
 import { fulfillmentRoutes } from "../orders/fulfillments-api.ts";
@@ -161,7 +161,10 @@ export const api = featureApi({
       allow: operators("checkout", "fulfill"),
       since: correctionsSince,
       query: {
-        dryRun: parameter("Only check the table against the orders, but not against the shelves.", toggle),
+        dryRun: parameter(
+          "Only check the table against the orders, but not against the shelves.",
+          queryBoolean,
+        ),
       },
       unreadBody: { "text/csv": annotate(string, { examples: ["order,tracking\n0,DHL 0034\n"] }) },
       reply: data(importReply),

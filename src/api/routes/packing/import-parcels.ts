@@ -18,7 +18,7 @@ import { respondData, respondProblem } from "../../http/request/http-context.ts"
 import { actorOf, type Call } from "../../http/route.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
 import { receiveFile } from "../imports/file-body.ts";
-import { refusedFile } from "../imports/import-items.ts";
+import { fileRefusalOf } from "../imports/import-items.ts";
 import { submitIdentified } from "../imports/import-submission.ts";
 import { importLimits } from "../imports/limits.ts";
 import { type ParcelRow, readParcelFile } from "./parcel-file.ts";
@@ -76,7 +76,7 @@ async function shipParcel(
   const lines = linesToShip(state, shipment);
   if ("reason" in lines) return lines;
   if (isFullyRefunded(state))
-    return "The order is fully refunded. If its parcel leaves all the same, mark it as fulfilled by itself.";
+    return "The order is fully refunded. If you still ship its parcel, mark it as fulfilled manually.";
   if (query.dryRun) return withShipped(state, lines);
   const by = actorOf(context, http);
   const reply = await submitIdentified(context, (id) => ({ ...shipment, id, ...(by && { by }) }));
@@ -126,7 +126,7 @@ export async function importParcels(call: ImportCall): Promise<void> {
     return { line, problem: explainRefusal(context, { reason: "location-not-found", location }).message };
   });
   if (wrong.length > 0)
-    return respondProblem(http, refusedFile(wrong.slice(0, importLimits.listed), wrong.length));
+    return respondProblem(http, fileRefusalOf(wrong.slice(0, importLimits.listed), wrong.length));
   const rows = all.filter((row): row is ParcelRow => "tracking" in row);
   const orders = [...Map.groupBy(rows, ({ order }) => order)];
   const results: Awaited<ReturnType<typeof shipOrder>>[] = [];

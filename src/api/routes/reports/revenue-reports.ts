@@ -14,10 +14,10 @@ import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { protocolSince } from "../../../protocol/service.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
-import { failWith, uncachedHeaders, whenCurrent } from "../../http/reads/read-services.ts";
+import { failReadWith, uncachedHeaders, whenCurrent } from "../../http/reads/read-services.ts";
 import { hasRules } from "../../http/request/has-rules.ts";
 import { reject, respondData, respondProblem, withPosition } from "../../http/request/http-context.ts";
-import { olderReplicas, problem, tooManyLists } from "../../http/request/problem.ts";
+import { problem, replicasTooOld, tooManyLists } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { type reportQuery, requestedPeriods } from "./report-query.ts";
@@ -25,7 +25,7 @@ import { type reportQuery, requestedPeriods } from "./report-query.ts";
 /** Reports that a front-end serves at once. Beyond this they get a 503. */
 const concurrentMax = 16;
 
-const noReport = problem(
+const reportUnavailable = problem(
   "unavailable",
   "No replica could make the report in time. After an upgrade or a restore, replicas first sum the earlier orders, which may take some minutes. Try again shortly.",
 );
@@ -37,11 +37,11 @@ export class RevenueReports {
     if (this.#reading >= concurrentMax) return respondProblem(http, tooManyLists);
     const bounds = requestedPeriods(query, marketNow());
     if ("status" in bounds) return reject(http, bounds);
-    if (!context.replicas.understand(protocolSince.reports)) return reject(http, olderReplicas);
+    if (!context.replicas.understand(protocolSince.reports)) return reject(http, replicasTooOld);
     this.#reading++;
     const answer = (report?: RevenueReport): void => {
       this.#reading--;
-      if (report === undefined) return failWith(http, noReport);
+      if (report === undefined) return failReadWith(http, reportUnavailable);
       const headers = withPosition(uncachedHeaders(context, http, false), report.position);
       return respondData(http, render(context.renderer.currency, bounds, report), headers);
     };
@@ -65,7 +65,10 @@ export class RevenueReports {
 }
 
 /** The amount paid for goods is the revenue plus the value of the goods returned since. */
-function shownCash({ revenueMinor, returnedMinor }: RevenueTotals, { exchangedMinor, ...cash }: CashTotals) {
+function renderPayments(
+  { revenueMinor, returnedMinor }: RevenueTotals,
+  { exchangedMinor, ...cash }: CashTotals,
+) {
   const { discountMinor, shippingMinor, feeMinor, taxMinor } = cash;
   const paidMinor = [
     revenueMinor,
@@ -80,7 +83,7 @@ function shownCash({ revenueMinor, returnedMinor }: RevenueTotals, { exchangedMi
   return { ...cash, paidMinor, refundedMinor, netMinor: plus(paidMinor, -refundedMinor) };
 }
 
-function shownTax(
+function renderTax(
   { label, included, other }: ReportedTax,
   { collectedMinor, refundedMinor }: TaxTotals,
 ): object {
@@ -105,21 +108,21 @@ function render(
   for (const period of periods) addTotals(total, period);
   const totalCash = noCash();
   for (const period of cash ?? []) addCash(totalCash, period);
-  const totalTaxes = taxes?.map((tax) => shownTax(tax, tax.periods.reduce(plusTax, noTax)));
+  const totalTaxes = taxes?.map((tax) => renderTax(tax, tax.periods.reduce(plusTax, noTax)));
   const periodTaxes = periods.map((): object[] => []);
   for (const tax of taxes ?? [])
-    for (const totals of tax.periods) periodTaxes[totals.period]?.push(shownTax(tax, totals));
+    for (const totals of tax.periods) periodTaxes[totals.period]?.push(renderTax(tax, totals));
   const shown = {
     currency,
     since: times[0],
     until: times.at(-1),
-    total: { ...total, ...(cash && shownCash(total, totalCash)), taxes: totalTaxes },
+    total: { ...total, ...(cash && renderPayments(total, totalCash)), taxes: totalTaxes },
     periods: periods.map((period, i) => ({
       since: times[i],
       revenueMinor: period.revenueMinor,
       orders: period.orders,
       units: period.units,
-      ...(cash?.[i] && shownCash(period, cash[i])),
+      ...(cash?.[i] && renderPayments(period, cash[i])),
       taxes: taxes && periodTaxes[i],
     })),
     bestSellers,

@@ -15,7 +15,7 @@ import { featureApi } from "../../http/feature-api.ts";
 import { listBody, readCurrent } from "../../http/reads/read-services.ts";
 import { audienceOf, openly, operators } from "../../http/request/caller.ts";
 import { reject, respond } from "../../http/request/http-context.ts";
-import { isOwn, otherCustomer } from "../../http/request/own-customer.ts";
+import { isVisibleToCaller, otherCustomer } from "../../http/request/own-customer.ts";
 import { malformed, problem } from "../../http/request/problem.ts";
 import { noBody, type Route, route, submit } from "../../http/route.ts";
 import { integerIn, sku, text } from "../../http/schemas/fields.ts";
@@ -35,7 +35,7 @@ import { digits, limit, parameter } from "../../http/schemas/url.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
 import { randomId } from "../../http/writes/random-id.ts";
 import { holdLimits, type Limits, longestHold } from "../holds/limits.ts";
-import { expiresIn, holdInPath, shownHold } from "../holds/schemas.ts";
+import { expiresIn, holdInPath, holdReply } from "../holds/schemas.ts";
 import { quote } from "../items/refusals.ts";
 import { secret } from "../orders/schemas.ts";
 import { counter, offersReply, operatorRoutes } from "./operator-routes.ts";
@@ -45,7 +45,7 @@ const entryFields = object("an entry", {
   sku: optional(sku),
   quantity: optional(describe("By default 1. An offer has all of them.", integerIn(1, listLimits.quantity))),
   customer: optional(describe("Needed unless a buyer calls.", text)),
-  reference: optional(describe("The offer gets it.", text)),
+  reference: optional(describe("The offer gets this reference.", text)),
   expiresIn: optional(describe("For how many seconds the offer lasts. Only for keys.", expiresIn)),
 });
 
@@ -54,7 +54,7 @@ const newEntry = annotate(
     if (name !== undefined && code === undefined) return { item: { kind: "name", name } as const, ...body };
     if (name === undefined && code !== undefined)
       return { item: { kind: "sku", sku: code } as const, ...body };
-    return invalid("say what is waited for: give either name or sku");
+    return invalid("the item to wait for is missing or ambiguous; give either name or sku");
   }),
   {
     title: "NewWaitingListEntry",
@@ -72,12 +72,12 @@ const entryReply = named(
     {
       customer: string,
       reference: string,
-      place: describe("Among the entries that wait for the same stock. 1 is the first.", integer),
+      place: describe("The place among the entries that wait for the same stock. 1 is the first.", integer),
     },
   ),
 );
 
-const offerReply = named("Offer", reply({ id, status: words("offered"), hold: shownHold }));
+const offerReply = named("Offer", reply({ id, status: words("offered"), hold: holdReply }));
 
 const allow = { ...openly("checkout"), buyers: true } as const;
 
@@ -95,13 +95,16 @@ const routes: readonly Route<Limits>[] = [
       const { context, http, body } = call;
       const { customer = http.caller.actor?.buyer, expiresIn: seconds, quantity = 1, ...wanted } = body;
       if (customer === undefined)
-        return reject(http, malformed("say who waits: give customer, or call with a buyer's token"));
+        return reject(
+          http,
+          malformed("the waiting customer is missing; give customer, or call with a buyer's token"),
+        );
       const foreign = otherCustomer(http, customer);
       if (foreign !== undefined) return reject(http, foreign);
       if (seconds !== undefined && http.caller.lacks(operators("checkout")) !== undefined)
         return reject(
           http,
-          problem("forbidden", "Only the shop says how long an offer lasts. Leave expiresIn out."),
+          problem("forbidden", "Only the shop may set how long an offer lasts. Leave expiresIn out."),
         );
       const ticksMax = longestHold(call, limits, seconds);
       if (typeof ticksMax !== "number") return reject(http, ticksMax);
@@ -186,9 +189,9 @@ const routes: readonly Route<Limits>[] = [
         { kind: "waiting-list-entry", hold },
         entryView,
         ([{ waiting, offer } = {}]) => {
-          if (waiting !== undefined && isOwn(http, waiting.entry))
+          if (waiting !== undefined && isVisibleToCaller(http, waiting.entry))
             return renderEntry(waiting.entry, "waiting", waiting.place);
-          if (offer === undefined || !isOwn(http, offer))
+          if (offer === undefined || !isVisibleToCaller(http, offer))
             return explainRefusal(context, { reason: "entry-not-found" });
           return `{"id":"${formatHash(hold)}","status":"offered","hold":${renderHold(offer, context.renderer.for(audienceOf(http.caller)))}}`;
         },
@@ -249,6 +252,6 @@ export const api = featureApi({
     "waiting-list-left": { entry: entryReply },
     "waiting-list-changed": { entry: entryReply },
     "offers-changed": { offers: offersReply },
-    "hold-offered": { hold: shownHold },
+    "hold-offered": { hold: holdReply },
   },
 });

@@ -18,7 +18,9 @@ export const offersReply = named("OfferState", reply({ paused: boolean }));
 
 const removal = annotate(
   convert(object("a removal", { name: optional(text), customer: optional(text) }), (body) =>
-    (body.name ?? body.customer) === undefined ? invalid("say which entries: give name or customer") : body,
+    (body.name ?? body.customer) === undefined
+      ? invalid("the request does not select any entries; give name or customer")
+      : body,
   ),
   { title: "WaitingListRemoval", minProperties: 1, examples: [{ customer: "ann@example.com" }] },
 );

@@ -65,7 +65,7 @@ const saleFields = object("a sale", {
 export const newSale = annotate(
   convert(saleFields, ({ presale, ...body }) =>
     (body.items ?? body.products) === undefined
-      ? invalid("say what is sold: give items or products")
+      ? invalid("the sale has nothing to sell; give items or products")
       : {
           items: [],
           products: [],

@@ -23,7 +23,7 @@ const ticketText = field({ type: "string", minLength: 1, maxLength: ticketCharac
     : mustBe("a ticket, as it came from the sale's queue", value),
 );
 
-export const ticketField = { ticket: optional(describe("From the queue of a sale.", ticketText)) };
+export const ticketField = { ticket: optional(describe("The ticket from a sale's queue.", ticketText)) };
 
 export type WithTicket<T> = T & { readonly ticket?: string };
 

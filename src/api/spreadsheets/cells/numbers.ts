@@ -134,7 +134,7 @@ export function readNumber(
   const shift = decimals - fraction.length + Number(exponent ?? 0);
   const kept = shift >= 0 ? digits.padEnd(digits.length + shift, "0") : digits.slice(0, shift);
   if (shift < 0 && /[1-9]/.test(digits.slice(shift)))
-    return decimals === 0 ? "is not a whole number" : `has more than ${decimals} decimals`;
+    return decimals === 0 ? "is not an integer" : `has more than ${decimals} decimals`;
   const value = Number(kept);
   if (!Number.isSafeInteger(value)) return "is too large";
   if (sign === "-" && value > 0) return "is negative";
@@ -182,8 +182,8 @@ const datePattern =
   /^\d{1,4}[-./]\s*(?:\d{1,2}|\p{L}{3,})(?:[-./]\s*\d{0,4})?$|^\p{L}{3,9}[-. ]+(?:\d{1,2}|(?:19|20)\d\d)$/u;
 
 function notANumber(text: string): string {
-  if (text.startsWith("#")) return "is a spreadsheet's error, not a number; mend the formula";
+  if (text.startsWith("#")) return "is a spreadsheet's error, not a number; fix the formula";
   if (datePattern.test(text))
-    return "looks like a date, into which a spreadsheet has turned a number; enter it again";
+    return "looks like a date, probably because a spreadsheet converted the number; enter it again";
   return "is not a number";
 }

@@ -143,7 +143,7 @@ function readTexts(cells: ColumnCells, note: Note): Texts | string {
     );
     if (cell === "") continue;
     const about = (): string => `The ${itemColumns[column][0]} ${JSON.stringify(cell.slice(0, 60))}`;
-    if (errorText.test(cell)) return `${about()} is a spreadsheet's error. Mend the formula.`;
+    if (errorText.test(cell)) return `${about()} is a spreadsheet's error. Fix the formula.`;
     const most = pairColumns.some((one) => one === column) ? pairCharactersMax : textCharactersMax;
     if (cell.length > most)
       return `${about()}… has ${cell.length} characters, which is too long. Check whether a quotation mark is missing.`;

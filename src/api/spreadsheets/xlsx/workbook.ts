@@ -12,7 +12,7 @@ export const isWorkbook = (bytes: Uint8Array): boolean =>
 export async function readWorkbook(bytes: Uint8Array): Promise<readonly SheetText[] | FileProblem> {
   const limits = { maxOldGenerationSizeMb: workbookLimits.heapMiB, maxYoungGenerationSizeMb: 16 };
   const thread = startThread(moduleUrl("./workbook-thread.ts", import.meta.url), bytes, limits);
-  const tooMuch = { problem: `The workbook is too large or too intricate to be read. ${saveAsCsv}` };
+  const tooMuch = { problem: `The workbook is too large or too complex to be read. ${saveAsCsv}` };
   const { promise, resolve, reject } = Promise.withResolvers<readonly SheetText[] | FileProblem>();
   const timer = setTimeout(() => resolve(tooMuch), workbookLimits.readMs);
   thread.on("message", resolve);

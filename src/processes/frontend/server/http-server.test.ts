@@ -74,7 +74,7 @@ describe("a front-end", () => {
         assert.equal((await world.get(`/orders?${name}=${value}`)).status, 400, `${name}=${value}`);
     }
     const { body } = await world.get("/orders?limit=007");
-    const message = 'limit must be a whole number from 1 to 1000, without zeros before it; got "007"';
+    const message = 'limit must be an integer from 1 to 1000, without leading zeros; got "007"';
     assert.equal(body.error?.message, message);
   });
 

@@ -11,7 +11,7 @@ import {
   respondData,
   respondProblem,
 } from "../../../api/http/request/http-context.ts";
-import { describeValue, noLeader, problem, starting } from "../../../api/http/request/problem.ts";
+import { describeValue, noLeader, problem, stillStartingProblem } from "../../../api/http/request/problem.ts";
 import type { Route } from "../../../api/http/route.ts";
 import { route } from "../../../api/http/route.ts";
 import {
@@ -161,7 +161,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
     handle({ http, context: { replicas, sessionKeeper } }, { isStopping, isDraining }: Operations) {
       if (isStopping()) respondProblem(http, problem("unavailable", "The front-end is stopping."));
       else if (isDraining()) respondProblem(http, draining);
-      else if (sessionKeeper.session === undefined) respondProblem(http, starting);
+      else if (sessionKeeper.session === undefined) respondProblem(http, stillStartingProblem);
       else if (replicas.leader === undefined) respondProblem(http, noLeader.withoutKey);
       else if (replicas.isLeaderStalled) respondProblem(http, leaderStalled);
       else respondData(http, `{"status":"ready"}`);
