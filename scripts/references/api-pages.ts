@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { errorKinds } from "../../src/api/http/feature-api.ts";
-import type { Allow } from "../../src/api/http/request/caller.ts";
+import type { AccessRule } from "../../src/api/http/request/caller.ts";
 import { commonErrors } from "../../src/api/http/request/problem.ts";
 import { describeApi } from "../../src/api/openapi/openapi.ts";
 import { featureApis } from "../../src/api/routes/index.ts";
@@ -68,7 +68,7 @@ function describeContent(label: string, content: Content): Blocks {
 }
 
 /** Who may call each route, keyed by the route's heading. */
-const permissionsByRoute = new Map<string, Allow>(
+const permissionsByRoute = new Map<string, AccessRule>(
   apis.flatMap(({ routes }) =>
     routes.map(
       ({ method, path, allow }) =>
@@ -84,7 +84,7 @@ const strangerConditions = {
   never: [],
 } as const;
 
-function describeCallers({ keys, buyers, strangers }: Allow): string {
+function describeCallers({ keys, buyers, strangers }: AccessRule): string {
   if (strangers === "private") return "everybody";
   const scopes = keys === "any" ? "any key" : [...keys, "admin"].map(code).join(", ");
   return [scopes, ...(buyers ? ["buyers"] : []), ...strangerConditions[strangers]].join("; ");

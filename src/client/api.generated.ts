@@ -707,7 +707,7 @@ export interface components {
             readonly kind: "open" | "shop" | "private";
             /** @description Requests a second that a front-end takes from one buyer. 0: no limit. */
             readonly requestsPerBuyer: number;
-            /** @description The same for the strangers at one address. 0: no limit. */
+            /** @description Requests a second that a front-end takes from all strangers at one address. 0: no limit. */
             readonly requestsPerAddress: number;
             /** @description Units that a buyer can hold at once. 0: no limit. */
             readonly unitsPerBuyer: number;
@@ -721,7 +721,7 @@ export interface components {
             readonly kind?: "open" | "shop" | "private";
             /** @description Requests a second that a front-end takes from one buyer. 0: no limit. */
             readonly requestsPerBuyer?: number;
-            /** @description The same for the strangers at one address. 0: no limit. */
+            /** @description Requests a second that a front-end takes from all strangers at one address. 0: no limit. */
             readonly requestsPerAddress?: number;
             /** @description Units that a buyer can hold at once. 0: no limit. */
             readonly unitsPerBuyer?: number;

@@ -7,7 +7,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Renderer } from "../../market/changes/renderer.ts";
 import type { CacheableRead } from "../http/reads/item-read.ts";
 import type { Gate } from "../http/request/caller.ts";
-import { openly } from "../http/request/caller.ts";
+import { allowScopesOrOpenMarket } from "../http/request/caller.ts";
 import {
   admit,
   type HttpServices,
@@ -123,7 +123,7 @@ export function createDialectHandler(
 
   const execute = (http: NodeHttpContext, action: Action): void => {
     if ("reply" in action) {
-      return admit(host.gate, http, openly("read"), () => {
+      return admit(host.gate, http, allowScopesOrOpenMarket("read"), () => {
         const { status, body, type } = action.reply((cacheable) => host.leased.cache.forget(cacheable));
         respond(http, status, body, [], type);
       });

@@ -2,19 +2,19 @@
 
 import type { RulesNotice } from "../../protocol/service.ts";
 import { type ExportTable, exportTypes } from "./exports/export-table.ts";
-import type { Allow } from "./request/caller.ts";
-import { operators } from "./request/caller.ts";
+import type { AccessRule } from "./request/caller.ts";
+import { allowOperators } from "./request/caller.ts";
 import { reject, respondProblem } from "./request/http-context.ts";
 import type { Problem } from "./request/problem.ts";
 import { mediaTypes, type Route } from "./route.ts";
-import { time, word } from "./schemas/fields.ts";
+import { oneOfWords, time } from "./schemas/fields.ts";
 import type { Entries, ValuesOf } from "./schemas/reader.ts";
 import { string } from "./schemas/replies.ts";
 import { parameter, queryReader } from "./schemas/url.ts";
 
 const formatParameter = parameter(
   "The whole table instead of a page, for spreadsheets and programs. Needs the token, or a key with the scope `read`. An export of orders takes every filter of the list; others take only `since`, `until` and `decimal`, where the call has them.",
-  word("csv", "jsonl"),
+  oneOfWords("csv", "jsonl"),
 );
 
 export const periodParameters = {
@@ -27,7 +27,7 @@ export function withExport<Part, const Query extends Entries>(
   list: Route<Part>,
   query: Query,
   table: ExportTable<ValuesOf<Query>>,
-  allow: Allow | ((options: ValuesOf<Query>) => Allow) = operators("read"),
+  allow: AccessRule | ((options: ValuesOf<Query>) => AccessRule) = allowOperators("read"),
   refusal?: (options: Parameters<typeof table>[2], rules: RulesNotice | undefined) => Problem | undefined,
 ): Route<Part> {
   const readQuery = queryReader<Entries>({ format: formatParameter, ...query });

@@ -15,7 +15,7 @@ import type { Views } from "./writes/change-context.ts";
 export type FeatureSample = Pick<Sample, "labels" | "value"> & { readonly name: string };
 
 /** The hooks through which a feature does background work in a front-end. */
-export interface Background {
+export interface BackgroundHooks {
   /** Called every few milliseconds, with the monotonic clock. */
   tick?(nowMs: number): void;
   /** Decides who is served. Only one feature has a gate. */
@@ -33,7 +33,7 @@ export interface Background {
 
 export interface FeatureApi<Part = never, Started = unknown> extends Partial<Views> {
   /** Creates the feature's state in a front-end. The feature's routes receive that state as their second argument. */
-  start?(context: RouteContext): Started & Background;
+  start?(context: RouteContext): Started & BackgroundHooks;
   readonly routes: readonly Route<Part>[];
   /** The feature-specific fields that the feed shows for each kind of change. */
   readonly changes?: { readonly [Kind in JournalChange["kind"] | "change-carried"]?: Entries };

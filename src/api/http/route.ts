@@ -10,7 +10,7 @@ import { present } from "../../lib/assert.ts";
 import type { Actor } from "../../market/changes/actor.ts";
 import { accessSince } from "../../market/versions.ts";
 import { type Consistency, consistencyOf } from "./reads/consistency.ts";
-import type { Allow } from "./request/caller.ts";
+import type { AccessRule } from "./request/caller.ts";
 import { hasRules } from "./request/has-rules.ts";
 import { type HttpContext, type NodeHttpContext, reject } from "./request/http-context.ts";
 import { readJson } from "./request/json-body.ts";
@@ -46,7 +46,7 @@ export interface Call<Parameter = unknown, Query = unknown, Body = unknown, Via 
 
 interface RouteDescription {
   readonly summary: string;
-  readonly allow: Allow;
+  readonly allow: AccessRule;
   /** The minimum version of the rules that the route needs. Submitted commands are checked even without this field. */
   readonly since?: number;
   /** A body that the handler reads itself, by its media type. */

@@ -6,7 +6,7 @@ import { dialectNames } from "../../protocol/dialects.ts";
 import type { Dialect } from "../dialects/dialect.ts";
 import type { FeatureApi } from "../http/feature-api.ts";
 import { errorKinds } from "../http/feature-api.ts";
-import type { Allow } from "../http/request/caller.ts";
+import type { AccessRule } from "../http/request/caller.ts";
 import type { ErrorKind, Reason } from "../http/request/problem.ts";
 import { requestIdPattern } from "../http/request/request-id.ts";
 import { mediaTypes, type Route } from "../http/route.ts";
@@ -16,16 +16,16 @@ import {
   anyError,
   array,
   integer,
-  named,
+  namedSchema,
   rawJsonSchema,
   reply,
   string,
+  stringEnum,
   timestamp,
-  words,
 } from "../http/schemas/replies.ts";
 import { adaptForGenerators } from "./for-generators.ts";
 import { jsonSchema, type NamedSchemas } from "./json-schema.ts";
-import { byTopic } from "./topics.ts";
+import { groupByTopic } from "./topics.ts";
 
 export interface DescribedMarket {
   readonly resource: string;
@@ -75,9 +75,9 @@ const union = (property: string, members: readonly Reader[]): Reader =>
 
 function errorReply(kinds: readonly ErrorKind[]): Reader {
   const members = kinds.map(({ reason, meaning, facts }) =>
-    named(
+    namedSchema(
       `${toPascalCase(reason)}Error`,
-      describe(meaning, reply({ code: integer, reason: words(reason), message: string, ...facts })),
+      describe(meaning, reply({ code: integer, reason: stringEnum(reason), message: string, ...facts })),
     ),
   );
   return reply({ error: union("reason", members) });
@@ -155,7 +155,7 @@ const anonymousAccessTexts = {
   never: "Strangers may not call it.",
 } as const;
 
-function describeAllow({ keys, buyers, strangers }: Allow): string {
+function describeAllow({ keys, buyers, strangers }: AccessRule): string {
   if (strangers === "private") return "Everybody may call it.";
   const scopes =
     keys === "any"
@@ -194,7 +194,7 @@ function operation(route: Route<never>, path: string, errors: Fields): Fields {
 
 function changeSchema(apis: readonly FeatureApi[]): Reader {
   const stock = array(
-    named(
+    namedSchema(
       "StockMovement",
       reply(
         {
@@ -214,7 +214,7 @@ function changeSchema(apis: readonly FeatureApi[]): Reader {
       ),
     ),
   );
-  const by = named(
+  const by = namedSchema(
     "Actor",
     reply(
       { key: describe("The key's name, `BAZAAR_TOKEN`, or `local` for a subcommand.", string) },
@@ -223,10 +223,10 @@ function changeSchema(apis: readonly FeatureApi[]): Reader {
   );
   const kinds = apis.flatMap(({ changes = {} }) => Object.entries<Entries>(changes));
   const members = kinds.map(([kind, details]) =>
-    named(
+    namedSchema(
       toPascalCase(kind),
       reply(
-        { id: string, position: integer, at: timestamp, kind: words(kind), stock, ...details },
+        { id: string, position: integer, at: timestamp, kind: stringEnum(kind), stock, ...details },
         { by, note: string },
       ),
     ),
@@ -253,7 +253,7 @@ export function openApiJson(apis: readonly FeatureApi[], market: DescribedMarket
 export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: DescribedMarket): Fields {
   const kinds = errorKinds(apis);
   const paths: Record<string, Fields> = {};
-  const routes = [...byTopic(apis.flatMap(({ routes }) => routes))].flatMap(([topic, ofTopic]) =>
+  const routes = [...groupByTopic(apis.flatMap(({ routes }) => routes))].flatMap(([topic, ofTopic]) =>
     ofTopic.map((route) => ({ topic, route })),
   );
   for (const { topic, route } of routes) {
@@ -266,7 +266,10 @@ export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: 
     paths[key] = { ...paths[key], [route.method.toLowerCase()]: { ...made, "x-topic": topic } };
   }
   const schemas: NamedSchemas = {};
-  jsonSchema([named("Error", errorReply([...kinds.values()])), named("Change", changeSchema(apis))], schemas);
+  jsonSchema(
+    [namedSchema("Error", errorReply([...kinds.values()])), namedSchema("Change", changeSchema(apis))],
+    schemas,
+  );
   const describedHeaders = Object.entries(headers).map(([name, description]) => {
     return [name, { description, schema: { type: "string" } }];
   });

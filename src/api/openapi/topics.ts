@@ -13,7 +13,7 @@ const topics: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Routes by topic. Those with a first word that is not listed above make a topic of their own, named after it. */
-export function byTopic<Route extends { readonly path: string }>(
+export function groupByTopic<Route extends { readonly path: string }>(
   routes: readonly Route[],
 ): ReadonlyMap<string, readonly Route[]> {
   const groups = new Map(Object.keys(topics).map((title): [string, Route[]] => [title, []]));

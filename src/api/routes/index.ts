@@ -73,7 +73,7 @@ export const featureMetrics: Readonly<Record<string, Family>> = Object.assign(
 );
 
 const feedKinds = featureApis.flatMap(({ changes = {} }) => Object.keys(changes));
-const submitted = featureApis.flatMap(({ routes }) =>
+const submittedCommands = featureApis.flatMap(({ routes }) =>
   routes.flatMap(({ changes }) => changes?.commands ?? []),
 );
 
@@ -91,5 +91,5 @@ for (const { name, refusals, replies, changes } of schema.commands) {
   };
   check("refusals", refusals, Object.keys(views.refusals));
   check("changes", changes, feedKinds);
-  if (submitted.some((kind) => kind === name)) check("replies", replies, Object.keys(views.replies));
+  if (submittedCommands.some((kind) => kind === name)) check("replies", replies, Object.keys(views.replies));
 }

@@ -5,7 +5,7 @@
  */
 
 import type { Dialect } from "../../api/dialects/dialect.ts";
-import type { Background, FeatureApi } from "../../api/http/feature-api.ts";
+import type { BackgroundHooks, FeatureApi } from "../../api/http/feature-api.ts";
 import { errorKinds } from "../../api/http/feature-api.ts";
 import { RowLookups } from "../../api/http/reads/row-lookups.ts";
 import { clockTimes } from "../../api/http/request/limits.ts";
@@ -40,7 +40,7 @@ interface ServedMarket extends Pick<MarketDefinition, "resource" | "currency" | 
 
 interface StartedFeature extends Pick<FeatureApi, "routes"> {
   /** The result of the feature's `start`, which its routes receive. */
-  readonly part: Background | undefined;
+  readonly part: BackgroundHooks | undefined;
 }
 
 /** The components and the mutable state of a front-end. */

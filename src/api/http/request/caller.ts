@@ -6,7 +6,7 @@ import type { Problem } from "./problem.ts";
 export type Scope = "read" | "checkout" | "stock" | "admin" | "fulfill";
 
 /** Declares who may call a route. A key with the `admin` scope may call every route. */
-export interface Allow {
+export interface AccessRule {
   /** A key needs one of these scopes. `any`: every key will do. */
   readonly keys: readonly Scope[] | "any";
   /** Set if buyers may call the route. The handler must then restrict a buyer to their own data. */
@@ -18,18 +18,21 @@ export interface Allow {
   readonly strangers: "private" | "shop" | "open" | "tokenless" | "never";
 }
 
-export const allowEverybody: Allow = { keys: "any", buyers: true, strangers: "private" };
+export const allowEverybody: AccessRule = { keys: "any", buyers: true, strangers: "private" };
 /** Allows every key, buyers, and a shop's anonymous visitors. */
-export const visitors: Allow = { keys: "any", buyers: true, strangers: "shop" };
+export const visitors: AccessRule = { keys: "any", buyers: true, strangers: "shop" };
 /** The callers who see hidden items and sales figures. */
-export const allowStaff: Allow = { keys: ["read", "checkout", "stock"], strangers: "open" };
+export const allowStaff: AccessRule = { keys: ["read", "checkout", "stock"], strangers: "open" };
 /** Allows keys with one of these scopes, and anonymous callers if the market is open and has no token. */
-export const operators = (...keys: readonly Scope[]): Allow => ({ keys, strangers: "tokenless" });
+export const allowOperators = (...keys: readonly Scope[]): AccessRule => ({ keys, strangers: "tokenless" });
 /** Allows keys with one of these scopes, and anonymous callers if the market is open. */
-export const openly = (...keys: readonly Scope[]): Allow => ({ keys, strangers: "open" });
+export const allowScopesOrOpenMarket = (...keys: readonly Scope[]): AccessRule => ({
+  keys,
+  strangers: "open",
+});
 
-const allowAmountReaders = operators("read", "checkout");
-const allowPackers = operators("fulfill");
+const allowAmountReaders = allowOperators("read", "checkout");
+const allowPackers = allowOperators("fulfill");
 
 export interface Caller {
   /** The actor that is recorded in the caller's commands. Undefined for an anonymous caller. */
@@ -39,24 +42,24 @@ export interface Caller {
   /** The market's current setting for hiding sales figures. */
   readonly market?: { readonly hidesFigures: boolean };
   /** Returns the error if the caller lacks this permission, and otherwise undefined. */
-  lacks(allow: Allow): Problem | undefined;
+  lacks(allow: AccessRule): Problem | undefined;
   /** Checks the permission again during a long request, because the caller's key may have been revoked meanwhile. */
-  stillLacks?(allow: Allow): Promise<Problem | undefined>;
+  stillLacks?(allow: AccessRule): Promise<Problem | undefined>;
 }
 
 /** Whether the caller is a buyer, a packer, or a stranger in a market that is not open. */
-export const isPublic = (caller: Caller): boolean => caller.lacks(allowStaff) !== undefined;
+export const isPublicCaller = (caller: Caller): boolean => caller.lacks(allowStaff) !== undefined;
 
 /** Whether the caller has a key that may ship orders but may not see their amounts. */
 const isPacker = (caller: Caller): boolean =>
   caller.lacks(allowAmountReaders) !== undefined && caller.lacks(allowPackers) === undefined;
 
 export function audienceOf(caller: Caller): Audience {
-  if (!isPublic(caller)) return "staff";
+  if (!isPublicCaller(caller)) return "staff";
   return caller.market?.hidesFigures || isPacker(caller) ? "public-without-figures" : "public";
 }
 
-export const recheckPermission = async (caller: Caller, allow: Allow): Promise<Problem | undefined> =>
+export const recheckPermission = async (caller: Caller, allow: AccessRule): Promise<Problem | undefined> =>
   caller.stillLacks === undefined ? caller.lacks(allow) : await caller.stillLacks(allow);
 
 /** A request's head, and the connection that it came on. */
@@ -86,9 +89,14 @@ export const uncheckedCaller: Caller = {
 
 export interface Gate {
   /** Returns the caller if it can be admitted without waiting. Otherwise the request is not counted, and needs `decide`. */
-  pass(request: RequestHead, peer: Peer, allow: Allow): Caller | undefined;
+  pass(request: RequestHead, peer: Peer, allow: AccessRule): Caller | undefined;
   /** Calls `then` exactly once: usually at once, or within a few seconds. */
-  decide(request: RequestHead, peer: Peer, allow: Allow, then: (verdict: Caller | Problem) => void): void;
+  decide(
+    request: RequestHead,
+    peer: Peer,
+    allow: AccessRule,
+    then: (verdict: Caller | Problem) => void,
+  ): void;
   /** Whether the market is known to be open. */
   readonly isOpen: boolean;
 }

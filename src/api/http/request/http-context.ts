@@ -10,7 +10,7 @@ import type { Position } from "../../../lib/units.ts";
 import { decimal } from "../../../market/values/money.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import type { AccessLog, LoggedRequest } from "./access-log.ts";
-import type { Allow, Caller, Gate, Peer } from "./caller.ts";
+import type { AccessRule, Caller, Gate, Peer } from "./caller.ts";
 import { uncheckedCaller } from "./caller.ts";
 import { countDuration, countError, type MeteredRoute, type Metrics } from "./metrics.ts";
 import { changeFailed, internalError, type Problem, renderProblem } from "./problem.ts";
@@ -30,7 +30,7 @@ export interface HttpContext {
   /** Set by the gate, before the route is called. */
   readonly caller: Caller;
   /** Who may get the answer to a read. The market may begin to require keys while the read waits for a leader. */
-  readonly readers?: Allow | undefined;
+  readonly readers?: AccessRule | undefined;
   /** Called once, when the reply is sent. */
   onAnswered: (() => void) | undefined;
   /** Set if the client speaks a dialect instead of the API. */
@@ -66,7 +66,7 @@ export class NodeHttpContext implements HttpContext {
   readonly startedMs: number;
   route: MeteredRoute | undefined;
   caller: Caller = uncheckedCaller;
-  readers: Allow | undefined;
+  readers: AccessRule | undefined;
   onAnswered: (() => void) | undefined;
   translator: DialectTranslator | undefined;
   key: string | undefined;
@@ -355,7 +355,7 @@ export function orderTierTiming({ startedMs, now }: HttpContext): string[] {
 }
 
 /** Calls `then` if the gate lets the request pass, and otherwise answers it. */
-export function admit(gate: Gate, http: NodeHttpContext, allow: Allow, then: () => void): void {
+export function admit(gate: Gate, http: NodeHttpContext, allow: AccessRule, then: () => void): void {
   const { request } = http;
   gate.decide(request, request.socket, allow, (verdict) => {
     if ("status" in verdict) return respondProblem(http, verdict);

@@ -4,7 +4,7 @@ import type { HttpContext } from "./http-context.ts";
 import { type Problem, problem } from "./problem.ts";
 
 /** The error for a buyer who names another customer. */
-export function otherCustomer(http: HttpContext, customer: string | undefined): Problem | undefined {
+export function otherCustomerProblem(http: HttpContext, customer: string | undefined): Problem | undefined {
   if (customer === undefined || isVisibleToCaller(http, { customer })) return undefined;
   return problem(
     "forbidden",

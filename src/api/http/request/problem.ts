@@ -7,7 +7,7 @@ import { invisibleCharacter } from "../../../market/values/invisible-characters.
 import type { RulesNotice } from "../../../protocol/service.ts";
 import { hasRules } from "./has-rules.ts";
 
-export const commonKinds = {
+export const commonErrorKinds = {
   malformed: { status: 400, meaning: "The request is not valid. `message` says what to change." },
   unauthorized: { status: 401, meaning: "The token or key is missing." },
   "invalid-token": { status: 401, meaning: "The token or key is wrong, expired or revoked." },
@@ -60,7 +60,7 @@ export const commonKinds = {
   },
 } as const satisfies Record<string, Pick<ErrorKind, "status" | "meaning">>;
 
-export type Reason = keyof typeof commonKinds;
+export type Reason = keyof typeof commonErrorKinds;
 
 export interface ErrorKind {
   readonly reason: string;
@@ -71,7 +71,7 @@ export interface ErrorKind {
   readonly facts?: v.ObjectEntries | undefined;
 }
 
-export const commonErrors: readonly ErrorKind[] = Object.entries(commonKinds).map(([reason, kind]) => {
+export const commonErrors: readonly ErrorKind[] = Object.entries(commonErrorKinds).map(([reason, kind]) => {
   const facts = reason === "position-lost" ? { next: v.exactOptional(v.string()) } : undefined;
   return { reason, ...kind, facts };
 });
@@ -94,7 +94,7 @@ export function problem(
   facts?: Facts,
 ): Problem {
   const { reason, status } =
-    typeof kind === "string" ? { reason: kind, status: commonKinds[kind].status } : kind;
+    typeof kind === "string" ? { reason: kind, status: commonErrorKinds[kind].status } : kind;
   return facts === undefined ? { status, reason, message } : { status, reason, message, facts };
 }
 

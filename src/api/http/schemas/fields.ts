@@ -98,7 +98,7 @@ export const flag = field({ type: "boolean" }, (value) =>
   typeof value === "boolean" ? value : mustBe("true or false", value),
 );
 
-export function word<const Word extends string>(...words: readonly Word[]): Reader<Word> {
+export function oneOfWords<const Word extends string>(...words: readonly Word[]): Reader<Word> {
   const listed = new Set<unknown>(words);
   const quoted = words.map((each) => `"${each}"`);
   const choices = words.length > 2 ? `one of ${quoted.join(", ")}` : quoted.join(" or ");

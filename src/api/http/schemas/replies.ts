@@ -9,7 +9,7 @@ export const boolean = v.boolean();
 export const timestamp = annotate(string, { format: "date-time" });
 export const { array, nullable } = v;
 
-export const words = (...all: readonly string[]): Reader => v.picklist(all);
+export const stringEnum = (...all: readonly string[]): Reader => v.picklist(all);
 
 export function reply(required: Entries, optional: Entries = {}): Reader {
   const others = Object.entries(optional).map(([name, schema]) => [name, v.exactOptional(schema as Reader)]);
@@ -17,7 +17,7 @@ export function reply(required: Entries, optional: Entries = {}): Reader {
 }
 
 /** The schema is published once, under this name. */
-export const named = <T>(title: string, schema: Reader<T>): Reader<T> => annotate(schema, { title });
+export const namedSchema = <T>(title: string, schema: Reader<T>): Reader<T> => annotate(schema, { title });
 
 /** Wraps a JSON Schema that is published exactly as given. It may contain other schemas. */
 export const rawJsonSchema = (json: Readonly<Record<string, unknown>>): Reader =>

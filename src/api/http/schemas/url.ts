@@ -115,7 +115,7 @@ export function parseDigits(digits: string): number | undefined {
 }
 
 /** An integer in a query. */
-export function digits(minimum: number, maximum = Number.MAX_SAFE_INTEGER): Reader<number> {
+export function queryInteger(minimum: number, maximum = Number.MAX_SAFE_INTEGER): Reader<number> {
   return field({ type: "integer", minimum, maximum }, (value) => {
     const text = String(value);
     const number = parseDigits(text);
@@ -134,7 +134,7 @@ const { pageDefault, pageMax } = requestLimits;
 
 export const limit = parameter(
   `The maximum number of results; by default ${pageDefault}.`,
-  digits(1, pageMax),
+  queryInteger(1, pageMax),
 );
 
 /** The parameters by which a reader says how fresh the answer must be. */
@@ -145,7 +145,7 @@ export const freshnessParameters = {
       value === "stale" ? value : mustBe('"stale"; leave it out for a linearizable read', value),
     ),
   ),
-  atLeast: parameter("Wait for a state at or beyond this position.", digits(0)),
+  atLeast: parameter("Wait for a state at or beyond this position.", queryInteger(0)),
 };
 
 /** The variable part of a route's path. */

@@ -9,14 +9,23 @@ import { position } from "../../../lib/units.ts";
 import { accessSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
-import type { Allow } from "../../http/request/caller.ts";
+import type { AccessRule } from "../../http/request/caller.ts";
 import type { ChangeCounter } from "../../http/request/metrics.ts";
-import { commonKinds, describeValue, malformed } from "../../http/request/problem.ts";
+import { commonErrorKinds, describeValue, malformed } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import { noBody, route, submit } from "../../http/route.ts";
-import { flag, integerIn, newText, word } from "../../http/schemas/fields.ts";
+import { flag, integerIn, newText, oneOfWords } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, list, object, optional } from "../../http/schemas/reader.ts";
-import { array, data, integer, named, reply, string, timestamp, words } from "../../http/schemas/replies.ts";
+import {
+  array,
+  data,
+  integer,
+  namedSchema,
+  reply,
+  string,
+  stringEnum,
+  timestamp,
+} from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { parseDigits } from "../../http/schemas/url.ts";
 import { keysOutdatedMs } from "./access-copy.ts";
@@ -25,26 +34,26 @@ import { keySecret } from "./credentials.ts";
 import { Gatekeeper } from "./gatekeeper.ts";
 import { quotaHeaders } from "./rate-limit.ts";
 
-const admins: Allow = { keys: [], strangers: "never" };
+const allowAdmins: AccessRule = { keys: [], strangers: "never" };
 
 const keyFields = {
   id: integer,
   name: string,
-  scopes: array(words(...scopes)),
+  scopes: array(stringEnum(...scopes)),
   status: describe(
     "`suspended`: restored from a backup, and not accepted until it is resumed.",
-    words("active", "revoked", "suspended"),
+    stringEnum("active", "revoked", "suspended"),
   ),
   addedAt: timestamp,
 };
-const shownKey = named("Key", reply(keyFields));
+const keyReply = namedSchema("Key", reply(keyFields));
 
 const limit = (description: string) => describe(`${description} 0: no limit.`, integerIn(0, limitMax));
 
 const accessFields = {
-  kind: word(...accessKinds),
+  kind: oneOfWords(...accessKinds),
   requestsPerBuyer: limit("Requests a second that a front-end takes from one buyer."),
-  requestsPerAddress: limit("The same for the strangers at one address."),
+  requestsPerAddress: limit("Requests a second that a front-end takes from all strangers at one address."),
   unitsPerBuyer: limit("Units that a buyer can hold at once."),
   secondsPerItem: limit("For how long a buyer can keep an item by holding it anew."),
 };
@@ -52,9 +61,9 @@ const hideSalesFigures = describe(
   "`true`: strangers and buyers are not told how much was sold (docs/access.md).",
   flag,
 );
-const shownAccess = named("Access", reply(accessFields, { hideSalesFigures }));
+const accessReply = namedSchema("Access", reply(accessFields, { hideSalesFigures }));
 
-const accessChange = named(
+const accessChange = namedSchema(
   "AccessChange",
   object("the access", {
     kind: optional(accessFields.kind),
@@ -68,12 +77,12 @@ const accessChange = named(
 
 const keyName = convert(annotate(newText, { examples: ["web"] }), (name) =>
   ["BAZAAR_TOKEN", "local"].includes(name)
-    ? invalid("is how the feed names the operator; choose another one")
+    ? invalid("is reserved for the operator in the change feed; choose another name")
     : name,
 );
-const newKey = named(
+const newKey = namedSchema(
   "NewKey",
-  object("a key", { name: keyName, scopes: list("scopes", word(...scopes), scopes.length) }),
+  object("a key", { name: keyName, scopes: list("scopes", oneOfWords(...scopes), scopes.length) }),
 );
 
 const keyInPath: PathParameter<Position> = {
@@ -81,7 +90,7 @@ const keyInPath: PathParameter<Position> = {
   read(given) {
     const id = parseDigits(given);
     return id === undefined
-      ? malformed(`a key's id is a whole number; got ${describeValue(given)}`)
+      ? malformed(`a key's id must be an integer; got ${describeValue(given)}`)
       : { value: position(id) };
   },
 };
@@ -91,29 +100,29 @@ const counter: ChangeCounter = {
   help: "Answered requests to change keys or the access, by outcome.",
 };
 
-const managing = { allow: admins, since: accessSince } as const;
+const adminRouteOptions = { allow: allowAdmins, since: accessSince } as const;
 
-const changingKey = (status: "revoked" | "active", summary: string) =>
+const keyChangeOptions = (status: "revoked" | "active", summary: string) =>
   ({
     summary,
-    ...managing,
+    ...adminRouteOptions,
     parameter: keyInPath,
     body: noBody,
-    reply: data(shownKey),
+    reply: data(keyReply),
     changes: { commands: ["change-key"], counter },
     handle: (call: Call<Position>) =>
       submit(call, { kind: "change-key", key: call.parameter, status }, { delayMs: keysOutdatedMs }),
   }) as const;
 
-const reading = { ...managing, query: {} } as const;
+const adminReadOptions = { ...adminRouteOptions, query: {} } as const;
 
 export const api = featureApi({
   start: (context) => new Gatekeeper(context),
   routes: [
     route("GET /access", {
-      ...reading,
+      ...adminReadOptions,
       summary: "The kind of access, and the limits of buyers and strangers.",
-      reply: data(shownAccess),
+      reply: data(accessReply),
       handle: ({ context, http }) =>
         readCurrent(context, http, { kind: "access" }, accessState, (rows) =>
           rows.map(({ access }) => renderAccess(access)).join(),
@@ -122,16 +131,16 @@ export const api = featureApi({
     route("PATCH /access", {
       summary:
         "Change the kind of access, or limits. The reply takes a second, in which front-ends learn of it.",
-      ...managing,
+      ...adminRouteOptions,
       body: accessChange,
-      reply: data(shownAccess),
+      reply: data(accessReply),
       changes: { commands: ["set-access"], counter },
       handle: (call) => submit(call, { kind: "set-access", changes: call.body }, { delayMs: keysOutdatedMs }),
     }),
     route("GET /keys", {
-      ...reading,
+      ...adminReadOptions,
       summary: "All keys, without their secrets.",
-      reply: data(array(shownKey)),
+      reply: data(array(keyReply)),
       handle: ({ context, http }) =>
         readCurrent(
           context,
@@ -144,7 +153,7 @@ export const api = featureApi({
     route("POST /keys", {
       summary:
         "Add a key. Only this reply contains its secret, which is sent as `Authorization: Bearer`, or signs buyers' tokens.",
-      ...managing,
+      ...adminRouteOptions,
       body: newKey,
       reply: data(reply({ ...keyFields, secret: string })),
       changes: { commands: ["add-key"], counter },
@@ -156,14 +165,14 @@ export const api = featureApi({
     }),
     route(
       "DELETE /keys/:id",
-      changingKey(
+      keyChangeOptions(
         "revoked",
         "Revoke a key, and the tokens that it has signed. The reply takes a second; after it, no front-end accepts them.",
       ),
     ),
     route(
       "POST /keys/:id/resume",
-      changingKey("active", "Accept a key again that was restored from a backup."),
+      keyChangeOptions("active", "Accept a key again that was restored from a backup."),
     ),
     callerRoute,
   ],
@@ -174,7 +183,7 @@ export const api = featureApi({
   },
   refusals: {
     unauthorized: {
-      ...commonKinds.unauthorized,
+      ...commonErrorKinds.unauthorized,
       message:
         "The key was revoked, or the market was closed to strangers, while this request was under way. Nothing happened.",
     },
@@ -192,29 +201,29 @@ export const api = featureApi({
     "too-many-keys": {
       status: 409,
       meaning: "A market has at most 200 keys.",
-      message: `The market has ${keysMax} keys, as many as it can have. Revoke one first.`,
+      message: `The market has ${keysMax} keys, which is the maximum. Revoke one first.`,
     },
     "buyer-limit": {
       status: 429,
       meaning: "The buyer holds as many units, or has held the item for as long, as is allowed.",
-      facts: { limit: words("units", "seconds", "items"), allowed: integer, available: integer },
+      facts: { limit: stringEnum("units", "seconds", "items"), allowed: integer, available: integer },
       message: ({ limit, allowed, available, ticks }) =>
         ({
           units:
             available === allowed
               ? `A buyer can hold at most ${allowed} units at once. Ask for fewer.`
-              : `A buyer can hold ${allowed} units at once, and this one ${available} more. Ask for fewer, or release a hold.`,
-          seconds: `A buyer can keep an item in holds for ${allowed} seconds, and this one has. Try again in ${ticks} seconds.`,
-          items: `A buyer can have held ${allowed} different items lately, and this one ${available} more. Try again in ${ticks} seconds.`,
+              : `A buyer can hold ${allowed} units at once, and this buyer can add only ${available} more. Ask for fewer, or release a hold.`,
+          seconds: `A buyer can keep an item in holds for ${allowed} seconds, and this buyer has used up that time. Try again in ${ticks} seconds.`,
+          items: `A buyer can hold ${allowed} different items within a period, and this buyer can add only ${available} more. Try again in ${ticks} seconds.`,
         })[limit],
       headers: ({ limit, allowed, available, ticks: seconds }) =>
         quotaHeaders({ policy: `held-${limit}`, allowed, available, seconds }),
     },
   },
   changes: {
-    "key-added": { key: shownKey },
-    "key-changed": { key: shownKey },
-    "access-changed": { access: shownAccess },
+    "key-added": { key: keyReply },
+    "key-changed": { key: keyReply },
+    "access-changed": { access: accessReply },
   },
   metrics: {
     bazaar_access: {

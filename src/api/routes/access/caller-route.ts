@@ -6,7 +6,7 @@ import type { MarketDefinition } from "../../../market/definition/definition.ts"
 import { accessSince } from "../../../market/versions.ts";
 import { respondData } from "../../http/request/http-context.ts";
 import { route } from "../../http/route.ts";
-import { array, data, integer, named, reply, string, words } from "../../http/schemas/replies.ts";
+import { array, data, integer, namedSchema, reply, string, stringEnum } from "../../http/schemas/replies.ts";
 import type { Gatekeeper } from "./gatekeeper.ts";
 
 export const callerRoute = route("GET /caller", {
@@ -14,12 +14,12 @@ export const callerRoute = route("GET /caller", {
   allow: { keys: "any", strangers: "never" },
   since: accessSince,
   reply: data(
-    named(
+    namedSchema(
       "Caller",
       reply(
         {
           key: string,
-          scopes: array(words(...scopes)),
+          scopes: array(stringEnum(...scopes)),
           market: string,
           currency: string,
           decimals: integer,

@@ -2,7 +2,7 @@
 
 import { accessSettings } from "../../../features/access/operation.ts";
 import { settingsOf } from "../../../lib/command-line/setting.ts";
-import type { Allow, Caller, Gate, Peer, RequestHead } from "../../http/request/caller.ts";
+import type { AccessRule, Caller, Gate, Peer, RequestHead } from "../../http/request/caller.ts";
 import { header } from "../../http/request/http-context.ts";
 import { type Problem, problem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
@@ -52,7 +52,7 @@ export class AccessGate implements Gate {
     this.#copy = copy;
     this.#credentials = new Credentials(context);
     this.#addresses = clientAddresses(settingsOf(accessSettings, context.config).trustedProxies);
-    const lacks = (allow: Allow): Problem | undefined =>
+    const lacks = (allow: AccessRule): Problem | undefined =>
       strangerPermissionProblem(allow, copy.kind, context.hasToken);
     this.#stranger = { actor: undefined, market: copy, lacks };
     this.#pretender = { actor: undefined, market: copy, lacks: (allow) => lacks(allow) && tokenWrong };
@@ -63,7 +63,7 @@ export class AccessGate implements Gate {
     return this.#copy.isKnown && this.#copy.kind === "open";
   }
 
-  pass(request: RequestHead, peer: Peer, allow: Allow): Caller | undefined {
+  pass(request: RequestHead, peer: Peer, allow: AccessRule): Caller | undefined {
     if (allow.strangers === "private") {
       peer.spare?.();
       return this.#stranger;
@@ -75,7 +75,7 @@ export class AccessGate implements Gate {
     return this.#exceeds(caller, request, peer) === undefined ? caller : undefined;
   }
 
-  decide(request: RequestHead, peer: Peer, allow: Allow, then: (verdict: Verdict) => void): void {
+  decide(request: RequestHead, peer: Peer, allow: AccessRule, then: (verdict: Verdict) => void): void {
     const passed = this.pass(request, peer, allow);
     if (passed !== undefined) return then(passed);
     const copy = this.#copy;
@@ -128,12 +128,12 @@ export class AccessGate implements Gate {
    * Whether to treat the token as a gateway's own JWT, in an open market that has no keys. A front-end may not have
    * heard of the keys yet, so it assumes this only for reads that are the same for buyers and strangers.
    */
-  #isForeign({ isBuyer }: UnverifiedCredential, { strangers }: Allow): boolean {
+  #isForeign({ isBuyer }: UnverifiedCredential, { strangers }: AccessRule): boolean {
     return isBuyer && strangers === "shop" && this.isOpen && !this.#copy.mayHaveKeys;
   }
 
   /** Identifies the caller. Returns undefined if that is not possible without waiting. */
-  #identify(request: RequestHead, allow: Allow): Caller | undefined {
+  #identify(request: RequestHead, allow: AccessRule): Caller | undefined {
     const authorization = header(request, "authorization");
     const read = authorization === undefined ? "none" : this.#credentials.read(authorization);
     if (read === "none") return this.#copy.isKnown ? this.#stranger : undefined;
@@ -157,9 +157,9 @@ export class AccessGate implements Gate {
     const { actor } = identity;
     const { id } = actor.key;
     const copy = this.#copy;
-    const lacks = (allow: Allow): Problem | undefined =>
+    const lacks = (allow: AccessRule): Problem | undefined =>
       id === 0 ? undefined : keyPermissionProblem(allow, actor, copy.key(id));
-    const stillLacks = async (allow: Allow): Promise<Problem | undefined> => {
+    const stillLacks = async (allow: AccessRule): Promise<Problem | undefined> => {
       const isKnown = (): boolean => id === 0 || copy.knowsKey(id, 0);
       const isCurrent = isKnown() || (await new Promise((resolve) => copy.when(isKnown, resolve)));
       return isCurrent ? lacks(allow) : accessUnknown;

@@ -9,7 +9,7 @@ import { accessKinds } from "../../../features/access/tables.ts";
 import { settingsOf } from "../../../lib/command-line/setting.ts";
 import { systemCode } from "../../../lib/failure.ts";
 import { accessSince, correctionsSince } from "../../../market/versions.ts";
-import type { Background, FeatureSample } from "../../http/feature-api.ts";
+import type { BackgroundHooks, FeatureSample } from "../../http/feature-api.ts";
 import { hasRules } from "../../http/request/has-rules.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { submitCommand } from "../../http/writes/submit-command.ts";
@@ -19,7 +19,7 @@ import { AccessGate } from "./gate.ts";
 const openAdvice =
   "Anybody can order without paying. For a real sale use `bazaar access shop` (docs/access.md).";
 
-export class Gatekeeper implements Background {
+export class Gatekeeper implements BackgroundHooks {
   readonly gate: AccessGate;
   readonly copy: AccessCopy;
   readonly #context: RouteContext;

@@ -2,7 +2,7 @@
 
 import type { AccessKind, KeyRow } from "../../../features/access/tables.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
-import type { Allow } from "../../http/request/caller.ts";
+import type { AccessRule } from "../../http/request/caller.ts";
 import { type Problem, problem } from "../../http/request/problem.ts";
 
 const tokenMissing = problem(
@@ -31,7 +31,7 @@ const notForBuyers = problem(
 );
 
 export function strangerPermissionProblem(
-  { strangers, keys }: Allow,
+  { strangers, keys }: AccessRule,
   kind: AccessKind,
   hasToken: boolean,
 ): Problem | undefined {
@@ -53,7 +53,7 @@ function statusProblem(key: KeyRow | undefined): Problem | undefined {
 
 /** Checks the permissions of a key, or of a buyer whose token it has signed. They are the same in every kind of access. */
 export function keyPermissionProblem(
-  allow: Allow,
+  allow: AccessRule,
   { buyer }: Actor,
   key: KeyRow | undefined,
 ): Problem | undefined {

@@ -2,7 +2,7 @@
 
 import { periodParameters, withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import { route } from "../../http/route.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import { anyChange, array, data, integer, reply, string } from "../../http/schemas/replies.ts";
@@ -21,7 +21,7 @@ import { readOrderHistory } from "./order-history.ts";
 const listRoute = route("GET /changes", {
   summary:
     "Everything that changed the market, oldest first, each change once. The feed has no end: to continue, send `next` as `after`.",
-  allow: operators("read"),
+  allow: allowOperators("read"),
   since: 4,
   query: changeFilters,
   reply: reply({ data: array(anyChange), next: string }),
@@ -32,7 +32,7 @@ const listRoute = route("GET /changes", {
 const historyRoute = route("GET /orders/:number/history", {
   summary:
     "The changes of the feed that concern one order, oldest first: its placing, its returns and its cancellation.",
-  allow: operators("read", "checkout"),
+  allow: allowOperators("read", "checkout"),
   parameter: orderInPath,
   query: {},
   reply: data(array(anyChange)),

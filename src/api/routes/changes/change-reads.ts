@@ -19,7 +19,7 @@ import {
   uncachedHeaders,
   whenCurrent,
 } from "../../http/reads/read-services.ts";
-import { operators, recheckPermission } from "../../http/request/caller.ts";
+import { allowOperators, recheckPermission } from "../../http/request/caller.ts";
 import {
   type NodeHttpContext,
   reject,
@@ -34,18 +34,18 @@ import type { Call } from "../../http/route.ts";
 import type { ListRenderer } from "../../http/route-context.ts";
 import { text } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
-import { digits, parameter } from "../../http/schemas/url.ts";
+import { parameter, queryInteger } from "../../http/schemas/url.ts";
 import type { HeldLease } from "../../http/services/read-positions.ts";
 import type { ListQuery, ReadResult } from "../../http/services/replica-client.ts";
 
 export const changeFilters = {
   after: parameter(
     "Only changes after this position: the `next` of the previous page.",
-    digits(0, Number.MAX_SAFE_INTEGER - 1),
+    queryInteger(0, Number.MAX_SAFE_INTEGER - 1),
   ),
   limit: parameter(
     `The page ends once it has this many changes, by default ${requestLimits.pageDefault}; a single command may bring more.`,
-    digits(1, requestLimits.pageMax),
+    queryInteger(1, requestLimits.pageMax),
   ),
   name: parameter(
     "Only changes of this item's stock; `stock` still has an order's other lines. 404 if no item has the name now.",
@@ -53,7 +53,7 @@ export const changeFilters = {
   ),
   wait: parameter(
     "Seconds to wait for the next change if there is none.",
-    digits(0, changeLimits.waitSeconds),
+    queryInteger(0, changeLimits.waitSeconds),
   ),
 };
 
@@ -163,7 +163,7 @@ export class ChangeReads {
   #show(http: NodeHttpContext, rows: Uint8Array, next: Position): void {
     void this.#pages.render({ rows, next }).then(async (page) => {
       if (page === undefined) return failRead(http, linearizable);
-      const lacking = await recheckPermission(http.caller, operators("read"));
+      const lacking = await recheckPermission(http.caller, allowOperators("read"));
       if (lacking !== undefined) return respondProblem(http, lacking);
       return respond(http, 200, page, withPosition(uncachedHeaders(this.#services, http, false), next));
     });

@@ -13,7 +13,7 @@ import { customerKeysSince } from "../../../market/versions.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import type { ReadServices } from "../../http/reads/read-services.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import { hasRules } from "../../http/request/has-rules.ts";
 import {
   type NodeHttpContext,
@@ -66,7 +66,7 @@ export const api = featureApi({
     route("POST /customers/forget", {
       summary:
         "Erase a customer's name and references from everything that has them, and end their offers. While the reply has `next`, send the request again with it as `after`.",
-      allow: operators(),
+      allow: allowOperators(),
       since: 4,
       body: annotate(request, { examples: [{ customer: "c-1093" }] }),
       reply: data(

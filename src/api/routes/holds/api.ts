@@ -8,7 +8,7 @@ import { salesSince, stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readRows } from "../../http/reads/decoding.ts";
 import { failRead, listBody, readCurrent, uncachedHeaders } from "../../http/reads/read-services.ts";
-import { audienceOf, openly, operators } from "../../http/request/caller.ts";
+import { allowOperators, allowScopesOrOpenMarket, audienceOf } from "../../http/request/caller.ts";
 import { hasRules } from "../../http/request/has-rules.ts";
 import {
   reject,
@@ -18,11 +18,11 @@ import {
   withPosition,
 } from "../../http/request/http-context.ts";
 import type { ChangeCounter } from "../../http/request/metrics.ts";
-import { isVisibleToCaller, otherCustomer } from "../../http/request/own-customer.ts";
+import { isVisibleToCaller, otherCustomerProblem } from "../../http/request/own-customer.ts";
 import type { Call, Route } from "../../http/route.ts";
 import { route, submit } from "../../http/route.ts";
 import { object, optional, type ValuesOf } from "../../http/schemas/reader.ts";
-import { data, integer, named, page, reply } from "../../http/schemas/replies.ts";
+import { data, integer, namedSchema, page, reply } from "../../http/schemas/replies.ts";
 import { freshnessParameters } from "../../http/schemas/url.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
 import { randomId } from "../../http/writes/random-id.ts";
@@ -66,7 +66,7 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
       const isSearched =
         row === undefined &&
         hasRules(context.replicas.rules, salesSince) &&
-        http.caller.lacks(operators("read", "checkout")) === undefined;
+        http.caller.lacks(allowOperators("read", "checkout")) === undefined;
       if (!isSearched) return show(row);
       return findRecordedHold(context, http, hold, position, (found) =>
         found ? show(found.hold) : failRead(http, consistency),
@@ -76,7 +76,7 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
 }
 
 function listHolds({ context, http, query }: Call<undefined, ValuesOf<typeof holdFilters>>): void {
-  const foreign = otherCustomer(http, query.customer);
+  const foreign = otherCustomerProblem(http, query.customer);
   if (foreign !== undefined) return reject(http, foreign);
   const { limit = requestLimits.pageDefault, after = 0, ...filter } = query;
   const { buyer } = http.caller.actor ?? {};
@@ -108,7 +108,7 @@ const counter: ChangeCounter = {
 const routes: readonly Route<Limits>[] = [
   route("POST /holds", {
     summary: `Hold units for a buyer: nobody else can buy them until the hold is confirmed, released or expires. It takes the lines of an order to buy, and \`expiresIn\` seconds, by default ${secondsByDefault}. Without the market's token a hold lasts ${secondsWithoutToken} seconds at most, extensions included.`,
-    allow: { ...openly("checkout"), buyers: true },
+    allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     isDirect: true,
     body: newHold,
     reply: data(holdReply),
@@ -117,7 +117,7 @@ const routes: readonly Route<Limits>[] = [
     handle(call, limits: Limits) {
       const ticksMax = longestHold(call, limits, call.body.seconds);
       if (typeof ticksMax !== "number") return reject(call.http, ticksMax);
-      const foreign = otherCustomer(call.http, call.body.order.customer);
+      const foreign = otherCustomerProblem(call.http, call.body.order.customer);
       if (foreign !== undefined) return reject(call.http, foreign);
       const order = withAdmission(call.context, call.body.order);
       if ("status" in order) return reject(call.http, order);
@@ -134,7 +134,7 @@ const routes: readonly Route<Limits>[] = [
   }),
   route("GET /holds", {
     summary: "List active holds, oldest first. A buyer gets their own.",
-    allow: { ...operators("read", "checkout"), buyers: true },
+    allow: { ...allowOperators("read", "checkout"), buyers: true },
     since: stockSince,
     query: holdFilters,
     reply: page(holdReply),
@@ -143,10 +143,10 @@ const routes: readonly Route<Limits>[] = [
   route("POST /holds/release", {
     summary:
       "Release the active holds that match all given conditions, oldest first, up to 2,000 lines or one withdrawn offer at once. If some remain, send the request again, with a new key.",
-    allow: operators("checkout"),
+    allow: allowOperators("checkout"),
     since: stockSince,
     body: bulkRelease,
-    reply: data(named("ReleasedHolds", reply({ released: integer, remaining: integer }))),
+    reply: data(namedSchema("ReleasedHolds", reply({ released: integer, remaining: integer }))),
     changes: { commands: ["release-holds"], counter },
     handle(call) {
       const { note, restock: isRestocked, ...filter } = call.body;
@@ -155,7 +155,7 @@ const routes: readonly Route<Limits>[] = [
   }),
   route("GET /holds/:id", {
     summary: "Look a hold up. Its id is its secret: whoever has it may see, extend, confirm and release it.",
-    allow: { ...openly("read", "checkout"), buyers: true },
+    allow: { ...allowScopesOrOpenMarket("read", "checkout"), buyers: true },
     since: 4,
     parameter: holdInPath,
     query: freshnessParameters,
@@ -166,7 +166,7 @@ const routes: readonly Route<Limits>[] = [
   route("PATCH /holds/:id", {
     summary:
       "Extend a hold, so that it lasts for at least `expiresIn` seconds from now; it is never shortened. Or replace its `lines` in one step: units that stay keep their price, and a refusal leaves the hold as it was. Or change its `metadata`.",
-    allow: { ...openly("checkout"), buyers: true },
+    allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     parameter: holdInPath,
     body: holdChange,
     reply: data(holdReply),
@@ -200,14 +200,14 @@ const routes: readonly Route<Limits>[] = [
   route("DELETE /holds/:id", {
     summary:
       "Release a hold, which returns its units to the stock. Only the scope `checkout` may write them off instead.",
-    allow: { ...openly("checkout"), buyers: true },
+    allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     parameter: holdInPath,
     body: object("a release", { restock }),
     reply: data(holdReply),
     changes: { commands: ["release-hold"], counter },
     handle(call) {
       const { http, body, parameter: hold } = call;
-      const refused = body.restock === false ? http.caller.lacks(operators("checkout")) : undefined;
+      const refused = body.restock === false ? http.caller.lacks(allowOperators("checkout")) : undefined;
       if (refused !== undefined) return reject(http, refused);
       return submit(call, { kind: "release-hold", hold, ...writeOffUnlessRestocked(body.restock) });
     },
@@ -215,7 +215,7 @@ const routes: readonly Route<Limits>[] = [
   route("POST /holds/:id/confirm", {
     summary:
       "Turn a hold into an order, at the prices of the hold. `reference` replaces that of the hold, for example by the number of a payment. Once its lines have been changed, `version` is required. For a payment's callback, use `ifExpired`.",
-    allow: openly("checkout"),
+    allow: allowScopesOrOpenMarket("checkout"),
     parameter: holdInPath,
     isDirect: true,
     body: confirmation,
@@ -223,7 +223,7 @@ const routes: readonly Route<Limits>[] = [
     changes: { commands: ["confirm-hold", "settle-hold"], counter: orderCounter },
     handle(call) {
       const { ifExpired, version, adjustments = [], metadata, ...others } = call.body;
-      const refused = adjustments.length > 0 ? call.http.caller.lacks(operators("checkout")) : undefined;
+      const refused = adjustments.length > 0 ? call.http.caller.lacks(allowOperators("checkout")) : undefined;
       if (refused !== undefined) return reject(call.http, refused);
       // A request without a version means version 1 of the hold. Older rules understand that form too.
       const request = {

@@ -3,7 +3,7 @@ import { holdRequestLimits } from "../../../features/holds/requests.ts";
 import { holdSettings } from "../../../features/holds/settings.ts";
 import { settingsOf } from "../../../lib/command-line/setting.ts";
 import { integritySince, salesSince } from "../../../market/versions.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import { hasRules } from "../../http/request/has-rules.ts";
 import { malformed, type Problem } from "../../http/request/problem.ts";
 import type { AnyCall } from "../../http/route.ts";
@@ -34,7 +34,7 @@ export function longestHold({ context, http }: AnyCall, limits: Limits, requeste
   if (requested > ticksByDefault && limits.ticksMax <= ticksByDefault) return holdLongerThanADay;
   const knowsLong = requested > ticksByDefault || hasRules(context.replicas.rules, salesSince);
   const ticksMax = knowsLong ? limits.ticksMax : Math.min(limits.ticksMax, ticksByDefault);
-  const refused = http.caller.lacks(operators("checkout"));
+  const refused = http.caller.lacks(allowOperators("checkout"));
   if (refused === undefined) return ticksMax;
   return refused.reason === "invalid-token" ? refused : Math.min(ticksMax, secondsWithoutToken);
 }
@@ -43,6 +43,6 @@ export function longestHold({ context, http }: AnyCall, limits: Limits, requeste
 export function addedUnitsLimit({ context, http }: AnyCall): { readonly ticksMax?: number } {
   const isLimited =
     hasRules(context.replicas.rules, integritySince) &&
-    http.caller.lacks(operators("checkout")) !== undefined;
+    http.caller.lacks(allowOperators("checkout")) !== undefined;
   return isLimited ? { ticksMax: secondsWithoutToken } : {};
 }

@@ -6,7 +6,7 @@ import { parseHash } from "../../../lib/hash128.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { describeValue, malformed } from "../../http/request/problem.ts";
 import { noteField } from "../../http/route.ts";
-import { integerIn, text, word } from "../../http/schemas/fields.ts";
+import { integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
 import {
   annotate,
   convert,
@@ -21,8 +21,8 @@ import {
   optional,
   publishAs,
 } from "../../http/schemas/reader.ts";
-import { boolean, integer, named, reply, timestamp, words } from "../../http/schemas/replies.ts";
-import { digits, limit, type PathParameter, parameter } from "../../http/schemas/url.ts";
+import { boolean, integer, namedSchema, reply, stringEnum, timestamp } from "../../http/schemas/replies.ts";
+import { limit, type PathParameter, parameter, queryInteger } from "../../http/schemas/url.ts";
 import { adjustmentsField, metadataChangeField, metadataField } from "../orders/detail-fields.ts";
 import { lineForms, lineList, orderFields, orderForms, readLines, readOrder } from "../orders/order-body.ts";
 import { restock } from "../orders/restock.ts";
@@ -99,7 +99,7 @@ export const holdChange = publishAs(
   },
 );
 
-export const confirmation = named(
+export const confirmation = namedSchema(
   "Confirmation",
   object("a confirmation", {
     reference: optional(text),
@@ -115,7 +115,7 @@ export const confirmation = named(
     ifExpired: optional(
       describe(
         "`retake`: an expired or released hold takes free units again, or else a refund is due. A confirmed one returns its order.",
-        word("retake"),
+        oneOfWords("retake"),
       ),
     ),
   }),
@@ -128,7 +128,7 @@ export const holdFilters = {
   customer,
   name,
   limit,
-  after: parameter("The `next` of the previous page.", digits(0)),
+  after: parameter("The `next` of the previous page.", queryInteger(0)),
 };
 
 const holdId = field(
@@ -166,7 +166,7 @@ export const bulkRelease = annotate(
   },
 );
 
-export const holdReply = named(
+export const holdReply = namedSchema(
   "Hold",
   reply(
     {
@@ -174,7 +174,7 @@ export const holdReply = named(
         "Also the hold's secret: whoever has it can see, extend, confirm and release the hold.",
         secret,
       ),
-      status: words("active", "confirmed", "released", "expired"),
+      status: stringEnum("active", "confirmed", "released", "expired"),
       version: describe("1 at first. It rises with each change of the lines.", integer),
       ...purchaseFacts,
       expiresAt: describe("Until when it can be confirmed.", timestamp),

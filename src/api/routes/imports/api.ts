@@ -1,7 +1,7 @@
 /** Imports over HTTP. */
 
 import { featureApi } from "../../http/feature-api.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import { route } from "../../http/route.ts";
 import { annotate, describe } from "../../http/schemas/reader.ts";
 import {
@@ -9,17 +9,17 @@ import {
   boolean,
   data,
   integer,
-  named,
+  namedSchema,
   rawJsonSchema,
   reply,
   string,
-  words,
+  stringEnum,
 } from "../../http/schemas/replies.ts";
 import { shopNames } from "../../spreadsheets/shops/shop-header.ts";
 import { fileRefused, ItemImports, importOptions, lineProblem } from "./import-items.ts";
 import { importLimits } from "./limits.ts";
 
-const summary = named(
+const summary = namedSchema(
   "Imported",
   reply(
     {
@@ -42,14 +42,14 @@ const summary = named(
         reply({
           line: integer,
           name: string,
-          kind: words("added", "changed"),
+          kind: stringEnum("added", "changed"),
           values: rawJsonSchema({ type: "object", additionalProperties: true }),
         }),
       ),
       warningCount: integer,
       warnings: describe(
         `What is skipped, shortened, or perhaps not imported as you meant it, such as new items without stock. At most ${importLimits.listed}.`,
-        array(named("FileWarning", reply({ warning: string }, { line: integer }))),
+        array(namedSchema("FileWarning", reply({ warning: string }, { line: integer }))),
       ),
       format: describe(
         `Whose file it is: ${shopNames.map((name) => `\`${name}\``).join(", ")}, \`bazaar\` for an export, or \`table\` for any other.`,
@@ -73,7 +73,7 @@ export const api = featureApi({
     route("POST /{items}/import", {
       summary:
         "Add and update items from a file, as a spreadsheet or a shop system saves it: all rows or none. The body is the file: text, or an .xlsx workbook.",
-      allow: operators("stock"),
+      allow: allowOperators("stock"),
       since: 4,
       query: importOptions,
       unreadBody: {

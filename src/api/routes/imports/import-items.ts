@@ -30,10 +30,10 @@ import { type Problem, problem, readTimedOut, unsupported } from "../../http/req
 import type { Call } from "../../http/route.ts";
 import { actorOf } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
-import { anyText, text, word } from "../../http/schemas/fields.ts";
+import { anyText, oneOfWords, text } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { describe, field, Invalid } from "../../http/schemas/reader.ts";
-import { array, integer, named, reply, string } from "../../http/schemas/replies.ts";
+import { array, integer, namedSchema, reply, string } from "../../http/schemas/replies.ts";
 import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
 import type { ReadResult } from "../../http/services/replica-client.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
@@ -55,11 +55,11 @@ export const importOptions = {
   setStock: parameter("Quantities replace the stock of existing items.", queryBoolean),
   similar: parameter(
     "For rows that look like existing items with corrected titles: `warn` adds them with a warning, `ask` refuses the file, and `same` or `new` says what they are. Default: `warn`, unless the market runs with `--import-similar ask`.",
-    word(...similarRows),
+    oneOfWords(...similarRows),
   ),
   decimal: parameter(
     "What separates the decimals of numbers, if the file does not tell.",
-    word("comma", "point"),
+    oneOfWords("comma", "point"),
   ),
   column: repeatedParameter(
     "`NAME=HEADING`, such as `price=Regular price`: which column of the file is the name, sku, price, quantity and so on. `NAME=` says that the file has none. Repeat it for each column.",
@@ -76,7 +76,7 @@ export const importOptions = {
 
 type ImportOptions = ValuesOf<typeof importOptions>;
 
-export const lineProblem = named("FileProblem", reply({ problem: string }, { line: integer }));
+export const lineProblem = namedSchema("FileProblem", reply({ problem: string }, { line: integer }));
 
 const headings = describe(
   "The file's headings, if another choice of columns may fix the problem.",

@@ -6,12 +6,12 @@ import { referenceText } from "../../../market/items/item-reference.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { audienceOf, operators, visitors } from "../../http/request/caller.ts";
+import { allowOperators, audienceOf, visitors } from "../../http/request/caller.ts";
 import { respondData, respondProblem, withPosition } from "../../http/request/http-context.ts";
 import { itemNotFound } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import { mediaTypes, route } from "../../http/route.ts";
-import { text, word } from "../../http/schemas/fields.ts";
+import { oneOfWords, text } from "../../http/schemas/fields.ts";
 import { describe, optional, readValue } from "../../http/schemas/reader.ts";
 import { boolean, data, page, string } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
@@ -78,15 +78,15 @@ const listRoute = route("GET /{items}", {
 
 const decimalMark = parameter(
   "For an export: what separates the decimals of prices.",
-  word("comma", "point"),
+  oneOfWords("comma", "point"),
 );
 
 export const api = featureApi({
   routes: [
-    withExport(listRoute, { decimal: decimalMark }, exportItems, operators("read", "stock")),
+    withExport(listRoute, { decimal: decimalMark }, exportItems, allowOperators("read", "stock")),
     route("POST /{items}", {
       summary: "Add an item.",
-      allow: operators("stock"),
+      allow: allowOperators("stock"),
       unreadBody: mediaTypes(itemBody),
       reply: data(itemReply),
       changes: { commands: ["add-item"], counter },
@@ -104,7 +104,7 @@ export const api = featureApi({
     route("PATCH /{items}/:name", {
       summary:
         "Change an item: its price, texts, terms, product or uses, or its stock at a location by so many units more or, if negative, fewer.",
-      allow: operators("stock"),
+      allow: allowOperators("stock"),
       parameter: itemInPath,
       unreadBody: mediaTypes(changeBody),
       reply: data(itemReply),

@@ -5,23 +5,23 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { integritySince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import { route, submit } from "../../http/route.ts";
 import { flag, integerIn } from "../../http/schemas/fields.ts";
 import { annotate, describe, object, optional } from "../../http/schemas/reader.ts";
-import { boolean, data, named, nullable, reply } from "../../http/schemas/replies.ts";
+import { boolean, data, namedSchema, nullable, reply } from "../../http/schemas/replies.ts";
 
 const saleUnits = describe(
   "If set, a new sale without `unitsPerBuyer` gets the greatest limit of its items, or else this number.",
   integerIn(1, requestLimits.quantityMax),
 );
 const defaultsReply = data(
-  named(
+  namedSchema(
     "ItemDefaults",
     reply({ requiresShipping: boolean }, { coversBundles: boolean, saleUnitsPerBuyer: saleUnits }),
   ),
 );
-const defaultsChangeBody = named(
+const defaultsChangeBody = namedSchema(
   "ItemDefaultsChange",
   object("the defaults", {
     requiresShipping: optional(flag),
@@ -34,7 +34,7 @@ export const api = featureApi({
   routes: [
     route("GET /item-defaults", {
       summary: "The terms that new items and sales get unless they say otherwise.",
-      allow: operators("read", "stock"),
+      allow: allowOperators("read", "stock"),
       since: integritySince,
       query: {},
       reply: defaultsReply,
@@ -44,7 +44,7 @@ export const api = featureApi({
     route("PATCH /item-defaults", {
       summary:
         "Change the terms that new items and sales get. Existing ones, and defaults that are not named, stay as they are.",
-      allow: operators("stock"),
+      allow: allowOperators("stock"),
       body: annotate(defaultsChangeBody, {
         examples: [{ requiresShipping: true }],
       }),

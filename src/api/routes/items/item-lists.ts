@@ -15,9 +15,9 @@ import type { Problem } from "../../http/request/problem.ts";
 import { describeValue, malformed, problem, unsupported } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
-import { anyText, sku, text, word } from "../../http/schemas/fields.ts";
+import { anyText, oneOfWords, sku, text } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
-import { digits, limit, parameter } from "../../http/schemas/url.ts";
+import { limit, parameter, queryInteger } from "../../http/schemas/url.ts";
 
 export const itemFilters = {
   topic: parameter("Only items of this topic.", text),
@@ -26,13 +26,13 @@ export const itemFilters = {
   q: parameter("Only items with this text in their name or title. Upper and lower case are the same.", text),
   sort: parameter(
     "By default `id`. `stock`: the lowest first; `sales`: the most traded first.",
-    word("id", "name", "stock", "sales"),
+    oneOfWords("id", "name", "stock", "sales"),
   ),
   maxQuantity: parameter(
     "Only items that run low: at most so many units can be bought.",
-    digits(0, requestLimits.stockMax),
+    queryInteger(0, requestLimits.stockMax),
   ),
-  retired: parameter("`true`: list the retired items instead of the others.", word("true", "false")),
+  retired: parameter("`true`: list the retired items instead of the others.", oneOfWords("true", "false")),
   limit,
   after: parameter("The `next` of the previous page.", anyText),
 };

@@ -8,17 +8,17 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
-import { operators, visitors } from "../../http/request/caller.ts";
+import { allowOperators, visitors } from "../../http/request/caller.ts";
 import { noteField, route, submit } from "../../http/route.ts";
 import { flag, integerIn, newText, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, list, object, optional } from "../../http/schemas/reader.ts";
-import { array, boolean, data, integer, named, reply, string } from "../../http/schemas/replies.ts";
+import { array, boolean, data, integer, namedSchema, reply, string } from "../../http/schemas/replies.ts";
 import { objectWithItemReference } from "./link-fields.ts";
 import { quote } from "./refusals.ts";
 
-const locationReply = named("Location", reply({ name: string, sells: boolean }));
+const locationReply = namedSchema("Location", reply({ name: string, sells: boolean }));
 
-const transferReply = named(
+const transferReply = namedSchema(
   "Transfer",
   reply({ from: string, to: string, lines: array(reply({ id: integer, name: string, quantity: integer })) }),
 );
@@ -72,7 +72,7 @@ export const api = featureApi({
     }),
     route("POST /locations", {
       summary: "Add a location. It cannot be changed or removed later.",
-      allow: operators("stock"),
+      allow: allowOperators("stock"),
       since: stockSince,
       body: annotate(object("a location", { name: newText, sells: sellsField }), {
         title: "NewLocation",
@@ -84,7 +84,7 @@ export const api = featureApi({
     }),
     route("POST /transfers", {
       summary: "Move free units from one location to another: those of all lines, or none.",
-      allow: operators("stock"),
+      allow: allowOperators("stock"),
       since: stockSince,
       body: transferBody,
       reply: data(transferReply),

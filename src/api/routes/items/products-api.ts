@@ -4,7 +4,7 @@ import { productRow, renderProduct } from "../../../features/items/products.ts";
 import { integritySince, stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
-import { isPublic, operators, visitors } from "../../http/request/caller.ts";
+import { allowOperators, isPublicCaller, visitors } from "../../http/request/caller.ts";
 import { hasRules } from "../../http/request/has-rules.ts";
 import { route, submit } from "../../http/route.ts";
 import { newName, text } from "../../http/schemas/fields.ts";
@@ -18,14 +18,14 @@ import {
   optional,
   readValue,
 } from "../../http/schemas/reader.ts";
-import { data, integer, named, reply, string } from "../../http/schemas/replies.ts";
+import { data, integer, namedSchema, reply, string } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
 import { saleTermFields, splitTerms } from "./item-body.ts";
 import { quote } from "./refusals.ts";
 import { saleTermsReplyFields } from "./schemas.ts";
 
-const productReply = named(
+const productReply = namedSchema(
   "Product",
   reply(
     { name: string, variants: describe("The number of variants.", integer) },
@@ -72,7 +72,7 @@ export const api = featureApi({
       errors: ["product-not-found"],
       handle({ context, http, parameter: product }) {
         const mayHide = hasRules(context.replicas.rules, integritySince);
-        const kind = mayHide && isPublic(http.caller) ? "public-product" : "product";
+        const kind = mayHide && isPublicCaller(http.caller) ? "public-product" : "product";
         readCurrent(context, http, { kind, product }, productRow, ([row]) =>
           row === undefined
             ? explainRefusal(context, { reason: "product-not-found", product })
@@ -83,7 +83,7 @@ export const api = featureApi({
     route("PATCH /product-groups/:name", {
       summary:
         "Rename a product, or set limits, sale dates or retirement for all its variants together. Limits count across the variants. `null` removes a term.",
-      allow: operators("stock"),
+      allow: allowOperators("stock"),
       since: stockSince,
       parameter: productInPath,
       body: changeBody,

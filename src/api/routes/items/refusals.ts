@@ -1,7 +1,7 @@
 /** The HTTP errors for refusals that concern an item's name or stock. */
 
 import type { Refusal } from "../../../app/schema.ts";
-import { commonKinds, itemNotFound } from "../../http/request/problem.ts";
+import { commonErrorKinds, itemNotFound } from "../../http/request/problem.ts";
 import { describe, optional } from "../../http/schemas/reader.ts";
 import { integer, string } from "../../http/schemas/replies.ts";
 import type { Views } from "../../http/writes/change-context.ts";
@@ -43,7 +43,7 @@ function shortageMessage(refusal: Extract<Refusal, { reason: "insufficient-stock
 
 export const itemRefusals: Views["refusals"] = {
   "item-not-found": {
-    ...commonKinds["item-not-found"],
+    ...commonErrorKinds["item-not-found"],
     facts: { item: string, line: optional(integer) },
     message: ({ item }) => itemNotFound(item).message,
   },

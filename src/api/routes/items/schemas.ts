@@ -5,7 +5,7 @@ import {
   boolean,
   decimal,
   integer,
-  named,
+  namedSchema,
   rawJsonSchema,
   reply,
   string,
@@ -34,7 +34,7 @@ const shelfFields = {
   ),
 };
 
-const stockReply = named(
+const stockReply = namedSchema(
   "LocationStock",
   reply(
     { name: string, quantity: integer, held: integer },
@@ -42,7 +42,7 @@ const stockReply = named(
   ),
 );
 
-export const itemReply = named(
+export const itemReply = namedSchema(
   "Item",
   reply(
     {

@@ -2,7 +2,7 @@
 
 import { stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { isPublic, visitors } from "../../http/request/caller.ts";
+import { isPublicCaller, visitors } from "../../http/request/caller.ts";
 import { reject } from "../../http/request/http-context.ts";
 import { malformed } from "../../http/request/problem.ts";
 import { route } from "../../http/route.ts";
@@ -18,7 +18,7 @@ const events = describe(
   string,
 );
 
-const oneSubject = malformed("give either name or product, such as /live?name=Rare");
+const nameOrProductRequired = malformed("give either name or product, such as /live?name=Rare");
 
 export const api = featureApi<LiveStreams>({
   start: (context) => new LiveStreams(context),
@@ -35,12 +35,12 @@ export const api = featureApi<LiveStreams>({
       reply: { [eventStreamType]: events },
       errors: ["item-not-found", "product-not-found"],
       handle({ http, query: { name, product } }, streams: LiveStreams) {
-        const viewer = { isPublic: isPublic(http.caller) };
+        const viewer = { isPublic: isPublicCaller(http.caller) };
         if (name !== undefined && product === undefined)
           streams.watch(http, { kind: "item", name, ...viewer });
         else if (product !== undefined && name === undefined)
           streams.watch(http, { kind: "product", name: product, ...viewer });
-        else reject(http, oneSubject);
+        else reject(http, nameOrProductRequired);
       },
     }),
   ],

@@ -8,7 +8,7 @@
 
 import { type Position, position } from "../../../lib/units.ts";
 import { foldName } from "../../../market/values/names.ts";
-import type { Background, FeatureSample } from "../../http/feature-api.ts";
+import type { BackgroundHooks, FeatureSample } from "../../http/feature-api.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
 import { type NodeHttpContext, respondProblem, withPosition } from "../../http/request/http-context.ts";
 import { itemNotFound, type Problem, problem } from "../../http/request/problem.ts";
@@ -50,7 +50,7 @@ function notFound({ kind, name }: WatchTarget): Problem {
 /** The position of the command that bootstraps a market. */
 const firstPosition = position(1);
 
-export class LiveStreams implements Background {
+export class LiveStreams implements BackgroundHooks {
   readonly #context: RouteContext;
   readonly #pages: OpenPages;
   readonly #pagesMax: number;

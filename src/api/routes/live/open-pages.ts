@@ -5,7 +5,7 @@
 
 import { randomInt } from "node:crypto";
 import { clientEndedEvent } from "../../http/request/abandoned-request.ts";
-import { type Allow, allowStaff, isPublic, visitors } from "../../http/request/caller.ts";
+import { type AccessRule, allowStaff, isPublicCaller, visitors } from "../../http/request/caller.ts";
 import { cacheControl, type NodeHttpContext, respondProblem } from "../../http/request/http-context.ts";
 import { httpLimits } from "../../http/request/limits.ts";
 import { countDuration } from "../../http/request/metrics.ts";
@@ -23,7 +23,7 @@ export interface Page {
   readonly http: NodeHttpContext;
   readonly source: PageEventSource;
   /** Who may see the events. A stream that may include hidden items ends for anonymous callers once the market requires keys. */
-  readonly allow: Allow;
+  readonly allow: AccessRule;
   readonly onClosed: (page: Page) => void;
   /** The reply's own headers, from `begin` until they are sent. */
   headers: string[] | undefined;
@@ -60,7 +60,7 @@ export class OpenPages {
 
   /** Nothing is sent until `begin` or `refuse`. `onClosed` is called once, whoever closes the page. */
   add(http: NodeHttpContext, source: PageEventSource, onClosed: Page["onClosed"]): Page {
-    const allow = isPublic(http.caller) ? visitors : allowStaff;
+    const allow = isPublicCaller(http.caller) ? visitors : allowStaff;
     const page: Page = {
       http,
       source,

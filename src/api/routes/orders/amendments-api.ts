@@ -4,9 +4,9 @@ import { eventsOfKindMax } from "../../../features/orders/amendments.ts";
 import { refundedParts } from "../../../market/tables/order-events.ts";
 import { metadataLimits } from "../../../market/values/metadata.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import { noteField, route, submit } from "../../http/route.ts";
-import { integerIn, text, word } from "../../http/schemas/fields.ts";
+import { integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, object, optional } from "../../http/schemas/reader.ts";
 import { data, integer } from "../../http/schemas/replies.ts";
 import { metadataChangeField } from "./detail-fields.ts";
@@ -19,7 +19,7 @@ export const counter = {
 } as const;
 
 export const orderRouteOptions = {
-  allow: operators("checkout"),
+  allow: allowOperators("checkout"),
   parameter: orderInPath,
   reply: data(orderReply),
 };
@@ -28,7 +28,7 @@ const refundBody = convert(
   object("a refund", {
     refundMinor: integerIn(1),
     of: optional(
-      describe("What it is for. By default all that is left, in proportion.", word(...refundedParts)),
+      describe("What it is for. By default all that is left, in proportion.", oneOfWords(...refundedParts)),
     ),
     line: optional(describe("Instead of `of`: the line that it is for, from 0.", lineUnits.line)),
     reference: optional(text),

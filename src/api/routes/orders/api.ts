@@ -5,7 +5,7 @@ import type { Renderer } from "../../../market/changes/renderer.ts";
 import type { OrderHistory } from "../../../market/tables/rows.ts";
 import { withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { openly, operators } from "../../http/request/caller.ts";
+import { allowOperators, allowScopesOrOpenMarket } from "../../http/request/caller.ts";
 import { reject } from "../../http/request/http-context.ts";
 import type { ChangeCounter } from "../../http/request/metrics.ts";
 import { countsOf } from "../../http/request/metrics.ts";
@@ -46,12 +46,12 @@ function start(context: RouteContext) {
   };
 }
 
-const listReaders = { ...operators("read", "checkout"), buyers: true } as const;
+const listReaders = { ...allowOperators("read", "checkout"), buyers: true } as const;
 
 const listRoute = route("GET /orders", {
   summary:
     "List orders, newest first. A page may have fewer than `limit`, or none, although there are more: the list ends with the page that has no `next`. The scope `fulfill` allows only the export with `shipping=true`.",
-  allow: { ...listReaders, ...operators("read", "checkout", "fulfill") },
+  allow: { ...listReaders, ...allowOperators("read", "checkout", "fulfill") },
   query: orderFilters,
   reply: page(orderReply),
   handle(call, { lists }: ReturnType<typeof start>) {
@@ -77,7 +77,7 @@ export const api = featureApi({
   routes: [
     route("POST /orders", {
       summary: `Place an order: either all of its lines are executed or none. ${sellNote}`,
-      allow: openly("checkout"),
+      allow: allowScopesOrOpenMarket("checkout"),
       isDirect: true,
       body: orderBody,
       reply: data(placedOrder),
@@ -91,7 +91,7 @@ export const api = featureApi({
     }),
     route("POST /orders/batch", {
       summary: `Place many orders, each independently of the others. The reply has one element for each, in the same order. ${sellNote}`,
-      allow: openly("checkout"),
+      allow: allowScopesOrOpenMarket("checkout"),
       unreadBody: mediaTypes(batchBody),
       reply: data(array(rawJsonSchema({ oneOf: [data(placedOrder), anyError] }))),
       errors: [invalidTicket],
@@ -102,13 +102,13 @@ export const api = featureApi({
       listRoute,
       exportOptions,
       exportOrders,
-      ({ shipping }) => (shipping ? operators("read", "fulfill") : operators("read")),
+      ({ shipping }) => (shipping ? allowOperators("read", "fulfill") : allowOperators("read")),
       exportRefusal,
     ),
     route("GET /orders/:number", {
       summary:
         "Look an order up by its number. If the market has a token, customer and reference are shown only with the token or the order's secret.",
-      allow: { ...openly("read", "checkout"), buyers: true },
+      allow: { ...allowScopesOrOpenMarket("read", "checkout"), buyers: true },
       parameter: orderInPath,
       query: {
         secret: parameter(
@@ -123,7 +123,7 @@ export const api = featureApi({
     }),
     route("POST /orders/:number/cancel", {
       summary: "Cancel an order, and reverse what it did to the stock, exactly once.",
-      allow: operators("checkout"),
+      allow: allowOperators("checkout"),
       parameter: orderInPath,
       body: object("a cancellation", { restock, ...noteField }),
       reply: data(orderReply),

@@ -8,7 +8,7 @@ import {
 } from "../../../market/values/metadata.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { describeValue } from "../../http/request/problem.ts";
-import { flag, integerIn, text, word } from "../../http/schemas/fields.ts";
+import { flag, integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
 import {
   convert,
   describe,
@@ -25,7 +25,7 @@ const { adjustmentsPerOrder, linesPerOrder, priceMinorMax } = requestLimits;
 
 const adjustment = convert(
   object("an adjustment", {
-    kind: word(...adjustmentKinds),
+    kind: oneOfWords(...adjustmentKinds),
     amountMinor: describe(
       "Negative for a discount, and for nothing else.",
       integerIn(-priceMinorMax, priceMinorMax),
@@ -33,7 +33,9 @@ const adjustment = convert(
     label: optional(text),
     line: optional(describe("The line to which it applies, from 0.", integerIn(0, linesPerOrder - 1))),
     included: optional(describe("Whether the prices already contain this tax.", flag)),
-    of: optional(describe("For a discount or tax that belongs to the shipping charge.", word("shipping"))),
+    of: optional(
+      describe("For a discount or tax that belongs to the shipping charge.", oneOfWords("shipping")),
+    ),
   }),
   ({ included, ...others }) => {
     const read: Adjustment = { ...others, ...(included && { included }) };

@@ -2,7 +2,7 @@
 
 import { parseHash } from "../../../lib/hash128.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import { reject } from "../../http/request/http-context.ts";
 import { noteField, route, submit } from "../../http/route.ts";
 import { integerIn } from "../../http/schemas/fields.ts";
@@ -74,7 +74,7 @@ export const api = featureApi({
     route("POST /orders/:number/exchange", {
       summary:
         "Return units of an order and place a new order in one step, or do neither. With another `customer`, it hands units on. The reply is the new order.",
-      allow: operators("checkout"),
+      allow: allowOperators("checkout"),
       parameter: orderInPath,
       body: annotate(newExchange, {
         title: "NewExchange",

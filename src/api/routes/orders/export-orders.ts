@@ -4,7 +4,7 @@ import { integritySince } from "../../../market/versions.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
 import type { ExportOptions, ExportTable } from "../../http/exports/export-table.ts";
 import { malformed, type Problem, unsupported } from "../../http/request/problem.ts";
-import { word } from "../../http/schemas/fields.ts";
+import { oneOfWords } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter, queryBoolean } from "../../http/schemas/url.ts";
 import { exportPayments } from "./export-payments.ts";
@@ -20,7 +20,7 @@ export const exportOptions = {
   ),
   breakdown: parameter(
     "With `payments=true`: `parts` also splits each refund into goods, discount, shipping, fee and tax. `taxes` gives a row for each tax of each payment and refund.",
-    word("parts", "taxes"),
+    oneOfWords("parts", "taxes"),
   ),
   shipping: parameter(
     "With `format=csv`: a row for each line that is still to ship, with metadata as columns and without amounts. The scope `fulfill` suffices.",

@@ -6,7 +6,7 @@ import type { Side } from "../../../market/definition/definition.ts";
 import type { Mutable } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Problem } from "../../http/request/problem.ts";
-import { flag, price, quantity, sku, text, word } from "../../http/schemas/fields.ts";
+import { flag, oneOfWords, price, quantity, sku, text } from "../../http/schemas/fields.ts";
 import type { Entries, Reader, ValuesOf } from "../../http/schemas/reader.ts";
 import {
   convert,
@@ -58,7 +58,7 @@ export const lineList = list("lines", object("a line", lineFields), linesPerOrde
 
 export const orderFields = {
   ...itemFields,
-  type: optional(word("buy", "sell")),
+  type: optional(oneOfWords("buy", "sell")),
   lines: optional(lineList),
   ...orderTexts,
   ...purchaseFields,
@@ -175,8 +175,8 @@ export function orderForms(side: Side, more: Entries = {}): readonly Reader[] {
   const selling = "By default `buy`. `sell` brings units into the stock, where the market allows it.";
   const ofSide =
     side === "buy"
-      ? { type: optional(word(side)), ...purchaseFields }
-      : { type: describe(selling, word(side)) };
+      ? { type: optional(oneOfWords(side)), ...purchaseFields }
+      : { type: describe(selling, oneOfWords(side)) };
   const common = { ...ofSide, ...orderTexts, ...more };
   const forms = [
     itemReferenceFields(side, "name"),

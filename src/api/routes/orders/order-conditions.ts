@@ -5,9 +5,9 @@ import type { RulesNotice } from "../../../protocol/service.ts";
 import { periodParameters } from "../../http/exported.ts";
 import type { OrderSelection } from "../../http/exports/table-reads.ts";
 import { malformed, type Problem, unsupported } from "../../http/request/problem.ts";
-import { text, word } from "../../http/schemas/fields.ts";
+import { oneOfWords, text } from "../../http/schemas/fields.ts";
 import { field, mustBe, type ValuesOf } from "../../http/schemas/reader.ts";
-import { digits, parameter, queryBoolean } from "../../http/schemas/url.ts";
+import { parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
 
 const anyState = `(${fulfillmentStates.join("|")})`;
 
@@ -33,13 +33,13 @@ export const orderConditions = {
     text,
   ),
   ...periodParameters,
-  status: parameter("Only orders with this status.", word("filled", "cancelled")),
+  status: parameter("Only orders with this status.", oneOfWords("filled", "cancelled")),
   fulfillment: parameter(
     "Only orders that are `unfulfilled`, `partial` or `fulfilled`. Separate several states with commas.",
     states,
   ),
-  after: parameter("Only higher numbers.", digits(0)),
-  before: parameter("Only lower numbers; the `next` of the previous page.", digits(0)),
+  after: parameter("Only higher numbers.", queryInteger(0)),
+  before: parameter("Only lower numbers; the `next` of the previous page.", queryInteger(0)),
 };
 
 export type OrderConditions = ValuesOf<typeof orderConditions>;

@@ -24,7 +24,7 @@ import {
   uncachedHeaders,
   whenPositionReached,
 } from "../../http/reads/read-services.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import {
   type NodeHttpContext,
   readDeadlineMs,
@@ -33,7 +33,7 @@ import {
   withPosition,
 } from "../../http/request/http-context.ts";
 import { listLimits } from "../../http/request/limits.ts";
-import { otherCustomer } from "../../http/request/own-customer.ts";
+import { otherCustomerProblem } from "../../http/request/own-customer.ts";
 import { orderLost } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import type { ListRenderer } from "../../http/route-context.ts";
@@ -80,7 +80,8 @@ export class OrderLists {
     // hidden items.
     const isLookUp = (buyer ?? query.customer ?? query.reference) !== undefined && query.uses === undefined;
     const refused =
-      otherCustomer(http, query.customer) ?? (isLookUp ? undefined : http.caller.lacks(operators("read")));
+      otherCustomerProblem(http, query.customer) ??
+      (isLookUp ? undefined : http.caller.lacks(allowOperators("read")));
     if (refused !== undefined) return reject(http, refused);
     const early = unsupportedConditions(conditions, this.#services.replicas.rules);
     if (early !== undefined) return reject(http, early);

@@ -12,7 +12,7 @@ import { timingSafeEqual } from "node:crypto";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { withErasedEvents, withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import { header, type NodeHttpContext } from "../../http/request/http-context.ts";
 import { malformed, type Problem, problem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
@@ -49,7 +49,7 @@ export function maySeeCustomer(
 ): boolean | Problem {
   const secret = query ?? header(request, "order-secret");
   if (secret !== undefined && !/^[0-9a-f]{32}$/.test(secret)) return malformedSecret;
-  if (caller.lacks({ ...operators("read", "checkout"), buyers: true }) === undefined) return true;
+  if (caller.lacks({ ...allowOperators("read", "checkout"), buyers: true }) === undefined) return true;
   if (secret === undefined) return false;
   return (
     timingSafeEqual(Buffer.from(secret), Buffer.from(idempotencyKeys.orderSecret(number))) || wrongSecret

@@ -2,7 +2,7 @@
 
 import type { OrderRequest } from "../../../features/orders/order-request.ts";
 import { correctionsSince, integritySince, stockSince } from "../../../market/versions.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import type { HttpContext } from "../../http/request/http-context.ts";
 import { type Problem, problem, unsupported } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
@@ -52,9 +52,11 @@ export function ordersProblem(
     (adjustsShipping
       ? unsupported(context.replicas.rules, correctionsSince, "discounts and taxes of the shipping")
       : undefined) ??
-    (hasAdjustments ? caller.lacks(operators("checkout")) : undefined);
+    (hasAdjustments ? caller.lacks(allowOperators("checkout")) : undefined);
   if (refused !== undefined) return refused;
   if (context.config.guardsSells !== true || !sells) return undefined;
   // A market without a token may have been opened since its start.
-  return caller.lacks(operators("stock")) ?? (caller.actor === undefined ? sellOrdersForbidden : undefined);
+  return (
+    caller.lacks(allowOperators("stock")) ?? (caller.actor === undefined ? sellOrdersForbidden : undefined)
+  );
 }

@@ -1,7 +1,7 @@
 /** The HTTP errors for refused orders and cancellations. */
 
 import { decimal } from "../../../market/values/money.ts";
-import { commonKinds, orderNotFound } from "../../http/request/problem.ts";
+import { commonErrorKinds, orderNotFound } from "../../http/request/problem.ts";
 import { optional } from "../../http/schemas/reader.ts";
 import { integer, string, timestamp } from "../../http/schemas/replies.ts";
 import type { Views } from "../../http/writes/change-context.ts";
@@ -75,7 +75,7 @@ export const orderRefusals: Views["refusals"] = {
     message: ({ side }) => `This market takes no orders of type ${side}.`,
   },
   "order-not-found": {
-    ...commonKinds["order-not-found"],
+    ...commonErrorKinds["order-not-found"],
     facts: { order: optional(integer) },
     message: ({ order }) => orderNotFound(order).message,
   },

@@ -1,7 +1,7 @@
 /** Returns over HTTP. */
 
 import { featureApi } from "../../http/feature-api.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import { noteField, route, submit } from "../../http/route.ts";
 import { annotate, convert, Invalid, object } from "../../http/schemas/reader.ts";
 import { data, integer, reply } from "../../http/schemas/replies.ts";
@@ -22,7 +22,7 @@ export const api = featureApi({
     route("POST /orders/:number/return", {
       summary:
         "Take back some units of an order that bought them. They return to the stock, unless `restock` is false.",
-      allow: operators("checkout"),
+      allow: allowOperators("checkout"),
       parameter: orderInPath,
       body: annotate(returnBody, {
         title: "NewReturn",

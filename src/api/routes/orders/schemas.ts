@@ -13,12 +13,12 @@ import {
   boolean,
   decimal,
   integer,
-  named,
+  namedSchema,
   rawJsonSchema,
   reply,
   string,
+  stringEnum,
   timestamp,
-  words,
 } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { allDigits, parseDigits } from "../../http/schemas/url.ts";
@@ -40,7 +40,7 @@ export const secret = annotate(anyText, { pattern: "^[0-9a-f]{32}$" });
 
 const sourceLocations = describe(
   "Where the units come from. Absent: from `default`. Empty: the item has no stock of its own.",
-  array(named("LineSource", reply({ location: string, quantity: integer }))),
+  array(namedSchema("LineSource", reply({ location: string, quantity: integer }))),
 );
 
 const uses = describe(
@@ -48,7 +48,7 @@ const uses = describe(
   array(reply({ id: integer, name: string, units: integer }, { from: sourceLocations })),
 );
 
-const line = named(
+const line = namedSchema(
   "OrderLine",
   reply(
     { id: integer, name: string, quantity: integer, price: decimal, priceMinor: integer },
@@ -84,8 +84,8 @@ export const purchaseDetails = {
 const orderFacts = {
   number: integer,
   order_number: describe("The same as `number`.", integer),
-  type: words("buy", "sell"),
-  status: words("filled", "cancelled"),
+  type: stringEnum("buy", "sell"),
+  status: stringEnum("filled", "cancelled"),
   ...purchaseFacts,
 };
 
@@ -107,7 +107,7 @@ export const returnDestinationFields = {
 
 const breakdown = describe(
   "What the refund gives back. Without included taxes, the amounts add up to `refundMinor`.",
-  named(
+  namedSchema(
     "RefundBreakdown",
     reply({
       goodsMinor: integer,
@@ -125,9 +125,9 @@ const refundFacts = {
   reversedAt: describe("When the refund was reversed.", timestamp),
 };
 
-const refundDetails = { reference: string, of: words(...refundedParts), line: integer };
+const refundDetails = { reference: string, of: stringEnum(...refundedParts), line: integer };
 
-const orderReturn = named(
+const orderReturn = namedSchema(
   "OrderReturn",
   reply({ at: timestamp, ...returnedUnits }, { ...returnDestinationFields, ...refundFacts }),
 );
@@ -138,11 +138,11 @@ export const fulfillment = { id: integer, lines: array(reply(lineUnits)) };
 
 export const orderDetails = {
   adjustments: array(
-    named(
+    namedSchema(
       "Adjustment",
       reply(
-        { kind: words(...adjustmentKinds), amountMinor: integer },
-        { label: string, line: integer, included: boolean, of: words("shipping") },
+        { kind: stringEnum(...adjustmentKinds), amountMinor: integer },
+        { label: string, line: integer, included: boolean, of: stringEnum("shipping") },
       ),
     ),
   ),
@@ -158,7 +158,7 @@ export const orderDetails = {
   refunds: describe(
     "Refunds without goods.",
     array(
-      named(
+      namedSchema(
         "OrderRefund",
         reply({ at: timestamp, refundMinor: integer }, { ...refundDetails, ...refundFacts }),
       ),
@@ -173,10 +173,10 @@ export const orderDetails = {
   }),
   fulfillment: describe(
     "Absent if nothing ships, or if the order is cancelled.",
-    words(...fulfillmentStates),
+    stringEnum(...fulfillmentStates),
   ),
   fulfillments: array(
-    named(
+    namedSchema(
       "Fulfillment",
       reply(
         { at: timestamp, ...fulfillment },
@@ -198,7 +198,7 @@ export const eventSchemas = {
   "order-changed": { changed: reply({ number: integer, metadata: metadataReply }) },
 };
 
-export const placedOrder = named(
+export const placedOrder = namedSchema(
   "PlacedOrder",
   reply(
     { ...orderFacts, transaction_number: describe("The same as `number`.", integer) },
@@ -215,7 +215,7 @@ export const placedOrder = named(
   ),
 );
 
-export const orderReply = named(
+export const orderReply = namedSchema(
   "Order",
   reply(orderFacts, {
     ...purchaseDetails,

@@ -10,7 +10,7 @@ import { featureApi } from "../../http/feature-api.ts";
 import { answerFailure } from "../../http/handler-failure.ts";
 import { ConcurrencyLimiter } from "../../http/reads/concurrency-limiter.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import {
   isLastReplySent,
   respond,
@@ -28,13 +28,13 @@ import {
   boolean,
   data,
   integer,
-  named,
+  namedSchema,
   page,
   reply,
   string,
   timestamp,
 } from "../../http/schemas/replies.ts";
-import { digits, limit, parameter, queryBoolean } from "../../http/schemas/url.ts";
+import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
 import { fileRefused } from "../imports/import-items.ts";
 import { ImportSlot } from "../imports/import-slot.ts";
 import { fulfillmentRoutes } from "../orders/fulfillments-api.ts";
@@ -46,7 +46,7 @@ import { parcelRowsMax } from "./parcel-file.ts";
 const units = { id: integer, name: string, quantity: integer };
 const { metadata, fulfillment, fulfillments } = orderDetails;
 
-const packingReply = named(
+const packingReply = namedSchema(
   "PackingOrder",
   reply(
     {
@@ -63,7 +63,7 @@ const packingReply = named(
   ),
 );
 
-const importReply = named(
+const importReply = namedSchema(
   "ImportedParcels",
   reply({
     dryRun: boolean,
@@ -139,16 +139,19 @@ export const api = featureApi({
   routes: [
     route("GET /to-ship", {
       summary: "List the orders that have units to ship, oldest first.",
-      allow: operators("read", "fulfill"),
+      allow: allowOperators("read", "fulfill"),
       since: integritySince,
-      query: { after: parameter("Only higher numbers; the `next` of the previous page.", digits(0)), limit },
+      query: {
+        after: parameter("Only higher numbers; the `next` of the previous page.", queryInteger(0)),
+        limit,
+      },
       reply: page(packingReply),
       handle: (call, { lists }: Packing) =>
         lists.run(call.http, () => void listOrders(call).catch(onFailure(call, readTimedOut))),
     }),
     route("GET /to-ship/:number", {
       summary: "Look up an order that requires shipping, also after it was shipped.",
-      allow: operators("read", "checkout", "fulfill"),
+      allow: allowOperators("read", "checkout", "fulfill"),
       since: integritySince,
       parameter: orderInPath,
       query: {},
@@ -158,7 +161,7 @@ export const api = featureApi({
     }),
     route("POST /to-ship/import", {
       summary: `Record parcels from a table of up to ${parcelRowsMax} rows, as text or an .xlsx workbook. Its columns are order and tracking, and optionally location, line and quantity. Importing it again changes nothing.`,
-      allow: operators("checkout", "fulfill"),
+      allow: allowOperators("checkout", "fulfill"),
       since: correctionsSince,
       query: {
         dryRun: parameter(
@@ -173,7 +176,7 @@ export const api = featureApi({
         imports.run(call.http, () => importParcels(call).catch(onFailure(call, importInterrupted))),
     }),
     ...fulfillmentRoutes("/to-ship", {
-      allow: operators("checkout", "fulfill"),
+      allow: allowOperators("checkout", "fulfill"),
       reply: data(packingReply),
       show: (history) => JSON.stringify(packingOrder(history)),
     }),

@@ -1,7 +1,7 @@
 /** Reports over HTTP. */
 
 import { featureApi } from "../../http/feature-api.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import { route } from "../../http/route.ts";
 import { describe, optional } from "../../http/schemas/reader.ts";
 import {
@@ -9,7 +9,7 @@ import {
   boolean,
   data,
   integer,
-  named,
+  namedSchema,
   reply,
   string,
   timestamp,
@@ -53,9 +53,9 @@ export const api = featureApi({
     route("GET /reports/sales", {
       summary:
         "Revenue, orders and units of some days, by day or by hour, and the ten items with the most revenue. It counts the orders of type `buy` that were placed in these days, net of all that has been returned or cancelled of them since. Payments and refunds count at their own time.",
-      allow: operators("read"),
+      allow: allowOperators("read"),
       query: reportQuery,
-      reply: data(named("SalesReport", report)),
+      reply: data(namedSchema("SalesReport", report)),
       handle: (call, { reports }: { readonly reports: RevenueReports }) => reports.read(call),
     }),
   ],

@@ -4,7 +4,7 @@ import { present } from "../../../lib/assert.ts";
 import { dayMs, parseIsoTime } from "../../../lib/iso-time.ts";
 import type { PeriodBounds } from "../../../market/revenue/revenue-report.ts";
 import { malformed, type Problem } from "../../http/request/problem.ts";
-import { word } from "../../http/schemas/fields.ts";
+import { oneOfWords } from "../../http/schemas/fields.ts";
 import { field, mustBe, type ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter } from "../../http/schemas/url.ts";
 import { dayAt, findTimeZone, periodsOf, zoneName } from "./calendar.ts";
@@ -35,7 +35,7 @@ export const reportQuery = {
   ),
   by: parameter(
     `The length of a period; by default \`day\`. A report covers at most ${daysMax.day} days by day, and ${daysMax.hour} by hour.`,
-    word("hour", "day"),
+    oneOfWords("hour", "day"),
   ),
 };
 

@@ -13,9 +13,9 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { salesSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { listBody, readCurrent } from "../../http/reads/read-services.ts";
-import { audienceOf, openly, operators } from "../../http/request/caller.ts";
+import { allowOperators, allowScopesOrOpenMarket, audienceOf } from "../../http/request/caller.ts";
 import { reject, respond } from "../../http/request/http-context.ts";
-import { isVisibleToCaller, otherCustomer } from "../../http/request/own-customer.ts";
+import { isVisibleToCaller, otherCustomerProblem } from "../../http/request/own-customer.ts";
 import { malformed, problem } from "../../http/request/problem.ts";
 import { noBody, type Route, route, submit } from "../../http/route.ts";
 import { integerIn, sku, text } from "../../http/schemas/fields.ts";
@@ -23,15 +23,15 @@ import { annotate, convert, describe, invalid, object, optional } from "../../ht
 import {
   data,
   integer,
-  named,
+  namedSchema,
   page,
   rawJsonSchema,
   reply,
   string,
+  stringEnum,
   timestamp,
-  words,
 } from "../../http/schemas/replies.ts";
-import { digits, limit, parameter } from "../../http/schemas/url.ts";
+import { limit, parameter, queryInteger } from "../../http/schemas/url.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
 import { randomId } from "../../http/writes/random-id.ts";
 import { holdLimits, type Limits, longestHold } from "../holds/limits.ts";
@@ -65,10 +65,10 @@ const newEntry = annotate(
 
 const id = describe("Also the id of its offer, and a secret like that of every hold.", secret);
 
-const entryReply = named(
+const entryReply = namedSchema(
   "WaitingListEntry",
   reply(
-    { id, status: words("waiting", "left"), name: string, quantity: integer, createdAt: timestamp },
+    { id, status: stringEnum("waiting", "left"), name: string, quantity: integer, createdAt: timestamp },
     {
       customer: string,
       reference: string,
@@ -77,9 +77,9 @@ const entryReply = named(
   ),
 );
 
-const offerReply = named("Offer", reply({ id, status: words("offered"), hold: holdReply }));
+const offerReply = namedSchema("Offer", reply({ id, status: stringEnum("offered"), hold: holdReply }));
 
-const allow = { ...openly("checkout"), buyers: true } as const;
+const allow = { ...allowScopesOrOpenMarket("checkout"), buyers: true } as const;
 
 const routes: readonly Route<Limits>[] = [
   route("POST /waiting-list", {
@@ -99,9 +99,9 @@ const routes: readonly Route<Limits>[] = [
           http,
           malformed("the waiting customer is missing; give customer, or call with a buyer's token"),
         );
-      const foreign = otherCustomer(http, customer);
+      const foreign = otherCustomerProblem(http, customer);
       if (foreign !== undefined) return reject(http, foreign);
-      if (seconds !== undefined && http.caller.lacks(operators("checkout")) !== undefined)
+      if (seconds !== undefined && http.caller.lacks(allowOperators("checkout")) !== undefined)
         return reject(
           http,
           problem("forbidden", "Only the shop may set how long an offer lasts. Leave expiresIn out."),
@@ -135,17 +135,17 @@ const routes: readonly Route<Limits>[] = [
   }),
   route("GET /waiting-list", {
     summary: "List who waits, oldest first. A buyer gets their own entries.",
-    allow: { ...operators("read", "checkout"), buyers: true },
+    allow: { ...allowOperators("read", "checkout"), buyers: true },
     since: salesSince,
     query: {
       name: parameter("Only the entries for this item.", text),
       customer: parameter("Only the entries of this customer.", text),
       limit,
-      after: parameter("The `next` of the previous page.", digits(0)),
+      after: parameter("The `next` of the previous page.", queryInteger(0)),
     },
     reply: page(entryReply),
     handle({ context, http, query }) {
-      const foreign = otherCustomer(http, query.customer);
+      const foreign = otherCustomerProblem(http, query.customer);
       if (foreign !== undefined) return reject(http, foreign);
       const { limit: size = requestLimits.pageDefault, after = 0, ...filter } = query;
       const { buyer } = http.caller.actor ?? {};
@@ -176,7 +176,7 @@ const routes: readonly Route<Limits>[] = [
   ...operatorRoutes,
   route("GET /waiting-list/:id", {
     summary: "An entry with its place, or the offer that it has become.",
-    allow: { ...openly("read", "checkout"), buyers: true },
+    allow: { ...allowScopesOrOpenMarket("read", "checkout"), buyers: true },
     since: salesSince,
     parameter: holdInPath,
     query: {},

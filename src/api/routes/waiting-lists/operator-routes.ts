@@ -2,19 +2,19 @@
 import { pauseTable, renderOffers } from "../../../features/waiting-lists/pause.ts";
 import { integritySince } from "../../../market/versions.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import type { ChangeCounter } from "../../http/request/metrics.ts";
 import { route, submit } from "../../http/route.ts";
 import { flag, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, invalid, object, optional } from "../../http/schemas/reader.ts";
-import { boolean, data, integer, named, reply } from "../../http/schemas/replies.ts";
+import { boolean, data, integer, namedSchema, reply } from "../../http/schemas/replies.ts";
 
 export const counter: ChangeCounter = {
   name: "bazaar_waiting_list_changes_total",
   help: "Answered requests to join, leave or change a waiting list, by outcome.",
 };
 
-export const offersReply = named("OfferState", reply({ paused: boolean }));
+export const offersReply = namedSchema("OfferState", reply({ paused: boolean }));
 
 const removal = annotate(
   convert(object("a removal", { name: optional(text), customer: optional(text) }), (body) =>
@@ -29,16 +29,16 @@ export const operatorRoutes = [
   route("POST /waiting-list/remove", {
     summary:
       "Remove the entries that match all given conditions, up to 1,000 at once. If some remain, send the request again, with a new key.",
-    allow: operators("checkout"),
+    allow: allowOperators("checkout"),
     since: integritySince,
     body: removal,
-    reply: data(named("RemovedEntries", reply({ removed: integer, remaining: integer }))),
+    reply: data(namedSchema("RemovedEntries", reply({ removed: integer, remaining: integer }))),
     changes: { commands: ["remove-entries"], counter },
     handle: (call) => submit(call, { kind: "remove-entries", ...call.body }),
   }),
   route("GET /waiting-list/offers", {
     summary: "Whether offers are paused.",
-    allow: operators("read", "checkout", "stock"),
+    allow: allowOperators("read", "checkout", "stock"),
     since: integritySince,
     query: {},
     reply: data(offersReply),
@@ -50,7 +50,7 @@ export const operatorRoutes = [
   route("PATCH /waiting-list/offers", {
     summary:
       "Pause or resume all offers. During a pause, nobody else can buy the units that customers wait for.",
-    allow: operators("stock"),
+    allow: allowOperators("stock"),
     since: integritySince,
     body: annotate(object("a pause", { paused: flag }), { examples: [{ paused: false }] }),
     reply: data(offersReply),

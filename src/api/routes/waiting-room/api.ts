@@ -11,7 +11,7 @@ import { integritySince, salesSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { linearizable } from "../../http/reads/consistency.ts";
 import { failRead, listBody, uncachedHeaders } from "../../http/reads/read-services.ts";
-import { audienceOf, openly, operators, visitors } from "../../http/request/caller.ts";
+import { allowOperators, allowScopesOrOpenMarket, audienceOf, visitors } from "../../http/request/caller.ts";
 import {
   type HttpContext,
   reject,
@@ -22,11 +22,11 @@ import {
   withPosition,
 } from "../../http/request/http-context.ts";
 import type { ChangeCounter } from "../../http/request/metrics.ts";
-import { otherCustomer } from "../../http/request/own-customer.ts";
+import { otherCustomerProblem } from "../../http/request/own-customer.ts";
 import { malformed, type Problem, problem } from "../../http/request/problem.ts";
 import { type Call, noBody, type Route, route, submit } from "../../http/route.ts";
-import { data, integer, page, string, words } from "../../http/schemas/replies.ts";
-import { digits, limit, parameter } from "../../http/schemas/url.ts";
+import { data, integer, page, string, stringEnum } from "../../http/schemas/replies.ts";
+import { limit, parameter, queryInteger } from "../../http/schemas/url.ts";
 import type { ViewContext } from "../../http/writes/change-context.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
 import { randomId } from "../../http/writes/random-id.ts";
@@ -34,31 +34,42 @@ import { quote } from "../items/refusals.ts";
 import { Rooms } from "./rooms.ts";
 import type { FoundSales } from "./sale-reads.ts";
 import {
+  admissionReply,
   newAdmission,
   newSale,
+  placeReply,
+  queueVisitBody,
   saleChange,
   saleInPath,
-  shownAdmission,
-  shownPlace,
-  shownSale,
-  visit,
+  saleReply,
 } from "./schemas.ts";
-import { forged, hashOfSeed, invalidTicket, issueTicket, lotOf, readTicket, seedOf } from "./ticket.ts";
+import {
+  forgedTicketProblem,
+  hashOfSeed,
+  invalidTicket,
+  issueTicket,
+  lotOf,
+  readTicket,
+  seedOf,
+} from "./ticket.ts";
 
 /** The seed is published after this delay, when no front-end issues tickets for the draw any more. */
 const seedAfterMs = 2_000;
 /** A front-end that has not heard from a leader for this long may be cut off, and sends its buyers to another. */
-const unheardMsMax = 10_000;
+const leaderSilenceMsMax = 10_000;
 /** A buyer who is told to wait this long can do without a connection meanwhile. */
 const longPauseSeconds = 5;
 
-const noNews = problem(
+const leaderUnreachable = problem(
   "unavailable",
   "This front-end cannot reach a leader, so it does not know who is admitted. No place is lost: ask again shortly with the same ticket, here or at another front-end.",
 );
-const notTheirs = problem(invalidTicket, "This is another customer's ticket. Join the queue without it.");
+const otherCustomersTicket = problem(
+  invalidTicket,
+  "This is another customer's ticket. Join the queue without it.",
+);
 
-function show(
+function renderSaleReply(
   { idempotencyKeys }: ViewContext,
   sale: SaleFacts,
   time: number,
@@ -70,7 +81,7 @@ function show(
 
 const withoutFigures = { admitted: undefined, buyers: undefined, issued: undefined };
 
-function showView(
+function renderSaleView(
   { context, http }: Call,
   { sale, visible, time, ticks, available, held, waiting }: SaleView,
 ): string {
@@ -84,7 +95,7 @@ function showView(
     admitsIn,
     ...(audience === "public-without-figures" && withoutFigures),
   };
-  return show(context, audience === "staff" ? sale : { ...sale, ...visible }, time, more);
+  return renderSaleReply(context, audience === "staff" ? sale : { ...sale, ...visible }, time, more);
 }
 
 /** Answers the request. `body` renders the complete reply. */
@@ -105,24 +116,27 @@ function answerWith(
 type Visit = Call<string, unknown, { readonly ticket?: string; readonly customer?: string }, HttpContext>;
 
 function visitQueue({ context, http, parameter: name, body }: Visit, rooms: Rooms): void {
-  const foreign = otherCustomer(http, body.customer);
+  const foreign = otherCustomerProblem(http, body.customer);
   if (foreign !== undefined) return reject(http, foreign);
   const ticket = body.ticket === undefined ? undefined : readTicket(context.idempotencyKeys, body.ticket);
-  if (body.ticket !== undefined && ticket === undefined) return reject(http, forged);
+  if (body.ticket !== undefined && ticket === undefined) return reject(http, forgedTicketProblem);
   const given = http.caller.actor?.buyer ?? body.customer ?? ticket?.customer;
   if (given === undefined)
-    return reject(http, malformed("say who joins the queue: give customer, or call with a buyer's token"));
+    return reject(
+      http,
+      malformed("the customer who joins the queue is missing; give customer, or call with a buyer's token"),
+    );
   const customer = customerKey(given);
-  if (ticket !== undefined && ticket.customer !== customer) return reject(http, notTheirs);
+  if (ticket !== undefined && ticket.customer !== customer) return reject(http, otherCustomersTicket);
   return rooms.find(name, (room) =>
     runStep(http, () => {
       if (room === "unknown")
         return respondProblem(http, explainRefusal(context, { reason: "sale-not-found", sale: name }));
-      if (room === "unavailable") return respondProblem(http, noNews);
+      if (room === "unavailable") return respondProblem(http, leaderUnreachable);
       const nowMs = context.now();
       // Record the visit first: the buyer is present even if the request gets no answer.
       const place = room.visit(customer, ticket, nowMs);
-      if (nowMs > room.heardMs + unheardMsMax) return respondProblem(http, noNews);
+      if (nowMs > room.heardMs + leaderSilenceMsMax) return respondProblem(http, leaderUnreachable);
       rooms.answers[place.status]++;
       if (place.expiresIn !== undefined) http.peer?.spare?.();
       else if (place.retryIn >= longPauseSeconds) http.peer?.release?.();
@@ -158,11 +172,11 @@ const counter: ChangeCounter = {
 const changeRoute = (action: string, state: SaleFacts["state"], summary: string): Route<Rooms> =>
   route(`POST /sales/:name/${action}`, {
     summary,
-    allow: operators("stock"),
+    allow: allowOperators("stock"),
     since: salesSince,
     parameter: saleInPath,
     body: noBody,
-    reply: data(shownSale),
+    reply: data(saleReply),
     changes: { commands: ["change-sale"], counter },
     handle: (call) => submit(call, { kind: "change-sale", name: call.parameter, state }),
   });
@@ -171,10 +185,10 @@ const routes: readonly Route<Rooms>[] = [
   route("POST /sales", {
     summary:
       "Put a waiting room before items. From now until the sale ends, whatever takes their units needs an admitted `ticket`, or the scope admin.",
-    allow: operators("stock"),
+    allow: allowOperators("stock"),
     since: salesSince,
     body: newSale,
-    reply: data(shownSale),
+    reply: data(saleReply),
     changes: { commands: ["create-sale"], counter },
     handle(call) {
       const nonce = randomId();
@@ -184,10 +198,10 @@ const routes: readonly Route<Rooms>[] = [
   }),
   route("GET /sales", {
     summary: "List the sales, oldest first.",
-    allow: operators("read", "stock", "checkout"),
+    allow: allowOperators("read", "stock", "checkout"),
     since: salesSince,
-    query: { limit, after: parameter("The `next` of the previous page.", digits(0)) },
-    reply: page(shownSale),
+    query: { limit, after: parameter("The `next` of the previous page.", queryInteger(0)) },
+    reply: page(saleReply),
     handle(call, { reads }: Rooms) {
       const { limit: size = requestLimits.pageDefault, after = 0 } = call.query;
       reads.ask(
@@ -197,7 +211,7 @@ const routes: readonly Route<Rooms>[] = [
             views,
             more,
             size,
-            (view) => showView(call, view),
+            (view) => renderSaleView(call, view),
             ({ sale }) => sale.id,
           ),
         ),
@@ -210,7 +224,7 @@ const routes: readonly Route<Rooms>[] = [
     since: salesSince,
     parameter: saleInPath,
     query: {},
-    reply: data(shownSale),
+    reply: data(saleReply),
     errors: ["sale-not-found"],
     handle: (call, { reads }: Rooms) =>
       reads.one(
@@ -218,41 +232,41 @@ const routes: readonly Route<Rooms>[] = [
         answerWith(call, ({ views: [view] }) =>
           view === undefined
             ? explainRefusal(call.context, { reason: "sale-not-found", sale: call.parameter })
-            : `{"data":${showView(call, view)}}`,
+            : `{"data":${renderSaleView(call, view)}}`,
         ),
       ),
   }),
   route("POST /sales/:name/queue", {
     summary:
       "Join a sale's queue, or with `ticket` ask how far it is. Nothing is stored, so the call needs no Idempotency-Key.",
-    allow: { ...openly("checkout"), buyers: true },
+    allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     since: salesSince,
     isDirect: true,
     parameter: saleInPath,
-    body: visit,
-    reply: data(shownPlace),
+    body: queueVisitBody,
+    reply: data(placeReply),
     errors: ["sale-not-found", invalidTicket, "unavailable"],
     handle: visitQueue,
   }),
   route("PATCH /sales/:name", {
     summary:
       "Change a sale's pacing, or move its opening if it has not opened yet. Buyers keep their places.",
-    allow: operators("stock"),
+    allow: allowOperators("stock"),
     since: integritySince,
     parameter: saleInPath,
     body: saleChange,
-    reply: data(shownSale),
+    reply: data(saleReply),
     changes: { commands: ["reschedule-sale", "pace-sale"], counter },
     handle: (call) => submit(call, { name: call.parameter, ...call.body }),
   }),
   route("POST /sales/:name/admissions", {
     summary:
       "Admit a customer past the queue, also before the opening. The sale must have been created with `presale`.",
-    allow: operators("checkout"),
+    allow: allowOperators("checkout"),
     since: integritySince,
     parameter: saleInPath,
     body: newAdmission,
-    reply: data(shownAdmission),
+    reply: data(admissionReply),
     changes: {
       commands: ["issue-admission"],
       counter: {
@@ -276,17 +290,17 @@ const routes: readonly Route<Rooms>[] = [
   ),
 ];
 
-const advice = {
+const admissionAdvice = {
   "no-ticket":
     "Its units need a ticket of this sale: join its queue, wait until you are admitted, and send the ticket with this request.",
-  "other-customer": "The ticket is not this customer's. Send the customer that joined the queue.",
-  waiting: "The ticket is not admitted yet. Ask the queue until it says so.",
+  "other-customer": "The ticket belongs to another customer. Send the customer that joined the queue.",
+  waiting: "The ticket is not admitted yet. Keep polling the queue until it admits the ticket.",
   missed: "The ticket's admission has expired. Ask the queue for a new place.",
   used: "This customer has used their admission. Join the queue again, without the ticket.",
 } as const;
 
 /** The message for each `why` of the refusal. The caller quotes both names. */
-const protections = {
+const protectionMessages = {
   "leaves-sale": (item: string, sale: string) =>
     `${item} would leave the sale ${sale}, and need no ticket. End the sale first. To rename a product, give all its variants the same unused name, or use PATCH /product-groups.`,
   "two-sales": (item: string, sale: string) =>
@@ -299,54 +313,54 @@ const protections = {
     `Renaming ${product} would move too many variants and customers' counts at once. Rename fewer products at a time, or keep this name.`,
 } as const;
 
-const ofSale = { sale: string };
+const saleFacts = { sale: string };
 
 export const api = featureApi({
   start: (context) => new Rooms(context),
   routes,
   replies: {
     admission: { show: ({ expiresIn }) => JSON.stringify({ expiresIn }) },
-    sale: { show: ({ sale, time }, context) => show(context, sale, time) },
+    sale: { show: ({ sale, time }, context) => renderSaleReply(context, sale, time) },
   },
   refusals: {
     "not-admitted": {
       status: 403,
       meaning: "The items are in a sale, and `why` says what the request lacks (docs/waiting-room.md).",
-      facts: { ...ofSale, why: words(...Object.keys(advice)) },
-      message: ({ sale, why }) => `The sale ${quote(sale)} has a waiting room. ${advice[why]}`,
+      facts: { ...saleFacts, why: stringEnum(...Object.keys(admissionAdvice)) },
+      message: ({ sale, why }) => `The sale ${quote(sale)} has a waiting room. ${admissionAdvice[why]}`,
     },
     "admission-limit": {
       status: 409,
       meaning: "The request has more units than the sale's `unitsPerBuyer`. The admission stays valid.",
-      facts: { ...ofSale, requested: integer, available: integer },
+      facts: { ...saleFacts, requested: integer, available: integer },
       message: ({ sale, requested, available }) =>
         `A buyer can take at most ${available} of the units of the sale ${quote(sale)}, not ${requested}. Ask for fewer with the same ticket.`,
     },
     "no-units-per-buyer": {
       status: 409,
       meaning: "The pacing `scarcest` needs a sale with `unitsPerBuyer`.",
-      facts: ofSale,
+      facts: saleFacts,
       message: ({ sale }) =>
-        `The sale ${quote(sale)} cannot keep units of each item, because a buyer may take any number. Create it with units per buyer (unitsPerBuyer).`,
+        `The sale ${quote(sale)} cannot reserve units of each item, because a buyer may take any number. Create it with units per buyer (unitsPerBuyer).`,
     },
     "item-protected": {
       status: 409,
       meaning: "The edit would undermine the sale, product or quota that `by` names (docs/waiting-room.md).",
-      facts: { name: string, why: words(...Object.keys(protections)), by: string },
-      message: ({ name, why, by }) => protections[why](quote(name), quote(by)),
+      facts: { name: string, why: stringEnum(...Object.keys(protectionMessages)), by: string },
+      message: ({ name, why, by }) => protectionMessages[why](quote(name), quote(by)),
     },
     "sale-exists": {
       status: 409,
       meaning: "A running sale has this name.",
-      facts: ofSale,
+      facts: saleFacts,
       message: ({ sale }) => `There is a sale ${quote(sale)} already. End it, or choose another name.`,
     },
     "sale-overlaps": {
       status: 409,
       meaning: "A running sale has one of the items.",
-      facts: { ...ofSale, name: string },
+      facts: { ...saleFacts, name: string },
       message: ({ sale, name }) =>
-        `${quote(name)} would need a ticket of this sale and one of ${quote(sale)}. End that first, or put everything into one sale.`,
+        `${quote(name)} would need tickets for both this sale and the sale ${quote(sale)}. End that sale first, or put everything into one sale.`,
     },
     "too-many-sales": {
       status: 409,
@@ -356,21 +370,21 @@ export const api = featureApi({
     "sale-not-found": {
       status: 404,
       meaning: "There is no such sale.",
-      facts: ofSale,
+      facts: saleFacts,
       message: ({ sale }) =>
         `There is no sale ${quote(sale)}. GET /sales and \`bazaar sale list\` show them.`,
     },
     "sale-opened": {
       status: 409,
       meaning: "The opening of a sale that has opened cannot be moved.",
-      facts: ofSale,
+      facts: saleFacts,
       message: ({ sale }) =>
         `The sale ${quote(sale)} has opened already. Pause it to stop admissions; nobody loses their place.`,
     },
     "sale-paused": {
       status: 409,
       meaning: "A paused sale issues no admissions.",
-      facts: ofSale,
+      facts: saleFacts,
       message: ({ sale }) => `The sale ${quote(sale)} is paused, and admits nobody. Resume it first.`,
     },
     "too-many-admissions": {
@@ -381,19 +395,19 @@ export const api = featureApi({
     "no-presale": {
       status: 409,
       meaning: "The sale was created without `presale`.",
-      facts: ofSale,
+      facts: saleFacts,
       message: ({ sale }) =>
         `The sale ${quote(sale)} admits buyers only from its queue. To issue admissions, create a sale with "presale": true.`,
     },
     "sale-ended": {
       status: 409,
       meaning: "A sale that has ended cannot be changed, and admits nobody.",
-      facts: ofSale,
+      facts: saleFacts,
       message: ({ sale }) =>
         `The sale ${quote(sale)} has ended. Create a new one; it may have the same name.`,
     },
   },
-  changes: { "sale-changed": { sale: shownSale } },
+  changes: { "sale-changed": { sale: saleReply } },
   metrics: {
     bazaar_queue_answers_total: {
       type: "counter",

@@ -4,7 +4,7 @@
  */
 
 import { foldName } from "../../../market/values/names.ts";
-import type { Background, FeatureSample } from "../../http/feature-api.ts";
+import type { BackgroundHooks, FeatureSample } from "../../http/feature-api.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { Room } from "./room.ts";
 import { SaleReads } from "./sale-reads.ts";
@@ -28,7 +28,7 @@ interface Slot {
   waiting: ((found: RoomLookup) => void)[];
 }
 
-export class Rooms implements Background {
+export class Rooms implements BackgroundHooks {
   /** Answers to buyers, by their status. */
   readonly answers = { waiting: 0, admitted: 0, missed: 0, "sold-out": 0 };
   readonly reads: SaleReads;

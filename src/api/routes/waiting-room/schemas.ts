@@ -1,7 +1,7 @@
 /** How sales and their queues appear in paths, bodies and replies. */
 
 import { pacings, saleLimits } from "../../../features/waiting-room/tables.ts";
-import { flag, integerIn, newName, text, time, word } from "../../http/schemas/fields.ts";
+import { flag, integerIn, newName, oneOfWords, text, time } from "../../http/schemas/fields.ts";
 import {
   annotate,
   convert,
@@ -16,11 +16,11 @@ import {
   array,
   decimal,
   integer,
-  named,
+  namedSchema,
   reply,
   string,
+  stringEnum,
   timestamp,
-  words,
 } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { ticketField } from "./ticket.ts";
@@ -35,7 +35,7 @@ export const saleInPath: PathParameter<string> = {
 const pacing = optional(
   describe(
     "`scarcest` keeps `unitsPerBuyer` of every item for each admitted buyer, which can be slow. `total`, the default, counts all items together.",
-    word(...pacings),
+    oneOfWords(...pacings),
   ),
 );
 
@@ -105,7 +105,7 @@ export const newAdmission = annotate(object("an admission", { customer: text }),
   examples: [{ customer: "c-1093" }],
 });
 
-export const shownAdmission = named(
+export const admissionReply = namedSchema(
   "Admission",
   reply({
     ticket: describe("Send it with the customer's order or hold.", string),
@@ -113,7 +113,7 @@ export const shownAdmission = named(
   }),
 );
 
-export const visit = annotate(
+export const queueVisitBody = annotate(
   object("a visit to a queue", {
     ...ticketField,
     customer: optional(describe("Needed unless a buyer calls, or brings a ticket.", text)),
@@ -121,13 +121,13 @@ export const visit = annotate(
   { title: "QueueVisit", examples: [{ customer: "c-1093" }] },
 );
 
-const saleStatus = words("scheduled", "open", "paused", "ended");
+const saleStatus = stringEnum("scheduled", "open", "paused", "ended");
 const stock = {
   available: describe("Units that can be bought now.", integer),
   held: describe("Units in holds, which may come back.", integer),
 };
 
-export const shownSale = named(
+export const saleReply = namedSchema(
   "Sale",
   reply(
     {
@@ -147,7 +147,7 @@ export const shownSale = named(
       ),
       ...stock,
       unitsPerBuyer: describe("How many units one admission can take, if that is limited.", integer),
-      pacing: describe("Absent until one is chosen; `total` applies meanwhile.", words(...pacings)),
+      pacing: describe("Absent until one is chosen; `total` applies meanwhile.", stringEnum(...pacings)),
       issued: describe("Only in a presale: how many admissions the shop's server has issued.", integer),
       waiting: describe("An estimate of the buyers in the queue.", integer),
       admitsIn: describe(
@@ -158,14 +158,14 @@ export const shownSale = named(
   ),
 );
 
-export const shownPlace = named(
+export const placeReply = namedSchema(
   "Place",
   reply(
     {
       ticket: describe("Send it with the next call, and with the order or hold.", string),
       status: describe(
         "`missed`: the ticket is a new one, at the end.",
-        words("waiting", "admitted", "missed", "sold-out"),
+        stringEnum("waiting", "admitted", "missed", "sold-out"),
       ),
       retryIn: describe(
         "Seconds after which to ask again, in a long queue several minutes. A buyer who does not counts as gone.",

@@ -33,7 +33,7 @@ export const invalidTicket: ErrorKind = {
   meaning: "The ticket is forged, or another customer's.",
 };
 
-export const forged = problem(
+export const forgedTicketProblem = problem(
   invalidTicket,
   "This market has not issued the ticket. Send it exactly as it came from the sale's queue, or join the queue without one.",
 );
@@ -87,7 +87,7 @@ export function withAdmission<T extends object>(
 ): (T & { readonly admission?: Admission }) | Problem {
   if (request.ticket === undefined) return request;
   const read = readTicket(keys, request.ticket);
-  if (read === undefined) return forged;
+  if (read === undefined) return forgedTicketProblem;
   const { sale, arrival, customer } = read;
   const admission = { sale, arrival, customer, lot: lotOf(seedOf(keys, sale), customer) };
   return unsupported(replicas.rules, salesSince, "tickets") ?? { ...request, admission };

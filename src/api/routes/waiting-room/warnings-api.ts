@@ -4,11 +4,11 @@ import { shellWord } from "../../../lib/shell-word.ts";
 import { correctionsSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import { route } from "../../http/route.ts";
 import { describe } from "../../http/schemas/reader.ts";
-import { array, data, named, reply, string, words } from "../../http/schemas/replies.ts";
-import { digits, parameter } from "../../http/schemas/url.ts";
+import { array, data, namedSchema, reply, string, stringEnum } from "../../http/schemas/replies.ts";
+import { parameter, queryInteger } from "../../http/schemas/url.ts";
 import { quote } from "../items/refusals.ts";
 
 const recreateSaleAdvice = (units: number | undefined): string =>
@@ -53,10 +53,10 @@ const texts: Readonly<
   }),
 };
 
-const warningReply = named(
+const warningReply = namedSchema(
   "SaleWarning",
   reply({
-    kind: words(...Object.keys(texts)),
+    kind: stringEnum(...Object.keys(texts)),
     name: describe("The sale, or for `bypassed-terms` the used item.", string),
     title: string,
     meaning: string,
@@ -68,12 +68,12 @@ export const api = featureApi({
   routes: [
     route("GET /sale-warnings", {
       summary: `What may go wrong in the running sales, and up to ${bundleWarningsMax} items whose terms bundles bypass.`,
-      allow: operators("read", "stock"),
+      allow: allowOperators("read", "stock"),
       since: correctionsSince,
       query: {
         item: parameter(
           "An item's id: only the terms that it bypasses, or its own bypassed terms.",
-          digits(1),
+          queryInteger(1),
         ),
       },
       reply: data(array(warningReply)),

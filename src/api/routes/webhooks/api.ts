@@ -11,7 +11,7 @@ import type { Position } from "../../../lib/units.ts";
 import { position } from "../../../lib/units.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
-import { operators } from "../../http/request/caller.ts";
+import { allowOperators } from "../../http/request/caller.ts";
 import { reject } from "../../http/request/http-context.ts";
 import type { ChangeCounter } from "../../http/request/metrics.ts";
 import { describeValue, malformed } from "../../http/request/problem.ts";
@@ -25,11 +25,11 @@ import {
   array,
   data,
   integer,
-  named,
+  namedSchema,
   reply,
   string,
+  stringEnum,
   timestamp,
-  words,
 } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { allDigits } from "../../http/schemas/url.ts";
@@ -50,19 +50,19 @@ const withSecret = {
     renderWebhook(webhook, webhookSecret(idempotencyKeys, currentSecret(webhook))),
 };
 
-const facts = {
+const webhookFields = {
   id: integer,
   url: string,
   status: describe(
     "`failing`: the last attempt failed, and is repeated. `failed`: nothing is sent until `resume`. Both come with `error` and `failingSince`.",
-    words("active", "failing", "failed"),
+    stringEnum("active", "failing", "failed"),
   ),
   delivered: describe("The receiver has every change up to this position.", integer),
   addedAt: timestamp,
 };
-const ofFailure = { error: string, failingSince: timestamp };
+const failureFields = { error: string, failingSince: timestamp };
 const overlapEndsAt = describe("Until then, deliveries are also signed with the previous secret.", timestamp);
-const shown = named("Webhook", reply(facts, { ...ofFailure, overlapEndsAt }));
+const webhookReply = namedSchema("Webhook", reply(webhookFields, { ...failureFields, overlapEndsAt }));
 
 /** Validates a webhook's URL, and normalises it according to the URL standard. */
 const address = field(
@@ -90,7 +90,7 @@ const idInPath: PathParameter<Position> = {
   read: (given) =>
     allDigits.test(given) && Number.isSafeInteger(Number(given))
       ? { value: position(Number(given)) }
-      : malformed(`a webhook's id is a whole number; got ${describeValue(given)}`),
+      : malformed(`a webhook's id must be an integer; got ${describeValue(given)}`),
 };
 
 const privateAddress = malformed(
@@ -116,13 +116,13 @@ const counter: ChangeCounter = {
   help: "Answered requests to add, remove or resume webhooks by outcome.",
 };
 
-const changing = (kind: "remove-webhook" | "resume-webhook", summary: string) =>
+const webhookChangeOptions = (kind: "remove-webhook" | "resume-webhook", summary: string) =>
   ({
     summary,
-    allow: operators(),
+    allow: allowOperators(),
     parameter: idInPath,
     body: noBody,
-    reply: data(shown),
+    reply: data(webhookReply),
     changes: { commands: [kind], counter },
     handle: (call: Call<Position>) => submit(call, { kind, webhook: call.parameter }),
   }) as const;
@@ -166,10 +166,10 @@ export const api = featureApi({
   routes: [
     route("GET /webhooks", {
       summary: "All webhooks, and how far each of them is.",
-      allow: operators(),
+      allow: allowOperators(),
       since: 4,
       query: {},
-      reply: data(array(shown)),
+      reply: data(array(webhookReply)),
       handle: ({ context, http }) =>
         readCurrent(
           context,
@@ -182,16 +182,16 @@ export const api = featureApi({
     route("POST /webhooks", {
       summary:
         "Add a webhook: a URL that gets every further change by POST, signed as Standard Webhooks says. Only this reply contains the secret.",
-      allow: operators(),
+      allow: allowOperators(),
       body: object("a webhook", { url: address }),
-      reply: data(reply({ ...facts, secret: string })),
+      reply: data(reply({ ...webhookFields, secret: string })),
       changes: { commands: ["add-webhook"], counter },
       handle: addWebhook,
     }),
-    route("DELETE /webhooks/:id", changing("remove-webhook", "Remove a webhook.")),
+    route("DELETE /webhooks/:id", webhookChangeOptions("remove-webhook", "Remove a webhook.")),
     route(
       "POST /webhooks/:id/resume",
-      changing(
+      webhookChangeOptions(
         "resume-webhook",
         "Try to deliver again now, beginning with the first change that the receiver lacks.",
       ),
@@ -199,12 +199,12 @@ export const api = featureApi({
     route("POST /webhooks/:id/rotate", {
       summary:
         "Give a webhook a new secret, which only this reply contains. During the overlap, deliveries are signed with the previous secret too.",
-      allow: operators(),
+      allow: allowOperators(),
       parameter: idInPath,
       body: object("a rotation", {
         overlapSeconds: optional(describe("Default: a day.", integerIn(0, overlapSeconds.max))),
       }),
-      reply: data(reply({ ...facts, secret: string, overlapEndsAt }, ofFailure)),
+      reply: data(reply({ ...webhookFields, secret: string, overlapEndsAt }, failureFields)),
       changes: { commands: ["rotate-webhook"], counter },
       handle: (call) =>
         submit(call, {
@@ -223,7 +223,7 @@ export const api = featureApi({
     "too-many-webhooks": {
       status: 409,
       meaning: "A market has at most 20 webhooks.",
-      message: "The market has as many webhooks as it can have. Remove one first.",
+      message: "The market has reached its maximum number of webhooks. Remove one first.",
     },
     "webhook-not-found": {
       status: 404,

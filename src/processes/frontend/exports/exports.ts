@@ -8,7 +8,7 @@
 import { type ExportOptions, type ExportTable, exportTypes } from "../../../api/http/exports/export-table.ts";
 import { TableReads, TableUnavailable } from "../../../api/http/exports/table-reads.ts";
 import type { ReadServices } from "../../../api/http/reads/read-services.ts";
-import { operators, recheckPermission } from "../../../api/http/request/caller.ts";
+import { allowOperators, recheckPermission } from "../../../api/http/request/caller.ts";
 import {
   cacheControl,
   type NodeHttpContext,
@@ -70,7 +70,7 @@ async function* whileConnected<Part>(
 ): AsyncGenerator<Part, void> {
   for await (const part of parts) {
     if (isDisconnected(http)) return;
-    if ((await recheckPermission(http.caller, operators("read", "stock", "fulfill"))) !== undefined)
+    if ((await recheckPermission(http.caller, allowOperators("read", "stock", "fulfill"))) !== undefined)
       throw new TableUnavailable();
     yield part;
   }

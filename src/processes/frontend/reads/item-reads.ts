@@ -23,7 +23,7 @@ import {
   type ReadServices,
   whenPositionReached,
 } from "../../../api/http/reads/read-services.ts";
-import { isPublic } from "../../../api/http/request/caller.ts";
+import { isPublicCaller } from "../../../api/http/request/caller.ts";
 import { readDeadlineMs, serverTiming, type TierTimes } from "../../../api/http/request/http-context.ts";
 import { listLimits } from "../../../api/http/request/limits.ts";
 import type { ItemReader } from "../../../api/http/route-context.ts";
@@ -197,7 +197,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
         content,
       );
     const timing = serverTiming(this.#services.now(), http.startedMs, tierTimes);
-    const hides = content.rows.some(isHidden) && isPublic(http.caller);
+    const hides = content.rows.some(isHidden) && isPublicCaller(http.caller);
     // An item that is reported as absent never counts as a cache hit.
     const headers = ["x-cache", hides && cache === "hit" ? "miss" : cache, "server-timing", timing];
     if (consistency.stale) headers.push(...ageHeader(this.#services));

@@ -7,7 +7,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Dialect } from "../../../api/dialects/dialect.ts";
 import { createDialectHandler, createTranslationCheck } from "../../../api/dialects/dialect-handler.ts";
 import { AccessLog } from "../../../api/http/request/access-log.ts";
-import { openly, visitors } from "../../../api/http/request/caller.ts";
+import { allowScopesOrOpenMarket, visitors } from "../../../api/http/request/caller.ts";
 import {
   admit,
   header,
@@ -105,7 +105,7 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
 }
 
 /** The start page shows the processes, as `/cluster` does. */
-const pages = openly("read");
+const pages = allowScopesOrOpenMarket("read");
 
 function createServe({ gate, answerUnknownPath, fatal }: HttpOptions, router: Router): Serve {
   const answerUnrouted = (http: NodeHttpContext, method: string | undefined, path: string): void => {

@@ -3,7 +3,7 @@
  * description, and pages for browsers.
  */
 
-import { allowEverybody, openly, visitors } from "../../../api/http/request/caller.ts";
+import { allowEverybody, allowScopesOrOpenMarket, visitors } from "../../../api/http/request/caller.ts";
 import {
   header,
   type NodeHttpContext,
@@ -19,12 +19,12 @@ import {
   boolean,
   data,
   integer,
-  named,
+  namedSchema,
   nullable,
   rawJsonSchema,
   reply,
   string,
-  words,
+  stringEnum,
 } from "../../../api/http/schemas/replies.ts";
 import type { ProcessHost } from "../../../protocol/process.ts";
 import type { HtmlPages, Page } from "../../../ui/manual/html-pages.ts";
@@ -81,18 +81,18 @@ function isBrowser({ request }: NodeHttpContext): boolean {
 const processReply = reply(
   {
     name: string,
-    role: words("order", "catalog", "frontend"),
+    role: stringEnum("order", "catalog", "frontend"),
     id: integer,
     pid: nullable(integer),
     address: string,
     port: integer,
     up: boolean,
-    life: words("starting", "ready", "paused", "down", "failed"),
+    life: stringEnum("starting", "ready", "paused", "down", "failed"),
     restarts: integer,
   },
   {
-    state: words("leader", "follower", "candidate", "recovering"),
-    membership: words("voter", "learner", "none"),
+    state: stringEnum("leader", "follower", "candidate", "recovering"),
+    membership: stringEnum("voter", "learner", "none"),
     position: integer,
     stateHash: string,
     hashes: array(reply({ position: integer, hash: string })),
@@ -103,7 +103,7 @@ const processReply = reply(
   },
 );
 
-const clusterReply = named(
+const clusterReply = namedSchema(
   "Cluster",
   reply({
     market: string,
@@ -120,7 +120,7 @@ const health = data(reply({ status: string }));
 export const operationRoutes: readonly Route<Operations>[] = [
   route("GET /leader", {
     summary: "The order replica that is the leader.",
-    allow: openly("read"),
+    allow: allowScopesOrOpenMarket("read"),
     reply: data(reply({ leader: string, id: integer, port: integer, term: integer })),
     errors: ["unavailable"],
     handle({
@@ -136,7 +136,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
   }),
   route("GET /cluster", {
     summary: "All processes and their states.",
-    allow: openly("read"),
+    allow: allowScopesOrOpenMarket("read"),
     reply: data(clusterReply),
     errors: ["unavailable"],
     handle({ http }, { supervisor }: Operations) {
@@ -169,7 +169,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
   }),
   route("GET /metrics", {
     summary: "The metrics of all processes, in the Prometheus text format.",
-    allow: openly("read"),
+    allow: allowScopesOrOpenMarket("read"),
     reply: { "text/plain": string },
     errors: ["unavailable"],
     handle({ http }, { supervisor }: Operations) {
