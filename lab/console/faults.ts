@@ -8,7 +8,7 @@ import { processesNamed, quorumStatusOf } from "../../src/ui/model/majority.ts";
 import { eventually } from "../harness/wait.ts";
 
 /** The control requests that the page may send. None of them stops the market or changes its membership. */
-const allowed: ReadonlySet<ControlRequest["verb"]> = new Set([
+const allowedRequests: ReadonlySet<ControlRequest["verb"]> = new Set([
   "kill",
   "start",
   "pause",
@@ -69,7 +69,7 @@ export async function causeFault(directory: string, given: unknown): Promise<str
   if (fault?.verb === "lose-disk" && typeof fault.name === "string")
     return await loseDisk(directory, fault.name);
   const request = parseRequest(JSON.stringify(given ?? null));
-  if (request === undefined || !allowed.has(request.verb))
+  if (request === undefined || !allowedRequests.has(request.verb))
     throw new Error("The console knows no such fault.");
   return await carryOut(directory, request);
 }

@@ -7,7 +7,7 @@ import { ClientFailure } from "../../src/client/failure.ts";
 import type { Item, Sale } from "../../src/client/types.ts";
 import { itemsWithoutQueue } from "../../src/ui/model/sales.ts";
 
-const answerMs = 5_000;
+const requestTimeoutMs = 5_000;
 const itemsMax = 100;
 
 export interface SpareItems {
@@ -24,7 +24,11 @@ export async function spareItems({
   readonly url: string;
   readonly token: string | undefined;
 }): Promise<SpareItems> {
-  const client = new BazaarClient({ url, deadlineMs: answerMs, ...(token !== undefined && { token }) });
+  const client = new BazaarClient({
+    url,
+    deadlineMs: requestTimeoutMs,
+    ...(token !== undefined && { token }),
+  });
   try {
     const awaited = new Set<string>();
     let sales: readonly Sale[] = [];

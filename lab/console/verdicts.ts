@@ -67,16 +67,25 @@ export interface Findings {
   readonly mismatches: readonly Contradiction[];
 }
 
-const many = (count: number, what: string): string => `${count.toLocaleString("en-US")} ${what}`;
+const formatCount = (count: number, what: string): string => `${count.toLocaleString("en-US")} ${what}`;
 
 export function verdictsOf(findings: Findings): readonly PromiseVerdict[] {
   const { operations, orders, reads, verified, repeated, failed, errors, gapMs, states } = findings;
   const judged = (count: number, evidence: string) => ({ isJudged: count > 0, evidence });
   const evidence = {
-    durable: judged(verified, `${many(verified, "orders")} were found again, as they had been confirmed`),
-    "exactly-once": judged(repeated, `${many(repeated, "orders")} were sent again, and got the same answer`),
-    "never-oversold": judged(orders, `${many(orders, "orders")} on stock that was never below zero`),
-    linearizable: judged(reads, `${many(operations, "operations")} in one order that explains every answer`),
+    durable: judged(
+      verified,
+      `${formatCount(verified, "orders")} were found again, as they had been confirmed`,
+    ),
+    "exactly-once": judged(
+      repeated,
+      `${formatCount(repeated, "orders")} were sent again, and got the same answer`,
+    ),
+    "never-oversold": judged(orders, `${formatCount(orders, "orders")} on stock that was never below zero`),
+    linearizable: judged(
+      reads,
+      `${formatCount(operations, "operations")} in one order that explains every answer`,
+    ),
     identical: judged(
       states.kind === "equal" ? 1 : 0,
       states.kind === "equal"
@@ -87,7 +96,10 @@ export function verdictsOf(findings: Findings): readonly PromiseVerdict[] {
       orders,
       `no client saw an error while a majority and all front-ends worked; the longest time without a new order was ${(gapMs / 1_000).toFixed(1)} s`,
     ),
-    honest: judged(failed, `${many(failed, "requests")} failed, and each was carried out once or not at all`),
+    honest: judged(
+      failed,
+      `${formatCount(failed, "requests")} failed, and each was carried out once or not at all`,
+    ),
   } as const satisfies Record<PromiseName, unknown>;
   const broken = new Map<PromiseName, string>();
   for (const { rule, history } of findings.violations) {
@@ -99,7 +111,7 @@ export function verdictsOf(findings: Findings): readonly PromiseVerdict[] {
   if (errors > 0)
     broken.set(
       "available",
-      `${many(errors, "requests")} of clients failed although a majority and all front-ends worked.`,
+      `${formatCount(errors, "requests")} of clients failed although a majority and all front-ends worked.`,
     );
   if (states.kind === "different") {
     const hashes = states.hashes.map(({ name, hash }) => `${name} has ${hash}`);
@@ -112,7 +124,7 @@ export function verdictsOf(findings: Findings): readonly PromiseVerdict[] {
       return {
         name,
         verdict: "broken",
-        evidence: many(operations, "operations"),
+        evidence: formatCount(operations, "operations"),
         judgedAt: findings.at,
         history,
       };

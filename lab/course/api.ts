@@ -6,12 +6,12 @@ import type { FrontEnd } from "./frontend.ts";
 import { NoAnswer } from "./messages.ts";
 import {
   type Answer,
-  malformed,
+  badRequestAnswer,
+  errorAnswer,
   type Route,
   readItemUpdate,
   readOrderRequest,
   unknownOutcomeAnswer,
-  wrong,
 } from "./rendering.ts";
 
 export interface ApiParts {
@@ -22,7 +22,7 @@ export interface ApiParts {
   cluster(): Promise<unknown>;
 }
 
-const notFound = wrong(404, "not-found", "There is nothing here.");
+const notFound = errorAnswer(404, "not-found", "There is nothing here.");
 
 export class CourseApi {
   readonly #parts: ApiParts;
@@ -37,7 +37,7 @@ export class CourseApi {
 
   readonly answer: Route<Answer> = async (method, url, body) => {
     const path = pathOf(url);
-    if (path === undefined) return malformed("The path cannot be decoded.");
+    if (path === undefined) return badRequestAnswer("The path cannot be decoded.");
     if (path.length > 2) return notFound;
     try {
       if (method !== "GET") return await this.#write(method, path, body);
@@ -63,7 +63,7 @@ export class CourseApi {
       const update = readItemUpdate(body);
       return "status" in update ? update : await frontEnd.update(this.#nameOf(second), update);
     }
-    return wrong(405, "method-not-allowed", "Only GET, POST /orders, and PATCH of an item.");
+    return errorAnswer(405, "method-not-allowed", "Only GET, POST /orders, and PATCH of an item.");
   }
 
   async #read([first, second]: readonly string[], query: URLSearchParams): Promise<Answer> {

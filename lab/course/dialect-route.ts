@@ -10,12 +10,12 @@ import type { DialectName } from "../../src/protocol/dialects.ts";
 import type { CourseApi } from "./api.ts";
 import {
   type Answer,
+  badRequestAnswer,
+  errorAnswer,
   type HttpReply,
   type Labels,
-  malformed,
   type Route,
   toHttp,
-  wrong,
 } from "./rendering.ts";
 
 /** Requests that do not belong to the dialect, such as all under `/api`, go to the API unchanged. */
@@ -48,9 +48,9 @@ export function dialectRoute(
     const { answer, argument, query } = found;
     const fields = method === "POST" ? body : {};
     let reply: HttpReply;
-    if (typeof argument !== "string") reply = toHttp(malformed(argument.message));
+    if (typeof argument !== "string") reply = toHttp(badRequestAnswer(argument.message));
     else if (typeof fields !== "object" || fields === null || Array.isArray(fields))
-      reply = toHttp(malformed("the body must be a JSON object"));
+      reply = toHttp(badRequestAnswer("the body must be a JSON object"));
     else reply = await execute(answer(argument, { body: { ...fields }, query, currency }));
     return withHeaders(reply, connection);
   };
@@ -59,7 +59,7 @@ export function dialectRoute(
 /** The error for a process that did not answer, with the reason by which dialects find their own message. */
 function failureOf(method: string): Answer {
   const reason = method === "GET" ? "unavailable" : "outcome-unknown";
-  return wrong(500, reason, "An order replica or the catalog did not answer.");
+  return errorAnswer(500, reason, "An order replica or the catalog did not answer.");
 }
 
 function withHeaders(reply: HttpReply, headers: readonly string[]): HttpReply {

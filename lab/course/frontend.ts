@@ -13,7 +13,7 @@ import {
   type Request,
   tryToAsk,
 } from "./messages.ts";
-import { type Answer, type Labels, refusal, renderItem, renderOrder, wrong } from "./rendering.ts";
+import { type Answer, errorAnswer, type Labels, refusal, renderItem, renderOrder } from "./rendering.ts";
 
 /** Maximum attempts for one order or one query. */
 const attemptsMax = 3;
@@ -95,7 +95,7 @@ export class FrontEnd {
     }
     const reply = await this.#parts.catalog.ask({ kind: "look-up", name });
     if (reply.kind !== "item")
-      return wrong(404, "item-not-found", `There is no item ${JSON.stringify(name)}.`);
+      return errorAnswer(404, "item-not-found", `There is no item ${JSON.stringify(name)}.`);
     const answer: Answer = { status: 200, body: { data: renderItem(reply.item, this.#parts.labels) } };
     if (this.#parts.cache === 0) {
       this.counts.bypasses++;
@@ -132,7 +132,7 @@ export class FrontEnd {
 
   async orderByNumber(number: number): Promise<Answer> {
     const reply = await this.#askLeader({ kind: "query", number });
-    if (reply.kind !== "order") return wrong(404, "order-not-found", `There is no order ${number}.`);
+    if (reply.kind !== "order") return errorAnswer(404, "order-not-found", `There is no order ${number}.`);
     return { status: 200, body: { data: { number, ...renderOrder(reply.order, this.#parts.labels) } } };
   }
 

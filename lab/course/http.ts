@@ -5,7 +5,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Address } from "../../src/lib/net/address.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
-import { type HttpReply, type Route, toHttp, wrong } from "./rendering.ts";
+import { errorAnswer, type HttpReply, type Route, toHttp } from "./rendering.ts";
 
 /** Starts the HTTP server. Rejects with the operating system's error if it cannot listen. */
 export async function openHttp(address: Address, route: Route<HttpReply>): Promise<Server> {
@@ -33,7 +33,7 @@ function receive(request: IncomingMessage, response: ServerResponse, route: Rout
     const tooLarge = bytes > requestLimits.bodyBytes;
     const text = Buffer.concat(chunks).toString();
     const answered = tooLarge
-      ? Promise.resolve(toHttp(wrong(413, "too-large", "The body is too large.")))
+      ? Promise.resolve(toHttp(errorAnswer(413, "too-large", "The body is too large.")))
       : route(request.method ?? "", request.url ?? "", parse(text));
     void answered.then((answer) => respond(response, answer));
   });

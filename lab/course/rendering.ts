@@ -59,13 +59,13 @@ export function renderOrder(
   };
 }
 
-export function wrong(code: number, reason: string, message: string, facts: object = {}): Answer {
+export function errorAnswer(code: number, reason: string, message: string, facts: object = {}): Answer {
   return { status: code, body: { error: { code, reason, message, ...facts } } };
 }
 
 /** The outcome is unknown, and there is no key for a safe retry. */
 export function unknownOutcomeAnswer(why: string): Answer {
-  return wrong(
+  return errorAnswer(
     500,
     "internal",
     `An order replica or the catalog did not answer: ${why}. The outcome of the request is unknown.`,
@@ -79,7 +79,12 @@ export function refusal(
 ): Answer {
   const code = reason === "item-not-found" ? 404 : reason === "side-not-allowed" ? 422 : 409;
   const facts = { name: wish.name, requested: wish.quantity, ...(available !== undefined && { available }) };
-  return wrong(code, reason, `The catalog refuses to ${action} ${wish.quantity} of ${wish.name}.`, facts);
+  return errorAnswer(
+    code,
+    reason,
+    `The catalog refuses to ${action} ${wish.quantity} of ${wish.name}.`,
+    facts,
+  );
 }
 
 const fieldsOf = (body: unknown) => (body ?? {}) as { readonly [field: string]: unknown };
@@ -90,14 +95,15 @@ const isIntegerIn = (value: unknown, min: number, max: number): value is number 
 /** Parses the body of `POST /orders`, which has one line. An item's id becomes digits. Other fields are ignored. */
 export function readOrderRequest(body: unknown): OrderRequest | Answer {
   const { lines = [body], type = "buy", reference } = fieldsOf(body);
-  if (!Array.isArray(lines) || lines.length !== 1) return malformed("an order must have exactly one line");
+  if (!Array.isArray(lines) || lines.length !== 1)
+    return badRequestAnswer("an order must have exactly one line");
   const { id, name = typeof id === "number" ? String(id) : undefined, quantity } = fieldsOf(lines[0]);
   const { quantityMin, quantityMax } = requestLimits;
-  if (typeof name !== "string" || name === "") return malformed("name must be a text");
+  if (typeof name !== "string" || name === "") return badRequestAnswer("name must be a text");
   if (!isIntegerIn(quantity, quantityMin, quantityMax)) {
-    return malformed(`quantity must be an integer from ${quantityMin} to ${quantityMax}`);
+    return badRequestAnswer(`quantity must be an integer from ${quantityMin} to ${quantityMax}`);
   }
-  if (type !== "buy" && type !== "sell") return malformed('type must be "buy" or "sell"');
+  if (type !== "buy" && type !== "sell") return badRequestAnswer('type must be "buy" or "sell"');
   const hasReference = typeof reference === "string" && textProblem(reference) === undefined;
   return { name, side: type, quantity, ...(hasReference && { reference }) };
 }
@@ -107,15 +113,15 @@ export function readItemUpdate(body: unknown): ItemUpdate | Answer {
   const { delta = 0, priceMinor, ...others } = fieldsOf(body);
   const { stockMax, priceMinorMax } = requestLimits;
   if (body === undefined || Object.keys(others).length > 0)
-    return malformed("the body must be JSON with only delta and priceMinor");
+    return badRequestAnswer("the body must be JSON with only delta and priceMinor");
   if (!isIntegerIn(delta, -stockMax, stockMax))
-    return malformed(`delta must be an integer from ${-stockMax} to ${stockMax}`);
+    return badRequestAnswer(`delta must be an integer from ${-stockMax} to ${stockMax}`);
   if (priceMinor === undefined) return { delta };
   if (!isIntegerIn(priceMinor, 0, priceMinorMax))
-    return malformed(`priceMinor must be an integer from 0 to ${priceMinorMax}`);
+    return badRequestAnswer(`priceMinor must be an integer from 0 to ${priceMinorMax}`);
   return { delta, priceMinor };
 }
 
-export function malformed(message: string): Answer {
-  return wrong(400, "malformed", message);
+export function badRequestAnswer(message: string): Answer {
+  return errorAnswer(400, "malformed", message);
 }

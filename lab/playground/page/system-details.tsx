@@ -7,7 +7,7 @@ import { Empty, Section, Table } from "../../../src/ui/shared/parts.tsx";
 import type { MessageView, RequestView } from "../protocol.ts";
 import type { SystemProps } from "./system-panel.tsx";
 import { systemTitles } from "./systems.ts";
-import { seconds } from "./time-controls.tsx";
+import { formatSeconds } from "./time-controls.tsx";
 
 /** Renders its content only while it is open, because the page is rendered in every frame. */
 function Disclosure(props: {
@@ -43,7 +43,7 @@ export function SystemDetails({ name, player, view }: SystemProps): JSX.Element 
         .toReversed()
         .map((message) => (
           <tr key={message.id} class={message.isLost ? "bad" : ""}>
-            <td>{seconds(message.sentMs)}</td>
+            <td>{formatSeconds(message.sentMs)}</td>
             <td>{message.from}</td>
             <td>{message.to}</td>
             <td class="wraps">{message.label}</td>
@@ -72,7 +72,7 @@ export function SystemDetails({ name, player, view }: SystemProps): JSX.Element 
       )}
       <Disclosure summary="The last messages, newest first">{messageTable}</Disclosure>
       <Disclosure summary="The last events, newest first">
-        {() => <ol class="events flat">{eventRows(events.toReversed(), seconds)}</ol>}
+        {() => <ol class="events flat">{eventRows(events.toReversed(), formatSeconds)}</ol>}
       </Disclosure>
     </Section>
   );

@@ -7,10 +7,10 @@ import { isInStory, isScripted, type PlayerProps, type Speed, speeds } from "./p
 
 const noteMs = 5_000;
 
-export const seconds = (ms: number): string => `${(ms / 1_000).toFixed(3)} s`;
+export const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(3)} s`;
 
 function progressText({ story, replay }: View): string {
-  if (replay !== undefined) return `Replaying a link until ${seconds(replay.untilMs)}`;
+  if (replay !== undefined) return `Replaying a link until ${formatSeconds(replay.untilMs)}`;
   if (story === undefined) return "";
   const step = Math.max(1, story.begun);
   return `Step ${step} of ${story.steps.length}: ${story.steps[step - 1]?.title}`;
@@ -72,7 +72,7 @@ export function TimeControls(props: PlayerProps): JSX.Element {
           choose={(name) => player.set({ speed: name as Speed })}
         />
         <span id="clock" role="timer" aria-label="Simulated time">
-          {seconds(view.elapsedMs)}
+          {formatSeconds(view.elapsedMs)}
         </span>
         {checkbox("Show heartbeats", "showsRoutine")}
         {view.story && checkbox("Wait after each step", "waitsAfterSteps")}
