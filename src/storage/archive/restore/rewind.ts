@@ -92,11 +92,11 @@ export async function finalCommands(
 ): Promise<readonly AnyCommand[]> {
   const commands: AnyCommand[] = [];
   for await (const { changes } of changesAfter(relative, after))
-    commands.push(...(await commandsForFinalChanges(moment, changes.map(anonymous))));
+    commands.push(...(await commandsForFinalChanges(moment, changes.map(anonymizeChange))));
   return commands;
 }
 
-function anonymous(change: AnyChange): AnyChange {
+function anonymizeChange(change: AnyChange): AnyChange {
   const row = personalRow(schema, change);
   return row === undefined
     ? change
