@@ -63,7 +63,11 @@ function linkPackage(folder: string): void {
 
 /** What may happen to a hold while its buyer pays, as statements of server.mjs, and what the buyer must get then. */
 const duringPayment = [
-  ["another server settles it", "await client.settlePayment(id, { reference, totalMinor, version })", "the goods"],
+  [
+    "another server settles it",
+    "await client.settlePayment(id, { reference, totalMinor, version })",
+    "the goods",
+  ],
   [
     "the buyer changes the basket",
     `await client.changeHold(id, { lines: [{ name: "Assam", quantity: 10 }] })`,
@@ -212,7 +216,8 @@ test("the programs for a sale do what their page says, and every unit and change
       assert.deepEqual([said, orders.length], expected);
     });
   }
-  const paid = (totalMinor: number): string => `(${JSON.stringify({ reference: "payment-17", totalMinor, version: 1 })})`;
+  const paid = (totalMinor: number): string =>
+    `(${JSON.stringify({ reference: "payment-17", totalMinor, version: 1 })})`;
   await t.test("server.mjs refunds an earlier charge for a basket that has grown since", async () => {
     assert.deepEqual(await checkOut('console.log("charged")', "basket.hold.totalMinor", "650", paid(650)), {
       said: "650 cents returned\nthe basket is gone\n",

@@ -184,17 +184,20 @@ fullTest("`check --deep` fails if a corrupt database page crashes one of three r
   await operator.assertWorks();
 });
 
-fullTest("`doctor` blames the damaged database when the archive's full copy fails because of it", async (t) => {
-  const operator = await Operator.of(t, single);
-  damages["an altered row"](replicaOf(operator));
-  await operator.up(`--standalone --archive ${temporaryDirectory(t)}`);
-  await eventually("the full copy to fail", () => /database is damaged/.test(operator.said), 60_000);
-  const { stdout } = await operator.run("doctor");
-  assert.match(stdout, /processes: No database can be copied\n.*nothing can be restored.*\n.*check --deep/);
-  const { stderr } = await operator.run("archive", "copy");
-  assert.match(stderr, /gets no full copy: .*database is damaged/);
-  assert.doesNotMatch(stdout + operator.said, /is not written|lacks the last/);
-});
+fullTest(
+  "`doctor` blames the damaged database when the archive's full copy fails because of it",
+  async (t) => {
+    const operator = await Operator.of(t, single);
+    damages["an altered row"](replicaOf(operator));
+    await operator.up(`--standalone --archive ${temporaryDirectory(t)}`);
+    await eventually("the full copy to fail", () => /database is damaged/.test(operator.said), 60_000);
+    const { stdout } = await operator.run("doctor");
+    assert.match(stdout, /processes: No database can be copied\n.*nothing can be restored.*\n.*check --deep/);
+    const { stderr } = await operator.run("archive", "copy");
+    assert.match(stderr, /gets no full copy: .*database is damaged/);
+    assert.doesNotMatch(stdout + operator.said, /is not written|lacks the last/);
+  },
+);
 
 fullTest(
   "without an archive, a damaged index is rebuilt from the rows, and a lost database from a backup",

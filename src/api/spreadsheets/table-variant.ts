@@ -23,12 +23,10 @@ export const storedOptions = ({ variant }: ItemSource): readonly Pair[] =>
 /** `handle` is empty if the table has none. */
 export function tableVariant(product: string, given: readonly Pair[], handle: string): TableVariant {
   const name = storedName(product);
-  const options = given
-    .slice(0, requestLimits.optionsPerItem)
-    .map((option) => ({
-      name: shortenText(tidyText(option.name)),
-      value: shortenText(tidyText(option.value)),
-    }));
+  const options = given.slice(0, requestLimits.optionsPerItem).map((option) => ({
+    name: shortenText(tidyText(option.name)),
+    value: shortenText(tidyText(option.value)),
+  }));
   const variant = optionDigests(options)
     .map((option) => option.name + option.value)
     .join("");

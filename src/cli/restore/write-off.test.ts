@@ -111,11 +111,14 @@ longTest(
   },
 );
 
-longTest("a dropped stock delivery saves no hold from a write-off, and a customer whose offer is withdrawn keeps their place", async (t) => {
-  const restored = await rewound(t, [hold(1, 10), wait(2, 1), deliver(1)], [deliver(50), buy(1), ship(0)]);
-  assert.equal(stock(restored), "hold 1, c2 waits");
-  assert.match(restored.file("to-check.jsonl"), /"order":0.*written-off-elsewhere/);
-});
+longTest(
+  "a dropped stock delivery saves no hold from a write-off, and a customer whose offer is withdrawn keeps their place",
+  async (t) => {
+    const restored = await rewound(t, [hold(1, 10), wait(2, 1), deliver(1)], [deliver(50), buy(1), ship(0)]);
+    assert.equal(stock(restored), "hold 1, c2 waits");
+    assert.match(restored.file("to-check.jsonl"), /"order":0.*written-off-elsewhere/);
+  },
+);
 
 longTest("shipped units are written off at the source location of a dropped transfer", async (t) => {
   const restored = await rewound(
@@ -139,11 +142,14 @@ longTest("an import that was staged at the restore point does not block a write-
   assert.equal(stock(await rewound(t, [stage], [...others, buy(3), ship(0)])), "7 at default");
 });
 
-longTest("an import that was accepted at the restore point does not put shipped units back in stock", async (t) => {
-  const [stage, commit, apply] = importVases();
-  const restored = await rewound(t, [stage, commit], [apply, buy(3, "Vase"), ship(0)]);
-  assert.equal(stock(restored, "Vase"), "2 at default");
-});
+longTest(
+  "an import that was accepted at the restore point does not put shipped units back in stock",
+  async (t) => {
+    const [stage, commit, apply] = importVases();
+    const restored = await rewound(t, [stage, commit], [apply, buy(3, "Vase"), ship(0)]);
+    assert.equal(stock(restored, "Vase"), "2 at default");
+  },
+);
 
 longTest(
   "another market's shipment is written off if this market cancelled the order, but not if it recorded the shipment",
@@ -189,13 +195,16 @@ test("the payment for a shipped order that a restore dropped leads to neither a 
   }
 });
 
-longTest("retrying a dropped order is refused if it was shipped, unless the shipment was cancelled or undone", async (t) => {
-  const vase = command("add-item", { item: { name: "Vase", priceMinor: 1, quantity: 1, terms } });
-  const orders = [buy(1), buy(1, "Vase"), buy(1), buy(1), buy(1)];
-  const recall = command("cancel-fulfillment", { order: 2, fulfillment: 1 });
-  const restored = await rewound(t, [], [vase, ...orders, ship(1), ship(0), ship(2), recall, ship(3)], "3");
-  assert.equal(await answers(restored, ...orders), "shipped 0, shipped 1, placed, placed, placed");
-});
+longTest(
+  "retrying a dropped order is refused if it was shipped, unless the shipment was cancelled or undone",
+  async (t) => {
+    const vase = command("add-item", { item: { name: "Vase", priceMinor: 1, quantity: 1, terms } });
+    const orders = [buy(1), buy(1, "Vase"), buy(1), buy(1), buy(1)];
+    const recall = command("cancel-fulfillment", { order: 2, fulfillment: 1 });
+    const restored = await rewound(t, [], [vase, ...orders, ship(1), ship(0), ship(2), recall, ship(3)], "3");
+    assert.equal(await answers(restored, ...orders), "shipped 0, shipped 1, placed, placed, placed");
+  },
+);
 
 longTest("retrying a dropped batch places only the orders that were not shipped", async (t) => {
   const orders = [1, 2, 3].flatMap((word) =>
@@ -216,17 +225,14 @@ longTest("retrying a dropped batch places only the orders that were not shipped"
   );
 });
 
-longTest(
-  "cancelling an open order as advised frees no units that another market has shipped",
-  async (t) => {
-    const shop = await shopAfter(t, hold(1, 10));
-    const other = await shop.restore();
-    await accept(shop, settle(1));
-    await accept(other, settle(1), ship(0));
-    const restored = await shop.restore();
-    assert.equal(await answers(restored, settle(1)), "ordered-before");
-    assert.match(restored.file("archive-notes/warnings/not-carried.json"), /cancel it with .*restock.*false/);
-    await accept(restored, command("cancel", { order: 0, writeOff: true }));
-    assert.equal(stock(restored), "");
-  },
-);
+longTest("cancelling an open order as advised frees no units that another market has shipped", async (t) => {
+  const shop = await shopAfter(t, hold(1, 10));
+  const other = await shop.restore();
+  await accept(shop, settle(1));
+  await accept(other, settle(1), ship(0));
+  const restored = await shop.restore();
+  assert.equal(await answers(restored, settle(1)), "ordered-before");
+  assert.match(restored.file("archive-notes/warnings/not-carried.json"), /cancel it with .*restock.*false/);
+  await accept(restored, command("cancel", { order: 0, writeOff: true }));
+  assert.equal(stock(restored), "");
+});

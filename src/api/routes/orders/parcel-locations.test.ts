@@ -52,24 +52,30 @@ test("a parcel can ship from any location that has its units", async (t) => {
     );
   });
 
-  await t.test("an order whose unit another parcel took ships from the location that has a unit left", async () => {
-    for (const body of [{ location: "north" }, {}]) {
-      const { b } = await crossed();
-      await refused("not-at-location", `${b}/fulfillments`, { location: "south" });
-      await refused("location-not-found", `${b}/fulfillments`, { location: "west" });
-      assert.equal((await ok(`${b}/fulfillments`, body)).fulfillments[0].location, "north");
-      await expect([0, 0], [0, 0]);
-    }
-  });
+  await t.test(
+    "an order whose unit another parcel took ships from the location that has a unit left",
+    async () => {
+      for (const body of [{ location: "north" }, {}]) {
+        const { b } = await crossed();
+        await refused("not-at-location", `${b}/fulfillments`, { location: "south" });
+        await refused("location-not-found", `${b}/fulfillments`, { location: "west" });
+        assert.equal((await ok(`${b}/fulfillments`, body)).fulfillments[0].location, "north");
+        await expect([0, 0], [0, 0]);
+      }
+    },
+  );
 
-  await t.test("cancelling an order whose unit another parcel took restocks or writes off the remaining unit", async () => {
-    await ok(`${(await crossed()).b}/cancel`);
-    await expect([1, 0], [1, 0]);
-    await ok(`${(await crossed()).b}/cancel`, { restock: false });
-    await expect([0, 0], [0, 0]);
-    await ok(`${(await crossed()).b}/return`, { ...one, location: "north" });
-    await expect([1, 0], [1, 0]);
-  });
+  await t.test(
+    "cancelling an order whose unit another parcel took restocks or writes off the remaining unit",
+    async () => {
+      await ok(`${(await crossed()).b}/cancel`);
+      await expect([1, 0], [1, 0]);
+      await ok(`${(await crossed()).b}/cancel`, { restock: false });
+      await expect([0, 0], [0, 0]);
+      await ok(`${(await crossed()).b}/return`, { ...one, location: "north" });
+      await expect([1, 0], [1, 0]);
+    },
+  );
 
   await t.test("an undone or returned parcel goes back to the location that it shipped from", async () => {
     await ok(`${(await crossed()).a}/fulfillments/cancel`, { id: 1 });
@@ -84,40 +90,49 @@ test("a parcel can ship from any location that has its units", async (t) => {
     await expect([1, 2], [1, 3]);
   });
 
-  await t.test("importing a correct stock count changes nothing after a parcel took another order's unit", async () => {
-    await crossed();
-    const body = `name,location,on hand\n${name},north,1\n${name},south,0\n`;
-    const reply = await world.get("/stocks/import?setStock=true&column=quantity=on+hand", {
-      method: "POST",
-      headers: { "content-type": "text/csv" },
-      body,
-    });
-    assert.partialDeepStrictEqual(reply.body, { data: { changed: 0 } });
-  });
+  await t.test(
+    "importing a correct stock count changes nothing after a parcel took another order's unit",
+    async () => {
+      await crossed();
+      const body = `name,location,on hand\n${name},north,1\n${name},south,0\n`;
+      const reply = await world.get("/stocks/import?setStock=true&column=quantity=on+hand", {
+        method: "POST",
+        headers: { "content-type": "text/csv" },
+        body,
+      });
+      assert.partialDeepStrictEqual(reply.body, { data: { changed: 0 } });
+    },
+  );
 
-  await t.test("a parcel can take a held unit, and the waiting list is offered the remaining unit", async () => {
-    await stock(1, 1);
-    const order = await buy();
-    const hold = await ok("POST /holds", linesOf({ [name]: 1 }));
-    await ok(`${order}/fulfillments`, { location: "south" });
-    assert.partialDeepStrictEqual((await ok(`GET /stocks/${name}`)).locations, [
-      { held: 1, committed: 0 },
-      { held: 0, committed: 0 },
-    ]);
-    const entry = await ok("POST /waiting-list", { name, quantity: 1, customer: "ann" });
-    await ok(`DELETE /holds/${hold.id}`);
-    assert.equal((await ok(`GET /waiting-list/${entry.id}`)).hold.lines[0].from[0].location, "north");
-    await expect([0, 0], [1, 0]);
-  });
+  await t.test(
+    "a parcel can take a held unit, and the waiting list is offered the remaining unit",
+    async () => {
+      await stock(1, 1);
+      const order = await buy();
+      const hold = await ok("POST /holds", linesOf({ [name]: 1 }));
+      await ok(`${order}/fulfillments`, { location: "south" });
+      assert.partialDeepStrictEqual((await ok(`GET /stocks/${name}`)).locations, [
+        { held: 1, committed: 0 },
+        { held: 0, committed: 0 },
+      ]);
+      const entry = await ok("POST /waiting-list", { name, quantity: 1, customer: "ann" });
+      await ok(`DELETE /holds/${hold.id}`);
+      assert.equal((await ok(`GET /waiting-list/${entry.id}`)).hold.lines[0].from[0].location, "north");
+      await expect([0, 0], [1, 0]);
+    },
+  );
 
-  await t.test("shipping a bundle from a location that does not sell frees the units booked for it", async () => {
-    await stock(1, 1, 5);
-    await add("Pair", { uses: [{ name, units: 2 }] });
-    const order = await buy(1, "Pair");
-    await ok(`${order}/fulfillments`, { location: "reserve" });
-    await expect([1, 1, 3], [1, 1, 3]);
-    await buy();
-    await ok(`${order}/fulfillments/cancel`, { id: 1 });
-    await expect([0, 0, 4], [1, 1, 5]);
-  });
+  await t.test(
+    "shipping a bundle from a location that does not sell frees the units booked for it",
+    async () => {
+      await stock(1, 1, 5);
+      await add("Pair", { uses: [{ name, units: 2 }] });
+      const order = await buy(1, "Pair");
+      await ok(`${order}/fulfillments`, { location: "reserve" });
+      await expect([1, 1, 3], [1, 1, 3]);
+      await buy();
+      await ok(`${order}/fulfillments/cancel`, { id: 1 });
+      await expect([0, 0, 4], [1, 1, 5]);
+    },
+  );
 });

@@ -65,7 +65,9 @@ async function bodyOf(client: Socket, url: string): Promise<string | undefined> 
   return String(await once(client, "data")).split("\r\n\r\n")[1];
 }
 
-test("direct replies and Node's server both work over TLS, and see the client's address", { skip }, async (t) => {
+test("direct replies and Node's server both work over TLS, and see the client's address", {
+  skip,
+}, async (t) => {
   const { secured, opened } = await serve(t);
   const client = await secured();
   assert.equal(client.alpnProtocol, "http/1.1");
@@ -75,7 +77,9 @@ test("direct replies and Node's server both work over TLS, and see the client's 
   await opened(0);
 });
 
-test("after a certificate change, new connections use the new certificate and open ones keep working", { skip }, async (t) => {
+test("after a certificate change, new connections use the new certificate and open ones keep working", {
+  skip,
+}, async (t) => {
   const { secured, current } = await serve(t);
   const early = await secured();
   current.certificate = newCertificate(t);
@@ -111,7 +115,9 @@ test("a handshake counts towards the limit on connections until it ends", { skip
   assert.equal(await bodyOf(await secured(), "/direct"), `direct ${host}`);
 });
 
-test("at the connection limit, unfinished handshakes and idle connections are evicted", { skip }, async (t) => {
+test("at the connection limit, unfinished handshakes and idle connections are evicted", {
+  skip,
+}, async (t) => {
   const { port, secured, opened } = await serve(t, { connections: 2, handshakeTimeoutMs: 600_000 });
   const silent = closed(connect(port, host));
   await opened(1);
@@ -150,7 +156,9 @@ test("clients that leave before their handshake begins free their connections", 
   await opened(1);
 });
 
-test("sending plain HTTP closes a TLS connection, both before and after the handshake", { skip }, async (t) => {
+test("sending plain HTTP closes a TLS connection, both before and after the handshake", {
+  skip,
+}, async (t) => {
   const { port, secured, opened } = await serve(t, {
     handshakeTimeoutMs: 600_000,
     headersTimeoutMs: 600_000,

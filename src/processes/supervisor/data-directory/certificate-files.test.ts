@@ -37,7 +37,9 @@ test("files that cannot be used are refused, with the flag and the reason", { sk
   await CertificateFiles.open({ cert: both, key: both });
 });
 
-test("a new certificate and key are used however the files are replaced, and a broken pair is reported once", { skip }, async (t) => {
+test("a new certificate and key are used however the files are replaced, and a broken pair is reported once", {
+  skip,
+}, async (t) => {
   const [first, linked, written, renamed] = [
     makeCertificate(t),
     makeCertificate(t),

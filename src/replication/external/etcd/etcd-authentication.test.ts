@@ -38,7 +38,9 @@ function jwtFlags(t: TestContext): readonly string[] {
   return ["--auth-token", `jwt,priv-key=${join(directory, "key")},sign-method=ES256`];
 }
 
-test("with JWT tokens, requests keep succeeding while an operator changes authentication", { skip }, async (t) => {
+test("with JWT tokens, requests keep succeeding while an operator changes authentication", {
+  skip,
+}, async (t) => {
   const cluster = await startEtcd(t, 1, jwtFlags(t));
   const engine = open(t, cluster.url("shop:shop-secret@"));
   assert.equal(await engine.write(firstRecord, undefined), true, "before it is enabled");
@@ -100,19 +102,22 @@ test("the driver works with an etcd that requires a password", { skip }, async (
     assert.match(String(errors[0]), /etcd does not answer/);
   });
 
-  await t.test("the driver logs in again after etcd was recreated with a log shorter than the token's index", async (t) => {
-    const [engine, writing] = [open(t, url, 500), open(t, url)];
-    for (let i = 0; i < 30; i++) await writing.putRecord("filler", "");
-    const answers = (): Promise<boolean> =>
-      engine.read().then(
-        () => true,
-        () => false,
-      );
-    await until(answers);
-    await cluster.wipe(member);
-    cluster.startMember(member);
-    await cluster.ready();
-    await enableAuthentication(cluster);
-    await until(answers);
-  });
+  await t.test(
+    "the driver logs in again after etcd was recreated with a log shorter than the token's index",
+    async (t) => {
+      const [engine, writing] = [open(t, url, 500), open(t, url)];
+      for (let i = 0; i < 30; i++) await writing.putRecord("filler", "");
+      const answers = (): Promise<boolean> =>
+        engine.read().then(
+          () => true,
+          () => false,
+        );
+      await until(answers);
+      await cluster.wipe(member);
+      cluster.startMember(member);
+      await cluster.ready();
+      await enableAuthentication(cluster);
+      await until(answers);
+    },
+  );
 });

@@ -8,7 +8,9 @@ import { firstChunk, firstRecord, open, until } from "../port/driver.test-suppor
 import { EtcdClient } from "./etcd-client.ts";
 import { skipWithoutEtcd as skip, startEtcd } from "./etcd-cluster.test-support.ts";
 
-test("the driver compacts etcd's history, unless the address says that it is compacted externally", { skip }, async (t) => {
+test("the driver compacts etcd's history, unless the address says that it is compacted externally", {
+  skip,
+}, async (t) => {
   const cluster = await startEtcd(t, 1);
   const client = new EtcdClient(cluster.options);
   t.after(() => client.close());

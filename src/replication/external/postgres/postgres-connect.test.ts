@@ -18,7 +18,9 @@ host      all cleartext 127.0.0.1/32 password
 hostssl   all certified 127.0.0.1/32 cert
 `;
 
-test("connections to PostgreSQL honour the address's login and TLS options", { skip: skipWithoutPostgres || skipWithoutOpenssl }, async (t) => {
+test("connections to PostgreSQL honour the address's login and TLS options", {
+  skip: skipWithoutPostgres || skipWithoutOpenssl,
+}, async (t) => {
   const cluster = await PostgresCluster.start("single");
   t.after(() => cluster.close());
   const server = cluster.server("single");

@@ -122,5 +122,7 @@ if (hasPostgres) {
     }
   });
 } else {
-  test("the log on PostgreSQL passes the conformance suite", { skip: "PostgreSQL is not installed" }, () => {});
+  test("the log on PostgreSQL passes the conformance suite", {
+    skip: "PostgreSQL is not installed",
+  }, () => {});
 }

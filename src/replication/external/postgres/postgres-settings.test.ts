@@ -90,11 +90,14 @@ test("the driver works despite unusual settings of its PostgreSQL role", { skip 
       ]);
   });
 
-  await t.test("role settings do not hide that the wait ended because the list of standbys was cleared", async (t) => {
-    const write = open(t, url).write({ ...firstRecord, sequence: 4 }, undefined);
-    await Promise.all([
-      assert.rejects(write, /has no synchronous standby/),
-      until(async () => (await count(`SELECT ${waiting}`)) > 0).then(() => setStandbys("")),
-    ]);
-  });
+  await t.test(
+    "role settings do not hide that the wait ended because the list of standbys was cleared",
+    async (t) => {
+      const write = open(t, url).write({ ...firstRecord, sequence: 4 }, undefined);
+      await Promise.all([
+        assert.rejects(write, /has no synchronous standby/),
+        until(async () => (await count(`SELECT ${waiting}`)) > 0).then(() => setStandbys("")),
+      ]);
+    },
+  );
 });
