@@ -297,9 +297,15 @@ longTest("the published schemas accept exactly the bodies that the validators ac
     [newHold, holdBodies, readerOf(newHold)],
     [
       holdChange,
-      fc.record(
-        { expiresIn: wholes, lines: fc.array(goodLines, { maxLength: 2 }), version: wholes, more: texts },
-        { requiredKeys: [] },
+      fc.oneof(
+        {
+          weight: 4,
+          arbitrary: fc.record(
+            { expiresIn: wholes, lines: fc.array(goodLines, { maxLength: 2 }), version: wholes, more: texts },
+            { requiredKeys: [] },
+          ),
+        },
+        fc.record({ expiresIn: wholes }),
       ),
       readerOf(holdChange),
     ],
