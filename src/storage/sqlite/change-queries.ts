@@ -45,6 +45,7 @@ export function changeQueries(
     .pluck();
   const { ofCustomer } = orderFinder(database);
   const journalOf = journalFinder(database);
+  const nextOrderNumber = (): number => (orderCount.get() as number | undefined) ?? 0;
 
   /** The number of the first order after the position. Numbers and positions ascend together, so no index is needed. */
   const firstAfter = (position: number, nextOrder: number): number =>
@@ -75,7 +76,7 @@ export function changeQueries(
     if (order !== undefined) return sourcesOfOrder(stateOf(order), after, journalAt);
     const orderOf: ChangeSources["orderOf"] = (cancellation) => stateOf(cancellation.order);
     if (key !== undefined) return { orders: [], cancellations: [], journal: withKey(key, after), orderOf };
-    const nextOrder = (orderCount.get() as number | undefined) ?? 0;
+    const nextOrder = nextOrderNumber();
     const bounds: StateBounds = { nextOrder, position: through };
     if (customer !== undefined) {
       const numbers = ofCustomer(customer, firstAfter(after, nextOrder) - 1, firstAfter(through, nextOrder));
@@ -95,7 +96,7 @@ export function changeQueries(
    * restore skips trillions of positions.
    */
   function searchEnd({ after, through }: ChangesFilter): Position {
-    const firstOrder = firstAfter(after, (orderCount.get() as number | undefined) ?? 0);
+    const firstOrder = firstAfter(after, nextOrderNumber());
     const starts = [positionOf.get(firstOrder), journalPositionAfter.get(after)] as (number | undefined)[];
     return Math.min(through, ...starts.map((start = through) => start + positionsPerSearch)) as Position;
   }
