@@ -18,7 +18,7 @@ function forGroup(name: "start" | "pause" | "resume", summary: string): Subcomma
 function parseDelay(text: string): number {
   const delayMs = /^\d{1,9}$/.test(text) ? Number(text) : Number.NaN;
   if (delayMs <= linkLimits.delayMsMax) return delayMs;
-  throw usageFailure(`MS must be a whole number from 0 to ${linkLimits.delayMsMax}, not ${text}.`);
+  throw usageFailure(`MS must be an integer from 0 to ${linkLimits.delayMsMax}, not ${text}.`);
 }
 
 export const processSubcommands = {

@@ -31,7 +31,7 @@ const listRoute = route("GET /changes", {
 
 const historyRoute = route("GET /orders/:number/history", {
   summary:
-    "The changes of the feed that concern one order, oldest first: its placing, its returns and its cancellation.",
+    "The changes of the feed that concern one order, oldest first, such as its placing, fulfillments, refunds, returns and cancellation.",
   allow: allowOperators("read", "checkout"),
   parameter: orderInPath,
   query: {},
