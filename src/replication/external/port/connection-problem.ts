@@ -9,7 +9,7 @@ const adviceByErrorCode: Readonly<Record<string, string>> = {
   SELF_SIGNED_CERT_IN_CHAIN: untrustedCertificateAdvice,
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: untrustedCertificateAdvice,
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: untrustedCertificateAdvice,
-  ERR_TLS_CERT_ALTNAME_INVALID: "in the address, use a host name that the server's certificate lists",
+  ERR_TLS_CERT_ALTNAME_INVALID: "in the address, identify the host by a name that its certificate lists",
   EPROTO: "check that the server uses TLS on this port",
 };
 
